@@ -58,11 +58,15 @@ MEASURED = (
 class Slotlab:
     """Runs the program under test as a subprocess, by default in the repository root."""
 
-    def __init__(self, path):
+    def __init__(self, path, makes_timed_runs=False):
         self.path = str(path)
+        self.makes_timed_runs = makes_timed_runs  # They add seconds to each question.
 
     def run(self, *args, cwd=ROOT, timeout=600, **options):
         """Returns the completed process with its output as text."""
+        asks_question = args[:1] in (("check",), ("crash-points",))
+        if asks_question and not self.makes_timed_runs:
+            args = (args[0], "--no-frequency", *args[1:])
         return subprocess.run(
             [self.path, *map(str, args)],
             cwd=cwd,

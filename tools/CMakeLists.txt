@@ -8,10 +8,17 @@ slotlab_library(slotlab_check OPTIMIZE -Og
 
 if(SLOTLAB_WASM)
   # Native builds have these sources in slotlab_analysis and slotlab_cluster.
+  slotlab_library(slotlab_cluster OPTIMIZE -O1
+    SOURCES cluster/actor_driver.cc cluster/call_table.cc cluster/cluster.cc cluster/model/*.cc
+            cluster/monitor/*.cc cluster/serve/control_syntax.cc cluster/workload/*.cc
+    LINKS slotlab_scenario nlohmann_json::nlohmann_json)
+  set(timed_run actor_group direct_writes execution participants property_checks random_faults
+                run_context)
+  list(TRANSFORM timed_run REPLACE ".+" "analysis/fuzz/server/\\0.cc")
   slotlab_library(slotlab_learn OPTIMIZE -Og
-    SOURCES analysis/crash_points/*.cc analysis/learn/*.cc cluster/cluster.cc
-            cluster/serve/control_syntax.cc
-    LINKS slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
+    SOURCES analysis/crash_points/*.cc analysis/frequency/*.cc analysis/learn/*.cc ${timed_run}
+            EXCLUDE analysis/frequency/server_backend.cc
+    LINKS slotlab_cluster slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
 else()
   slotlab_library(slotlab_cluster OPTIMIZE -O1
     SOURCES cluster/*.cc

@@ -21,9 +21,9 @@ namespace slotlab::scenario {
 namespace {
 
 const std::vector<std::string> kTopKeys = {
-    "title",         "description", "dialect",   "rules",   "cluster", "views",
-    "current-epoch", "operator",    "operators", "clients", "faults",  "network",
-    "servers",       "max-delays",  "check",     "expect",  "script",  "skip-checks"};
+    "title",    "description", "dialect", "rules",       "cluster",   "views",   "current-epoch",
+    "operator", "operators",   "clients", "faults",      "network",   "servers", "max-delays",
+    "check",    "expect",      "script",  "skip-checks", "timed-runs"};
 
 // As without a script, values are checked. The clients expect to be the only writers of their keys.
 void add_value_checks(Scenario& scenario) {
@@ -68,6 +68,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   separate_unjoined_nodes(scenario);
   scenario.network = read_network(top, scenario);
   scenario.servers = read_servers(top, scenario);
+  scenario.timing = read_timing(top);
   scenario.operators = read_operators(top, scenario);
   scenario.clients = read_clients(top, scenario);
   if (needs_checks) remove_represented_slots(top, scenario);
@@ -176,7 +177,7 @@ bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
-                    s.expects, script_steps(s), s.skipped_checks);
+                    s.expects, script_steps(s), s.skipped_checks, s.timing);
   };
   return fields(*this) == fields(other);
 }

@@ -32,6 +32,7 @@ std::vector<NodeSpec> read_cluster(const MapReader& top);
 std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario);
 NetworkSpec read_network(const MapReader& top, const Scenario& scenario);
 ServerSpec read_servers(const MapReader& top, const Scenario& scenario);
+TimingSpec read_timing(const MapReader& top);
 std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& scenario);
 ClientsSpec read_clients(const MapReader& top, const Scenario& scenario);
 std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenario);

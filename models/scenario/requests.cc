@@ -53,7 +53,7 @@ void add_requests(const ServerSpec& servers, bool has_callers, FeatureRequests& 
 // build() rejects a script, and search() reports the steps that the model lacks.
 FeatureRequests list_requests(const Scenario& scenario) {
   [[maybe_unused]] const auto& [file, title, description, dialects, rules, current_epoch, nodes,
-                                views, operators, clients, script, faults, network, servers,
+                                views, operators, clients, script, faults, network, servers, timing,
                                 max_delays, checks, expects, skipped_checks] = scenario;
   FeatureRequests out;
   for (const NodeSpec& node : nodes) add_requests(node, out);

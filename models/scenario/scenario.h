@@ -17,6 +17,7 @@
 #include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
+#include "models/scenario/timing.h"
 #include "sim/base/input_error.h"
 #include "sim/property/property.h"
 #include "sim/property/severity.h"
@@ -235,6 +236,7 @@ struct Scenario {
   std::vector<FaultSpec> faults;
   NetworkSpec network;
   ServerSpec servers;
+  TimingSpec timing = {};
   std::optional<std::uint32_t> max_delays;  // requests a delay-bounded check
   std::vector<CheckSpec> checks;
   std::vector<ExpectSpec> expects;

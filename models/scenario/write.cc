@@ -361,6 +361,15 @@ std::string format_network(const NetworkSpec& network) {
   return "network: " + map.format_flow() + "\n";
 }
 
+std::string format_timing(const TimingSpec& timing) {
+  MapWriter map;
+  if (timing.keys) map.add("keys", *timing.keys);
+  if (timing.batch) map.add("batch", *timing.batch);
+  for (const auto& [delay, range] : timing.stated)
+    map.add(kDelayNames.at(static_cast<std::size_t>(delay)), format_time_range(range));
+  return "timed-runs: " + map.format_flow() + "\n";
+}
+
 std::string format_servers(const ServerSpec& servers) {
   MapWriter map;
   map.add("require-full-coverage", servers.require_full_coverage);
@@ -461,6 +470,7 @@ std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   }
   if (scenario.network != NetworkSpec()) out += "\n" + format_network(scenario.network);
   if (scenario.servers != ServerSpec()) out += "\n" + format_servers(scenario.servers);
+  if (scenario.timing != TimingSpec()) out += "\n" + format_timing(scenario.timing);
   if (scenario.max_delays)
     out += fmt::format("\n{}max-delays: {}\n", comments.max_delays, *scenario.max_delays);
   if (has_default_checks(scenario)) return out;

@@ -17,10 +17,10 @@ from questions import generate_question  # noqa: E402
 MAX_QUESTION_SECONDS = 15
 MAX_SHARE = 0.05  # of the questions that take longer, and of those that are inconclusive
 EXAMPLES = {  # arguments -> target in CPU seconds
-    "check --crash B --between 4,5": 1,
-    "crash-points --process B --delays 1": 30,  # the demo
-    "crash-points --delays 0": 10,  # the first table on a terminal
-    "crash-points": 900,
+    "check --crash B --between 4,5 --no-frequency": 1,  # until the first line
+    "crash-points --methods --runs 100": 40,  # the demo
+    "crash-points --delays 0 --no-frequency": 10,  # the first table on a terminal
+    "crash-points --no-frequency": 900,
 }
 
 

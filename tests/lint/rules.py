@@ -20,8 +20,8 @@ LAYERS = {
     "tools/cluster": ["cluster actor_driver",
                       "call_table", "model process workload",
                       "monitor", "serve"],
-    "tools/analysis": ["context", "check", "cause", "replay crash_points show",
-                       "fuzz learn test", "compare route slotlab"],
+    "tools/analysis": ["context", "check", "cause", "replay show", "fuzz learn test", "frequency",
+                       "compare crash_points route slotlab"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
                   "main wasm"],
 }
@@ -66,13 +66,13 @@ BANS = [
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
-         "tools/analysis/fuzz/server/run.cc", "tools/cli/report/")),
+         "tools/analysis/fuzz/server/execution.cc", "tools/cli/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
         "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
     Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
-        "use sim/parallel/batch.h", ("sim/",)),
+        "use sim/parallel/batch.h", ("sim/", "tools/cli/wasm/unsupported.cc")),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
         r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"

@@ -59,8 +59,9 @@ const compare::Transcript& load_cached(const std::string& run) {
 
 Result run_scenario(const std::string& file) {
   const bool mutated = mutation::run.selected != 0;
-  const cli::ExitStatus status = cli::run_program(
-      {"check", "--quiet", "--threads", "1", "--max-states", mutated ? "10000" : "5000", file});
+  const cli::ExitStatus status =
+      cli::run_program({"check", "--quiet", "--no-frequency", "--threads", "1", "--max-states",
+                        mutated ? "10000" : "5000", file});
   if (status == cli::ExitStatus::success) return kPassed;
   if (status == cli::ExitStatus::failure) return kFailed;
   // A larger state space does not kill a mutant.

@@ -75,12 +75,15 @@ let next = 0;
 async function work() {
   while (next < files.length) {
     const index = next++;
-    differences[index] = await compare(files[index]);
+    differences[index] = await compare(files[index], "--no-frequency");
   }
 }
 await Promise.all(os.cpus().map(work));
 if (args.length === 0) {
-  differences.push(await compare("tests/data/ladder/3-wrong-order-3+3.yaml", "--delays", "0"));
+  differences.push(await compare("tests/data/ladder/3-wrong-order-3+3.yaml", "--delays", "0",
+                                 "--no-frequency"));
+  differences.push(await compare("tests/data/frequency/reshard.yaml", "--crash", "B", "--delays",
+                                 "0", "--runs", "10"));
 }
 const failed = differences.filter((text) => text !== "");
 for (const text of failed) console.log(text);

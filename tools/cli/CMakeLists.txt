@@ -18,6 +18,7 @@ set(portable_sources
   report/answer_report.cc
   report/brief_report.cc
   report/colour.cc
+  report/estimate_report.cc
   report/help_formatter.cc
   report/json_report.cc
   report/output.cc

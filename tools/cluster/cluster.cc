@@ -1,5 +1,6 @@
 #include "tools/cluster/cluster.h"
 
+#include "models/scenario/build.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -31,6 +32,14 @@ std::string Cluster::find_name(const std::string& address) const {
 std::size_t Cluster::node_index(const std::string& node) const {
   if (const auto position = find_index(endpoints(), node, &Endpoint::name)) return *position;
   throw FaultError("unknown node '" + node + "'");
+}
+
+bool needs_full_coverage(const scenario::Scenario& scenario) {
+  std::size_t count = scenario::anchor_slots(scenario).size();  // one per node with `anchor`
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) count += range.value.last + 1U - range.value.first;
+  }
+  return scenario.servers.require_full_coverage && count == protocol::kSlots;
 }
 
 std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,

@@ -13,6 +13,7 @@
 
 #include "models/properties/snapshot.h"
 #include "models/protocol/resp.h"
+#include "models/scenario/scenario.h"
 #include "sim/base/input_error.h"
 #include "sim/system/fault.h"
 #include "sim/time/instant.h"
@@ -171,6 +172,10 @@ class Cluster {
   const Endpoint& endpoint(const std::string& node) const { return endpoints()[node_index(node)]; }
   const std::string& initial_id(const std::string& node) const { return endpoint(node).id; }
 };
+
+// Returns the value of cluster-require-full-coverage for a cluster with all 16384 slots. A scenario
+// may assign only a few of them, and requiring the others would keep its cluster down.
+bool needs_full_coverage(const scenario::Scenario& scenario);
 
 // Returns a server's setting, or nullopt for a model node or if the server does not reply.
 std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,

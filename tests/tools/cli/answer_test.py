@@ -376,7 +376,7 @@ def test_grid_agrees_with_check(slotlab):
     assert_readable(text, 25)
     assert re.match("FAIL .*at most 0 delays", text)
     assert "slotlab check --delays 0 --crash B --between " in text
-    row = re.search(r"B \(destination\) crashes(.*)", text)[1].split()[::2]
+    row = re.search(r"B \(destination\) crashes(.*)", text)[1].split()
     steps = ["start", *"123456", "end"]
     for cell, after, before in zip(row, steps[:-1], steps[1:], strict=True):
         args = ("check", "--crash", "B", "--between", f"{after},{before}", "--delays", 0, "--quiet")

@@ -108,9 +108,10 @@ def test_wrong_order_loses_the_slot_before_step_4(slotlab, write_file):
 
 def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
     args = ["crash-points", WRONG_ORDER, "--process", "operator", "--delays", "1"]
+    command = [slotlab.path, *args, "--no-frequency"]
     screen, terminal = pty.openpty()
     with subprocess.Popen(
-        [slotlab.path, *args], cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal, text=True
+        command, cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal, text=True
     ) as process:
         os.close(terminal)
         drawn = b""
@@ -118,8 +119,8 @@ def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
             while chunk := file.read(4096):  # Linux reports the end as an error
                 drawn += chunk
         assert process.stdout.read() == slotlab.output(*args, status=1)
-    first, refined = drawn.split(b"Refining", 1)
-    assert b"LOST 0" in first and b"operator stops" in refined
+    first, refined = drawn.split(b"making timed runs", 1)
+    assert b"LOST" in first and b"operator stops" in refined
 
 
 @pytest.mark.parametrize("label", ["start", "end", "1 (A, slot 7)"])

@@ -11,13 +11,14 @@ STATUSES = {
     # The documented order loses the slot if B crashes before its replica has the claim.
     "check --crash B --between 4,5": 1,
     "check --order 1,2,3,5,4,6 --out mine.yaml": 1,
-    "check --masters 4 --slots 0-99": 1,
+    "check --masters 4 --slots 0-99 --keys 100": 1,
     # These scenarios expect their results.
     "check epochs/collision": 0,
     "check redirections/moved-ask-tryagain": 0,
     "check --crash B --between 3,4 --server redis-server": 1,
     # A table has the status of its worst cell.
     "crash-points": 1,
+    "crash-points --methods": 1,
     "crash-points reshard --process operator --repair fix": 1,
     "crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'": 1,
     # Concurrent operations lose keys.
@@ -52,8 +53,14 @@ STATUSES = {
     "route user:1 user:2 '{user:1}:cart' --by slot": 0,
     "route user:1 user:2 --nodes nodes.txt --by node": 0,
 }
-# Extra options that keep an example short.
-OPTIONS = {"test": "--faults 0", "learn": "--list", "crash-points": "--delays 0"}
+# Extra options that keep an example short, by example or by command.
+OPTIONS = {
+    "test": "--faults 0",
+    "learn": "--list",
+    "check": "--no-frequency",
+    "crash-points": "--delays 0 --no-frequency",
+    "crash-points --methods": "--delays 0 --runs 2",
+}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "src/valkey-server --against old/valkey-server": "redis-8 --against redis-8 --only probe",
@@ -78,10 +85,11 @@ def list_examples(slotlab):
 
 def run_example(slotlab, example, directory):
     command, _, args = example.partition(" ")
+    options = OPTIONS.get(example, OPTIONS.get(command, ""))
     for old, new in SUBSTITUTIONS.items():
         args = args.replace(old, new)
     return subprocess.run(
-        f"{shlex.quote(slotlab.path)} {command} {OPTIONS.get(command, '')} {args}",
+        f"{shlex.quote(slotlab.path)} {command} {options} {args}",
         shell=True,
         cwd=directory,
         input="",

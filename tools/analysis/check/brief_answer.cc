@@ -65,7 +65,7 @@ std::string describe_answer(const BriefAnswer& brief) {
   if (brief.violation->severity == sim::Severity::transient) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }
-  if (brief.answer == Answer::fail)
+  if (brief.answer == Answer::fail && brief.delays)  // A timed run has no such number.
     text += (brief.may_need_more ? " (at least " : " (") + delays + ")";
   return brief.unchecked.empty() ? text : text + "; inconclusive: " + brief.unchecked;
 }

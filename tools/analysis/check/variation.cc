@@ -138,6 +138,21 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   scenario.title += ", in the order " + list;
 }
 
+// The search gets no more keys than the scenario has. If one MIGRATE moves all keys of the timed
+// runs, it does so in the search too.
+void set_keys_per_slot(std::uint16_t count, scenario::Scenario& scenario) {
+  scenario.timing.keys = count;
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    for (auto& keys : node.keys) keys.names.resize(std::min<std::size_t>(keys.names.size(), count));
+  }
+  const std::uint16_t batch = scenario.timing.batch.value_or(oper::kDefaultBatch);
+  for (scenario::OperatorSpec& op : scenario.operators) {
+    for (oper::Step& step : op.steps) {
+      if (step.move && count <= batch) step.move->batch = batch;
+    }
+  }
+}
+
 void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
   std::vector<scenario::FaultSpec> faults;
   const std::vector<std::string> nodes = scenario.node_names();
@@ -224,6 +239,13 @@ void validate_windows(const scenario::Scenario& scenario) {
 
 }  // namespace
 
+oper::ToolVersion select_tool_version(const std::string& dialect) {
+  if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
+  if (dialect.starts_with("valkey") || dialect.starts_with(protocol::kHandoverDialect))
+    return oper::ToolVersion::valkey_cli_8_0;  // the handover proposal extends Valkey 9
+  return oper::ToolVersion::redis_cli_7_0;
+}
+
 void drop_expectations(scenario::Scenario& scenario) {
   scenario.expects.clear();
   std::erase_if(scenario.checks, is_goal);
@@ -257,6 +279,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search) {
   if (variation.order) reorder_steps(*variation.order, scenario);
+  if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);

@@ -21,7 +21,8 @@ struct Variation {
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
   std::optional<std::string> slots = {};                     // "7" or "0-99"; only without a file
-  bool atomic = false;  // the dialect's atomic migration; only without a file
+  bool atomic = false;                     // the dialect's atomic migration; only without a file
+  std::optional<std::uint16_t> keys = {};  // per slot; the search may have fewer
 
   bool operator==(const Variation&) const = default;
 };
@@ -36,9 +37,12 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
                                const std::optional<std::string>& dialect,
                                std::optional<SearchKind> search);
 
-// The last part of load_varied_target(): applies the faults, `between` and `order` of `variation`.
+// The last part of load_varied_target(): applies the faults, `between`, `order` and `keys`.
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search = {});
+
+// Returns the modelled tool version that is closest to the one shipped with `dialect`.
+oper::ToolVersion select_tool_version(const std::string& dialect);
 
 // Removes the expected verdicts and the reachability goals, which a variant need not share. If no
 // property remains, the scenario gets the default ones.

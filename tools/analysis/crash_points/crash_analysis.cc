@@ -11,6 +11,7 @@
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/crash_points/tools.h"
+#include "tools/analysis/frequency/interval.h"
 
 namespace slotlab::crash_points {
 namespace {
@@ -61,19 +62,18 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
   return unchecked;
 }
 
+CellLabel label_damage(frequency::Damage damage) {
+  const auto [word, clause] = frequency::describe_damage(damage);
+  return {word, clause};
+}
+
 CellLabel label_failure(const properties::Violation& violation) {
   const std::string& name = violation.detected_by();  // The property that has found the damage.
   if (name == properties::kNoOpenSlots) return {"OPEN", "a slot stays open"};
   if (violation.severity != sim::Severity::permanent) {
     return {"FAIL", "a checked property is violated, but only for a while or in a documented way"};
   }
-  if (name == properties::kSlotHasOwner) return {"LOST", "a slot is left without an owner"};
-  if (name == properties::kViewsAgree) return {"SPLIT", "the nodes never agree on the owner"};
-  if (name == properties::kNoUndoneFailover) {
-    return {"WRITES", "a failover is undone, which loses acknowledged writes"};
-  }
-  if (!violation.key.empty()) return {"KEYS", "keys are lost or unreadable"};
-  return {"OTHER", "other permanent damage"};
+  return label_damage(frequency::classify_damage(violation));
 }
 
 }  // namespace
@@ -108,31 +108,63 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell) {
   return variation;
 }
 
+Cell make_cell(const CheckTarget& target, const BriefAnswer& searched, const SearchOptions& options,
+               const frequency::EstimateOptions& runs) {
+  if (runs.runs == 0u) return {searched};
+  const frequency::Estimate estimate = frequency::estimate_frequency(target, runs, options);
+  return {frequency::combine_answers(searched, estimate, options.fail_on), estimate};
+}
+
 void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
+                      const frequency::EstimateOptions& runs,
                       const std::function<void(std::size_t)>& on_cell) {
   grid.assumptions.clear();
   for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    BriefAnswer& cell = grid.cells[i];
+    Cell& cell = grid.cells[i];
     if (const auto cause = options.budget.exhausted()) {
-      if (cell.answer != Answer::fail) cell = {.unchecked = format_stop_cause(*cause)};
+      if (cell.answer.answer != Answer::fail) cell = {{.unchecked = format_stop_cause(*cause)}};
       continue;
     }
     on_cell(i);
     CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, i));
     const CheckResult result = check_pruned_target(target, options);
-    cell = make_brief_answer(result);
-    if (cell.answer != Answer::fail) merge_assumptions(result.assumptions, grid.assumptions);
+    cell = make_cell(target, make_brief_answer(result), options, runs);
+    if (cell.answer.answer != Answer::fail) merge_assumptions(result.assumptions, grid.assumptions);
   }
 }
 
-CellLabel label_cell(const BriefAnswer& cell) {
-  if (cell.answer == Answer::fail && cell.violation) return label_failure(*cell.violation);
-  if (cell.status != Status::passed) return {"?", "inconclusive"};
-  if (cell.answer == Answer::documented_loss) {
-    return {"loss", "a documented loss, such as a key that no replica had yet"};
-  }
-  if (cell.answer == Answer::pass) return {"pass", "no run fails; the search was exhaustive"};
+std::string CellLabel::text() const {
+  if (!share) return word;
+  return fmt::format("{} {}", word, *share == 0 ? "rare" : frequency::format_percentage(*share));
+}
+
+CellLabel label_answer(const BriefAnswer& brief) {
+  if (brief.answer == Answer::fail && brief.violation) return label_failure(*brief.violation);
+  if (brief.status != Status::passed) return {"?", "inconclusive"};
+  if (brief.answer == Answer::documented_loss)
+    return label_damage(frequency::Damage::documented_loss);
+  if (brief.answer == Answer::pass) return {"pass", "no run fails; the search was exhaustive"};
   return {"none", "no failure found, which is not a proof"};
+}
+
+std::vector<CellLabel> label_cell(const Cell& cell) {
+  const auto& [brief, estimate] = cell;
+  std::vector<CellLabel> labels;
+  const auto add = [&](frequency::Damage damage) {
+    labels.emplace_back(label_damage(damage)).share =
+        cell.estimate.share(cell.estimate.count(damage));
+  };
+  for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
+    if (each->first >= frequency::Damage::unavailable) add(each->first);
+  }
+  if (!labels.empty()) return labels;
+  const auto damage =
+      brief.violation ? frequency::classify_damage(*brief.violation) : frequency::Damage::none;
+  const bool is_measured = estimate.runs > 0 && damage != frequency::Damage::none &&
+                           std::string_view(label_answer(brief).word) == label_damage(damage).word;
+  if (!is_measured) return {label_answer(brief)};
+  add(damage);
+  return labels;
 }
 
 }  // namespace slotlab::crash_points

@@ -10,6 +10,7 @@
 
 #include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/variation.h"
+#include "tools/analysis/frequency/estimate.h"
 
 namespace slotlab::crash_points {
 
@@ -38,11 +39,16 @@ struct CrashPoint {
   std::size_t column = 0;
 };
 
+struct Cell {
+  BriefAnswer answer = {};            // of the search and the timed runs together
+  frequency::Estimate estimate = {};  // without runs if none were made
+};
+
 struct CrashGrid {
   scenario::Scenario scenario;  // A tool such as redis-cli is expanded into its steps.
   std::vector<CrashSpec> rows;
   std::vector<CrashPoint> points;      // Row by row. The operator cannot stop after its last step.
-  std::vector<BriefAnswer> cells;      // Indexed like `points`.
+  std::vector<Cell> cells;             // Indexed like `points`.
   std::vector<std::string> unchecked;  // The faults of the scenario that no cell has.
   std::vector<scenario::Assumption> assumptions;  // Those of the cells without a failure.
 
@@ -60,16 +66,26 @@ CrashGrid make_crash_grid(const CheckTarget& target, const std::optional<std::st
 // Returns the options of `check` that select the cell with this index in CrashGrid::cells.
 Variation make_cell_variation(const CrashGrid& grid, std::size_t cell);
 
+// Adds the timed runs to the answer of a search, unless `runs` asks for none.
+Cell make_cell(const CheckTarget& target, const BriefAnswer& searched, const SearchOptions& options,
+               const frequency::EstimateOptions& runs);
+
 // Checks each cell in turn, after calling `on_cell` with its index. The state limit applies to each
 // cell, and the budget to all. Once that is exhausted, the remaining cells become inconclusive,
 // except for the failures that an earlier call has found.
 void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
+                      const frequency::EstimateOptions& runs,
                       const std::function<void(std::size_t)>& on_cell);
 
 struct CellLabel {
-  const char* word;     // In upper case for a failure.
-  const char* meaning;  // A clause for the legend.
+  const char* word;                  // In upper case for a failure.
+  const char* meaning;               // A clause for the legend.
+  std::optional<double> share = {};  // Of the timed runs, 0..1; unset if they do not measure it.
+
+  std::string text() const;  // "KEYS 90 %", "LOST rare" or "pass"
 };
-CellLabel label_cell(const BriefAnswer& cell);
+CellLabel label_answer(const BriefAnswer& answer);
+// Returns the failures of the timed runs, worst first. Without any, returns the cell's answer.
+std::vector<CellLabel> label_cell(const Cell& cell);
 
 }  // namespace slotlab::crash_points

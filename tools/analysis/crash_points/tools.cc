@@ -77,13 +77,6 @@ void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string
 
 }  // namespace
 
-oper::ToolVersion select_tool_version(const std::string& dialect) {
-  if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
-  if (dialect.starts_with("valkey") || dialect.starts_with(protocol::kHandoverDialect))
-    return oper::ToolVersion::valkey_cli_8_0;  // the handover proposal extends Valkey 9
-  return oper::ToolVersion::redis_cli_7_0;
-}
-
 std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
                                                      const std::string& dialect) {
   if (!kToolScenarios.contains(name)) return std::nullopt;

@@ -16,9 +16,6 @@ namespace slotlab::crash_points {
 std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
                                                      const std::string& dialect);
 
-// Returns the modelled tool version that is closest to the one shipped with `dialect`.
-oper::ToolVersion select_tool_version(const std::string& dialect);
-
 // Returns the target's scenario with only its dialect, and without expectations. If the first
 // operator is a tool, it gets the steps that the tool executes in a fault-free run, and migrates
 // one key at a time. REQUIRES: `target` is a scenario. ERRORS: throws InputError if there is no

@@ -7,7 +7,7 @@
 
 #include "models/scenario/default_checks.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/crash_points/tools.h"
+#include "tools/analysis/check/variation.h"
 #include "tools/analysis/fuzz/server/sampling.h"
 
 namespace slotlab::fuzz {
@@ -135,7 +135,7 @@ scenario::OperatorSpec make_operator(const GeneratedScenario& generated, std::si
   if (!op.steps.empty()) return op;
   scenario::ToolSpec& tool = op.tool.emplace();
   tool.kind = procedure.kind == ProcedureKind::fix ? oper::ToolKind::fix : oper::ToolKind::reshard;
-  tool.version = crash_points::select_tool_version(generated.dialect);
+  tool.version = select_tool_version(generated.dialect);
   tool.slot.value = kTaggedSlots[procedure.slot_index].number;
   if (tool.kind == oper::ToolKind::reshard) {
     tool.from.value = procedure.from;

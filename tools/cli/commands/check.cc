@@ -18,6 +18,7 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
+#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/suite_report.h"
@@ -38,6 +39,7 @@ struct CheckOptions {
   ReportOptions report;
   bool quiet = false;
   bool verbose = false;
+  bool skips_frequency = false;
   bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
   ServerCheckOptions server_options;
   std::shared_ptr<ServerCheck> server;  // Made from `server_options`; may be null.
@@ -56,9 +58,41 @@ CheckTarget load_case(const CheckOptions& options, const std::optional<std::stri
   return target;
 }
 
-// The analyses that only the full report shows run only if `is_single`.
-CaseReport check_case(CheckOptions options, const SuiteCase& question, bool is_single) {
-  options.search.budget.stopwatch = {};  // The time limit applies per case.
+// How much of a case is shown: a suite has only verdicts, and a list of dialects one line for each.
+enum class Detail : std::uint8_t { verdict, line, full };
+
+// A scenario with its own properties asks for their verdicts, and gets timed runs only on request.
+// With --server, --seed and --stop-at select a run with random timing, and --against a difference.
+bool wants_timed_runs(const CheckOptions& options, const CheckTarget& target) {
+  const ServerCheckOptions& given = options.server_options;
+  if (!target.scenario || options.goal || options.skips_frequency) return false;
+  if (options.server && (given.seed || given.stop_at || given.against)) return false;
+  if (has_default_checks(target)) return true;
+  return target.scenario->timing != scenario::TimingSpec() || (given.runs && !options.server);
+}
+
+// Completes the report of the search. Its failure is printed first, since no run can change it.
+CaseReport add_timed_runs(CaseReport report, const CheckOptions& options, const CheckTarget& target,
+                          Detail detail, const AnalysisContext& context) {
+  const BriefAnswer searched = report.brief;
+  const bool has_failed = searched.answer == Answer::fail;
+  const bool is_shown = options.report.json || (detail != Detail::verdict && !options.quiet);
+  if (!wants_timed_runs(options, target) || (has_failed && !is_shown)) return report;
+  if (has_failed && detail == Detail::full && !options.report.json)
+    write_out(std::exchange(report.result->text, ""));
+  frequency::EstimateOptions timed{options.server_options.runs,
+                                   options.server_options.seed.value_or(1)};
+  if (options.server) timed.backend = options.server->make_backend();
+  const auto estimate = frequency::estimate_frequency(target, timed, options.search, context);
+  report = apply_estimate(std::move(report), estimate,
+                          frequency::combine_answers(searched, estimate, options.search.fail_on));
+  if (is_shown) report.result->text += "\n" + format_estimate(estimate, searched);
+  return report;
+}
+
+CaseReport check_case(CheckOptions options, const SuiteCase& question, Detail detail) {
+  const bool is_single = detail == Detail::full;  // Some analyses are only for the full report.
+  options.search.budget.stopwatch = {};           // The time limit applies per case.
   const auto file = question.file.empty() ? std::nullopt : std::optional(question.file);
   const bool is_varied = options.variation != Variation{};
   AnswerParts parts{.trace = options.trace.value_or(""),
@@ -95,20 +129,23 @@ CaseReport check_case(CheckOptions options, const SuiteCase& question, bool is_s
   if (prints_answer && reported && result.violations[*reported])
     parts.fixes = find_fixes(target, result, *reported, options.search);
   if (prints_answer) parts.comparison = compare_with_documented(target, result, options.search);
-  if (options.server)
-    return options.server->check_model(target, result, is_varied ? std::nullopt : file, parts,
-                                       context);
-  CaseReport report = make_case_report(target, result, parts);
-  report.result->text =
-      prints_answer ? format_answer(target, result, parts) : format_verdicts(target, result);
-  return report;
+  CaseReport report = options.server
+                          ? options.server->check_model(
+                                target, result, is_varied ? std::nullopt : file, parts, context)
+                          : make_case_report(target, result, parts);
+  if (!options.server) {
+    report.result->text =
+        prints_answer ? format_answer(target, result, parts) : format_verdicts(target, result);
+  }
+  progress.clear();
+  return add_timed_runs(std::move(report), options, target, detail, context);
 }
 
 // In a suite, an invalid file or an interrupt fails only its own case.
 CaseReport check_suite_case(const CheckOptions& options, const SuiteCase& question) try {
   if (Interrupt::flag())
     return make_unchecked_case(ExitStatus::inconclusive, "not checked: interrupted");
-  return check_case(options, question, /*is_single=*/false);
+  return check_case(options, question, Detail::verdict);
 } catch (const InputError& error) {
   return make_unchecked_case(ExitStatus::bad_input, error.what(), error.at().line);
 }
@@ -179,11 +216,10 @@ ExitStatus run_check(const CheckOptions& given) {
       throw InputError("--verbose: a list of dialects gives one line for each; name one dialect");
     std::vector<CaseReport> reports;
     for (const std::string& dialect : split_dialects(*options.dialect))
-      reports.emplace_back(check_case(options, {file, dialect}, /*is_single=*/false)).dialect =
-          dialect;
+      reports.emplace_back(check_case(options, {file, dialect}, Detail::line)).dialect = dialect;
     return write_report(make_dialects_report(reports), options.report);
   }
-  const CaseReport report = check_case(options, {file, options.dialect}, /*is_single=*/true);
+  const CaseReport report = check_case(options, {file, options.dialect}, Detail::full);
   if (options.trace && report.trace) save_run(*options.trace, *report.trace, report.logs);
   if (options.trace && !report.trace)
     write_err(fmt::format("slotlab: no counterexample; '{}' was not written\n", *options.trace));
@@ -199,6 +235,12 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_dialect(command, options.dialect,
               "Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
+  add_count(command, "--runs", options.server_options.runs, {.min = 1, .max = frequency::kMaxRuns},
+            "Number of timed runs that estimate how often damage occurs (default: 200, on a binary "
+            "20), and of the runs of a binary with random timing (default: 50)");
+  command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
+  add_count(command, "--seed", options.server_options.seed, {.min = 0},
+            "Seed of the first run (default: 1)");
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K "
             "times (default: as many as the budget allows)")
@@ -248,7 +290,7 @@ void add_check(Program& program) {
                .description = "Find out whether a migration can lose a slot or a key",
                .examples = "  slotlab check --crash B --between 4,5\n"
                            "  slotlab check --order 1,2,3,5,4,6 --out mine.yaml\n"
-                           "  slotlab check --masters 4 --slots 0-99\n"
+                           "  slotlab check --masters 4 --slots 0-99 --keys 100\n"
                            "  slotlab check epochs/collision\n"
                            "  slotlab check redirections/moved-ask-tryagain\n"
                            "  slotlab check --crash B --between 3,4 --server redis-server"},

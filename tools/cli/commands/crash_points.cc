@@ -20,6 +20,8 @@ namespace {
 
 struct CrashPointsOptions {
   SearchOptions search;
+  frequency::EstimateOptions timed;
+  bool compares_methods = false;
   std::optional<std::string> process;
   std::optional<crash_points::RepairKind> repair;
   std::optional<std::string> file;  // A scenario file or a redis-cli tool, such as "reshard".
@@ -69,6 +71,7 @@ std::optional<std::string> make_check_command(const CrashPointsOptions& options,
   add("--masters", options.variation.masters);
   add("--replicas", options.variation.replicas);
   add("--slots", options.variation.slots);
+  add("--keys", options.variation.keys);
   add("--delays", options.search.max_delays);
   return text + (options.variation.atomic ? " --atomic" : "");
 }
@@ -93,22 +96,35 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
 }
 
 // On a terminal, first fills the table without delays, and then refines it in place.
-void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& search) {
-  if (!ProgressLine().is_active()) return check_crash_grid(grid, search, [](std::size_t) {});
-  const auto check_all = [&](const SearchOptions& options, const char* activity) {
-    check_crash_grid(grid, options, [&](std::size_t cell) {
+void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& search,
+                         const frequency::EstimateOptions& timed) {
+  if (!ProgressLine().is_active()) return check_crash_grid(grid, search, timed, [](std::size_t) {});
+  const auto check_all = [&](const SearchOptions& options, const frequency::EstimateOptions& runs,
+                             const char* activity) {
+    check_crash_grid(grid, options, runs, [&](std::size_t cell) {
       write_status_block(fmt::format("  {}: cell {} of {}. Ctrl-C ends the search.\n\n{}", activity,
                                      cell + 1, grid.cells.size(), format_crash_grid(grid)));
     });
   };
   SearchOptions first = search;
   first.max_delays = 0;
-  check_all(first, "Searching without delays");
-  if (search.max_delays != 0u) check_all(search, "Refining with delays");
+  if (search.max_delays != 0u) check_all(first, {.runs = 0}, "Searching without delays");
+  check_all(search, timed, "Searching, and making timed runs");
   write_status_block("");
 }
 
+ExitStatus run_methods(const CrashPointsOptions& options) {
+  constexpr std::uint16_t kKeys = 100;
+  SearchOptions search = options.search;
+  if (!search.max_delays) search.max_delays = 1;
+  const Interrupt interrupt;
+  const auto rows = crash_points::compare_methods(options.variation.keys.value_or(kKeys), search,
+                                                  options.timed, ProgressLine().make_context());
+  return write_report(make_methods_report(rows), {.json = options.json});
+}
+
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
+  if (options.compares_methods) return run_methods(options);
   const CheckTarget loaded = load_file_or_tool(options);
   // Drops the expectations, and replaces a tool with the steps of its fault-free run.
   scenario::Scenario procedure = crash_points::make_procedure_scenario(loaded);
@@ -127,7 +143,7 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
     report = make_order_report(target, analysis);
   } else {
     crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
-    check_and_draw_grid(grid, search);
+    check_and_draw_grid(grid, search, options.timed);
     report = make_grid_report(
         target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
   }
@@ -157,12 +173,26 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K times")
       ->type_name("K");
+  add_count(command, "--runs", options.timed.runs, {.min = 1, .max = frequency::kMaxRuns},
+            "Number of timed runs for the frequency in each cell (default: 200)")
+      ->excludes(permute);
+  command
+      .add_flag_callback(
+          "--no-frequency", [&options] { options.timed.runs = 0; }, "Make no timed runs")
+      ->excludes("--runs");
   add_dialect(command, options.dialect);
   command
       .add_flag("--verbose", options.verbose, "Also list the steps, and the outcome of each cell")
       ->excludes(permute);
   add_json(command, options.json);
   add_scenario_options(command, options.variation, options.out);
+  command
+      .add_flag("--methods", options.compares_methods,
+                "Instead rank the ways to move a slot, by what a crash at any time does (default: "
+                "--keys 100 --delays 1)")
+      ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--verbose",
+                 "--order", "--masters", "--replicas", "--slots", "--atomic", "--out",
+                 "--no-frequency");
   move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
@@ -176,6 +206,7 @@ void add_crash_points(Program& program) {
        .group = kExploreGroup,
        .description = "Show what each failure does at each step",
        .examples = "  slotlab crash-points\n"
+                   "  slotlab crash-points --methods\n"
                    "  slotlab crash-points reshard --process operator --repair fix\n"
                    "  slotlab crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'"},
       declare_crash_points_options, run_crash_points);

@@ -6,6 +6,7 @@
 #include "sim/base/ranges.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/frequency/server_backend.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/report/compare_report.h"
@@ -46,6 +47,10 @@ class BinaryCheck final : public ServerCheck {
   const std::string& measure_dialect() override {
     if (!measured_) measured_ = replay::measure_dialect(binaries().at(""), &Interrupt::flag());
     return measured_->name;
+  }
+
+  frequency::Backend make_backend() const override {
+    return frequency::make_server_backend(options_.campaign.binaries, &Interrupt::flag());
   }
 
   bool skips_search(const std::string& path) const override {
@@ -135,17 +140,12 @@ void add_server_check(CLI::App& command, ServerCheckOptions& options) {
   auto* server = add_server(command, options.servers,
                             "Also test this binary: replay the model's counterexample, and run the "
                             "scenario with random timing");
-  add_count(command, "--runs", options.runs, {.min = 1, .max = 1'000'000'000'000},
-            "Number of runs with random timing; the first failure ends them (default: 50)")
-      ->needs(server);
-  add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first of them (default: 1)")
-      ->needs(server);
   add_against(command, options.against)->needs(server);
   add_count(command, "--stop-at", options.stop_at, {.min = 1, .max = UINT32_MAX},
             "Pause the replay, or the run of --runs 1, before event N, and print the commands that "
             "attach gdb")
       ->needs(server);
-  move_to_group(command, "Server binaries", {"--server", "--runs", "--seed", "--against"});
+  move_to_group(command, "Server binaries", {"--server", "--against"});
 }
 
 std::shared_ptr<ServerCheck> make_server_check(const ServerCheckOptions& options,

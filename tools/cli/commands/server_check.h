@@ -8,15 +8,16 @@
 #include <string>
 #include <vector>
 
+#include "tools/analysis/frequency/ordinary_run.h"
 #include "tools/cli/report/suite_report.h"
 
 namespace slotlab::cli {
 
 struct ServerCheckOptions {
-  std::vector<std::string> servers;    // [NAME=]PATH
-  std::optional<std::string> against;  // An older binary; its failures are not reported.
-  std::optional<std::uint64_t> runs, seed;
-  std::optional<std::size_t> stop_at;  // 1-based number of an event.
+  std::vector<std::string> servers;         // [NAME=]PATH
+  std::optional<std::string> against;       // An older binary; its failures are not reported.
+  std::optional<std::uint64_t> runs, seed;  // Of the timed runs, also those on the model.
+  std::optional<std::size_t> stop_at;       // 1-based number of an event.
 };
 
 // ERRORS: the functions throw InputError for an input that cannot run on the binary.
@@ -25,6 +26,7 @@ class ServerCheck {
   virtual ~ServerCheck() = default;
   // Tests which rules the binary has. The first call takes a few seconds.
   virtual const std::string& measure_dialect() = 0;
+  virtual frequency::Backend make_backend() const = 0;  // for the timed runs
   // Whether the file is a trace, or a scenario that only binaries can run.
   virtual bool skips_search(const std::string& path) const = 0;
   virtual CaseReport check_file(const std::string& path, const AnswerParts& parts,

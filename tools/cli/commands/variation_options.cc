@@ -60,9 +60,11 @@ void add_scenario_options(CLI::App& command, Variation& variation,
             "The slots to move, such as 0-99 (default: 7)");
   command.add_flag("--atomic", variation.atomic,
                    "Use atomic migration: step 1 starts it, and step 2 waits for its end");
+  add_count(command, "--keys", variation.keys, {.min = 1, .max = scenario::kMaxKeysPerSlot},
+            "Keys per slot, of which the search uses a few (default: 3)");
   add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
   move_to_group(command, "Cluster and procedure",
-                {"--order", "--masters", "--replicas", "--slots", "--atomic", "--out"});
+                {"--order", "--masters", "--replicas", "--slots", "--keys", "--atomic", "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

@@ -11,7 +11,7 @@ namespace slotlab::cli {
 
 // Adds --crash, --restart, --pause, --partition, --abort and --between.
 void add_fault_options(CLI::App& command, Variation& variation);
-// Adds --order, --masters, --replicas, --slots, --atomic and --out.
+// Adds --order, --masters, --replicas, --slots, --keys, --atomic and --out.
 void add_scenario_options(CLI::App& command, Variation& variation, std::optional<std::string>& out);
 
 // Writes the target's scenario to `out`, if that is set, with the bound of --delays.

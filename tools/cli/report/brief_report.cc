@@ -64,11 +64,14 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
     const BriefAnswer& brief = answers.emplace_back(each.brief);
     report.details["dialects"].push_back(
         add_brief_answer(brief, {{"dialect", each.dialect}}, report));
+    report.details["dialects"].back()["timed_runs"] =
+        each.result->details.value("timed_runs", Json());
     merge_assumptions(each.result->assumptions, report.assumptions);
     std::string text = describe_answer(brief);
     if (brief.answer == Answer::fail && brief.violation)
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
+    if (!each.frequency.empty()) text += "; " + each.frequency;
     lines.push_back({colour_answer(brief, answer_name(brief.answer)), each.dialect, text});
   }
   const std::size_t worst = find_worst_answer(answers);

@@ -4,11 +4,16 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/frequency/interval.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/wrap.h"
@@ -16,21 +21,34 @@
 namespace slotlab::cli {
 namespace {
 
+using crash_points::Cell;
+using crash_points::CellLabel;
 using crash_points::CrashGrid;
 
-constexpr std::size_t kGridWidth = 100, kCellWidth = 8, kCellGap = 2;
+constexpr std::size_t kGridWidth = 100, kCellWidth = 5, kCellGap = 2;
 
 // A terminal shows the grid during the search. An inconclusive cell without a reason is yet to run.
-bool is_pending_cell(const BriefAnswer& cell) {
-  return cell.answer == Answer::inconclusive && cell.unchecked.empty();
+bool is_pending_cell(const Cell& cell) {
+  return cell.answer.answer == Answer::inconclusive && cell.answer.unchecked.empty();
 }
 
-std::string format_grid_cell(const BriefAnswer& cell) {
+std::string format_grid_cell(const Cell& cell) {
   if (is_pending_cell(cell)) return {};
-  std::string text = crash_points::label_cell(cell).word;
-  if (cell.delays && cell.status != Status::inconclusive)
-    text += fmt::format(" {}{}", *cell.delays, cell.may_need_more ? "+" : "");
-  return colour_answer(cell, text);
+  return colour_answer(cell.answer, join(map_to_vector(label_cell(cell), &CellLabel::text), ", "));
+}
+
+// Returns the share of each step in the time of the procedure, or nothing without timed runs.
+std::vector<std::string> format_step_shares(const CrashGrid& grid) {
+  const Cell* const timed =
+      find_first_if(grid.cells, [](const Cell& cell) { return cell.estimate.runs > 0; });
+  if (timed == nullptr) return {};
+  std::vector<sim::Duration> lengths = timed->estimate.step_lengths;
+  lengths.resize(grid.steps().size());  // The timed runs may move further slots.
+  const auto total = std::accumulate(lengths.begin(), lengths.end(), sim::Duration{});
+  return map_to_vector(lengths, [&](sim::Duration length) {
+    return frequency::format_percentage(static_cast<double>(length.us) /
+                                        static_cast<double>(std::max<std::uint64_t>(total.us, 1)));
+  });
 }
 
 std::string format_crash(const crash_points::CrashSpec& crash) {
@@ -43,49 +61,84 @@ std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
   TableRow headings = {"before or during step"};
   std::vector<TableRow> rows;
   for (const crash_points::CrashSpec& crash : grid.rows) rows.push_back({format_crash(crash)});
+  const std::vector<std::string> shares = format_step_shares(grid);
+  if (!shares.empty()) rows.push_back({"share of the time"});
   std::size_t width = kCellGap + headings[0].size();
   for (const TableRow& row : rows) width = std::max(width, kCellGap + row[0].size());
   const std::size_t first_column = column, last_column = grid.points.back().column;
   for (; column <= last_column; ++column) {
     const bool is_step = column < grid.steps().size();
     const std::string label = is_step ? grid.steps()[column].label.value : "after";
-    const std::string heading = fmt::format("{:<{}}", label, kCellWidth);
-    width += kCellGap + heading.size();
-    if (width > kGridWidth && column > first_column) break;
-    headings.push_back(heading);
-    for (TableRow& row : rows) row.emplace_back("-");  // Stays if the grid has no such cell.
+    std::vector<std::string> texts(rows.size(), "-");  // Stays if the grid has no such cell.
+    if (column < shares.size()) texts.back() = shares[column];
     for (std::size_t i = 0; i < grid.cells.size(); ++i) {
       const crash_points::CrashPoint point = grid.points[i];
-      if (point.column == column) rows[point.row].back() = format_grid_cell(grid.cells[i]);
+      if (point.column == column) texts[point.row] = format_grid_cell(grid.cells[i]);
     }
+    std::size_t cell_width = std::max(kCellWidth, label.size());
+    for (const auto& text : texts) cell_width = std::max(cell_width, strip_colours(text).size());
+    width += kCellGap + cell_width;
+    if (width > kGridWidth && column > first_column) break;
+    headings.push_back(fmt::format("{:<{}}", label, cell_width));
+    for (std::size_t row = 0; row < rows.size(); ++row) rows[row].push_back(texts[row]);
   }
   rows.insert(rows.begin(), headings);
   const std::string table = format_table(rows, kCellGap);
   return column > last_column ? table : table + "\n" + format_grid_tables(grid, column);
 }
 
-std::string format_grid_legend(const CrashGrid& grid) {
+// Explains the words in `cells`, and their frequencies.
+std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
   std::map<std::string, std::string> meanings;
-  bool has_numbers = false;
-  for (const BriefAnswer& cell : grid.cells) {
+  std::uint64_t runs = 0;
+  bool has_percentage = false, has_rare = false;
+  for (const Cell& cell : cells) {
     if (is_pending_cell(cell)) continue;
-    const crash_points::CellLabel label = crash_points::label_cell(cell);
-    meanings[label.word] = label.meaning;
-    if (cell.delays) has_numbers = true;
+    for (const CellLabel& label : label_cell(cell)) {
+      meanings[label.word] = label.meaning;
+      if (!label.share) continue;
+      (*label.share == 0 ? has_rare : has_percentage) = true;
+      runs = runs == 0 ? cell.estimate.runs : std::min(runs, cell.estimate.runs);
+    }
   }
   std::vector<TableRow> lines;
   for (const auto& [word, meaning] : meanings) lines.push_back({word, meaning});
-  if (has_numbers) {
-    lines.push_back(
-        {"0, 1, 2+",
-         "the delays that a failure needs, or else up to which all runs were searched"});
-    lines.push_back({"", explain_delay_bound(1)});
+  if (has_percentage) {
+    lines.push_back({"%", fmt::format("of {} with the fault at a random instant",
+                                      format_count(runs, "timed run"))});
   }
+  if (has_rare) {
+    const double bound = frequency::compute_interval(0, runs).high;
+    lines.push_back(
+        {"rare",
+         fmt::format("possible, but needs unusual timing: in none of {}, so less than {}",
+                     format_count(runs, "timed run"), frequency::format_percentage(bound))});
+  }
+  return lines;
+}
+
+std::string format_grid_legend(const CrashGrid& grid) {
+  std::vector<TableRow> lines = list_meanings(grid.cells);
   if (scenario::has_default_checks(grid.scenario)) {
     lines.push_back(
         {"A fault that stops the procedure can leave the slot open. That alone is no failure."});
   }
   return format_table(lines, kCellGap);
+}
+
+Json cell_to_json(const Cell& cell, Json question, Report& report) {
+  question["label"] = crash_points::label_answer(cell.answer).word;
+  Json json = add_brief_answer(cell.answer, question, report);
+  json["timed_runs"] = cell.estimate.runs > 0 ? estimate_to_json(cell.estimate) : Json();
+  return json;
+}
+
+// Adds the time per slot: "KEYS 58 % (13 ms)".
+std::string format_method_cell(const Cell& cell) {
+  double share = 0;
+  for (const CellLabel& label : label_cell(cell)) share += label.share.value_or(0);
+  return format_grid_cell(cell) +
+         (share == 0 ? "" : " (" + format_time(cell.estimate.scale_window(share)) + ")");
 }
 
 // Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
@@ -109,7 +162,7 @@ std::string format_grid_details(const CrashGrid& grid) {
     steps.push_back({step.label.value, format_procedure_step(step)});
   }
   for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    const BriefAnswer& cell = grid.cells[i];
+    const BriefAnswer& cell = grid.cells[i].answer;
     cells.push_back(
         {format_cell_options(grid, i), answer_name(cell.answer), describe_answer(cell)});
   }
@@ -131,22 +184,50 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   for (std::size_t i = 0; i < grid.cells.size(); ++i) {
     const Json question = {{"process", grid.row_of(i).process},
                            {"failure", crash_kind_name(grid.row_of(i).kind)},
-                           {"between", *make_cell_variation(grid, i).between},
-                           {"label", crash_points::label_cell(grid.cells[i]).word}};
-    report.details["cells"].push_back(add_brief_answer(grid.cells[i], question, report));
+                           {"between", *make_cell_variation(grid, i).between}};
+    report.details["cells"].push_back(cell_to_json(grid.cells[i], question, report));
   }
   std::string scope = format_dialect(target.dialect);
   if (options.max_delays) scope += ", at most " + format_count(*options.max_delays, "delay");
-  conclude_answers(grid.cells, "case", "of one fault at one step (" + scope + ")", report);
+  const std::vector<BriefAnswer> answers = map_to_vector(grid.cells, &Cell::answer);
+  conclude_answers(answers, "case", "of one fault at one step (" + scope + ")", report);
   report.text += "\n" + format_crash_grid(grid) + "\n";
   if (options.verbose) report.text += format_grid_details(grid);
   report.text += wrap_text("Scenario:   ", target.title) + format_assumptions(grid.assumptions);
-  const std::size_t worst = find_worst_answer(grid.cells);
-  if (grid.cells[worst].answer == Answer::pass) return report;
+  if (const frequency::Estimate& timed = grid.cells.back().estimate; timed.runs > 0)
+    report.text += wrap_text("Timing:     ", describe_conditions(timed));
+  const std::size_t worst = find_worst_answer(answers);
+  if (answers[worst].answer == Answer::pass) return report;
   report.text += fmt::format(
       "Details:    {} {}\n",
       options.check_command.value_or("add --out mine.yaml, then: slotlab check mine.yaml"),
       format_cell_options(grid, worst));
+  return report;
+}
+
+Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
+  Report report{.format = "slotlab-methods/1"};
+  std::vector<TableRow> table = {
+      {"safest first", "", "takes", "source crashes", "destination crashes"}};
+  std::vector<Cell> cells;
+  for (const auto& [method, dialect, own] : rows) {
+    table.push_back({method, format_dialect(dialect), format_time(own[0].estimate.window),
+                     format_method_cell(own[0]), format_method_cell(own[1])});
+    for (const Cell& cell : own) {
+      const char* const role = &cell == &own[0] ? "source" : "destination";
+      report.details["cells"].push_back(
+          cell_to_json(cell, {{"method", method}, {"dialect", dialect}, {"role", role}}, report));
+      cells.push_back(cell);
+    }
+  }
+  const std::size_t keys = frequency::count_keys_per_slot(cells.front().estimate.scenario);
+  conclude_answers(
+      map_to_vector(cells, &Cell::answer), "case",
+      fmt::format("of a permanent crash while a slot with {} moves", format_count(keys, "key")),
+      report);
+  std::vector<TableRow> legend = list_meanings(cells);
+  legend.push_back({"( )", "the time per slot during which a crash does that"});
+  report.text += "\n" + format_table(table, kCellGap) + "\n" + format_table(legend, kCellGap);
   return report;
 }
 

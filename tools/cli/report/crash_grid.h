@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/analysis/crash_points/crash_analysis.h"
+#include "tools/analysis/crash_points/methods.h"
 #include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
@@ -22,5 +22,8 @@ struct GridReportOptions {
 // Returns the text, and a "slotlab-crash-points/2" object.
 Report make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
                         const GridReportOptions& options);
+
+// Returns the table of --methods, and a "slotlab-methods/1" object.
+Report make_methods_report(const std::vector<crash_points::MethodRow>& rows);
 
 }  // namespace slotlab::cli

@@ -239,6 +239,11 @@ CaseReport make_server_report(const ServerAnswer& answer) {
   merge_assumptions(of_model.assumptions, worded.assumptions);
   report.result = {kCheckFormat,       result.status(), worded.findings, worded.unchecked,
                    worded.assumptions, details,         worded.text};
+  report.brief = {result.status() == Status::failed ? Answer::fail : Answer::no_failure_found,
+                  result.status()};
+  if (const BriefAnswer model = answer.model ? make_brief_answer(*answer.model) : BriefAnswer{};
+      model.answer != Answer::fail || result.find_failure())
+    report.brief.violation = model.violation;
   report.statistics = format_count(result.replays.size(), "replay") + ", " +
                       format_count(result.runs ? result.runs->runs : 0, "random run");
   if (report.status == ExitStatus::success) report.note = strip_colours(worded.text);

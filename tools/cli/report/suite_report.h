@@ -19,6 +19,7 @@ struct CaseReport : TestReportCase {
   std::string statistics = {};           // State count and time; empty if no search ran.
   std::optional<Report> result = {};     // Unset if no search ran. Its text is for a single case.
   BriefAnswer brief = {};                // For a list of dialects.
+  std::string frequency = {};            // Likewise; empty without timed runs.
   std::optional<sim::Trace> trace = {};  // Of the run that is shown.
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };

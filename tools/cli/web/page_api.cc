@@ -4,6 +4,7 @@
 
 #include "models/scenario/build.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -21,6 +22,7 @@ constexpr std::size_t kHintEvents = 12'000;
 // The limit on frames per line. Further events are omitted unless they answer a command; the
 // entry's "cluster" still has the final state.
 constexpr std::size_t kMaxFrames = 100;
+constexpr std::uint64_t kCellRuns = 20;  // The timed runs of one cell of the crash map.
 
 using PageLines = std::vector<std::string>;
 
@@ -123,13 +125,17 @@ Json answer_crashes(const Json& request) {
 
   const std::optional<std::size_t> violated = find_reported_property(result);
   const sim::Trace trace = violated ? make_trace(target, result, *violated) : sim::Trace{};
-  const BriefAnswer brief = make_brief_answer(result);
-  const crash_points::CellLabel label = crash_points::label_cell(brief);
+  const crash_points::Cell answer =
+      crash_points::make_cell(target, make_brief_answer(result), options, {.runs = kCellRuns});
+  const BriefAnswer& brief = answer.answer;
+  const std::vector<crash_points::CellLabel> labels = crash_points::label_cell(answer);
   return {{"kind", crash_kind_name(kind)},
           {"last", cell + 1 == grid.cells.size()},
           {"answer", answer_name(brief.answer)},
-          {"label", label.word},
-          {"meaning", label.meaning},
+          {"label", join(map_to_vector(labels, &crash_points::CellLabel::text), ", ")},
+          {"meaning", labels.front().meaning},
+          {"share", value_or_null(labels.front().share)},
+          {"runs", answer.estimate.runs},
           {"delays", value_or_null(brief.delays)},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};

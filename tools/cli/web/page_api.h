@@ -18,8 +18,8 @@
 //   procedure  model-checks the procedure "text" for the level; {"status", "reason", "extent",
 //              "scenario", "lines"}
 //   crashes    checks the "cell" with this number in the crash map of "process" and the procedure
-//              "text"; {"kind", "last", "answer", "label", "meaning", "delays", "scenario",
-//              "lines"}
+//              "text"; {"kind", "last", "answer", "label", "meaning", "share", "runs", "delays",
+//              "scenario", "lines"}
 //
 // An entry has the "line", its visible events as "frames", the resulting "cluster" and the level's
 // "progress". A request that fails returns {"error": {"text", "line", "column"}}.

@@ -113,7 +113,7 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
 
 SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                    const ClusterOptions& options)
-    : observer_(options.observer), events_(std::make_shared<std::vector<ClientEvent>>()) {
+    : options_(options), events_(std::make_shared<std::vector<ClientEvent>>()) {
   scenario::CompiledScenario compiled =
       compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_),
                       [this] { return driver_ ? driver_->now() : sim::Instant{}; });
@@ -121,12 +121,15 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
   // The extra actor of compile_cluster() comes last.
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
   world_ = std::make_unique<sim::World>(std::move(compiled.system));
-  driver_ = std::make_unique<sim::TimedDriver>(
-      *world_, sim::TimedOptions{.seed = options.seed,
-                                 .latency_min = sim::microseconds(100),
-                                 .latency_max = sim::milliseconds(1),
-                                 .max_events = UINT64_MAX,
-                                 .auto_recover = false});
+  std::vector<sim::PlannedEvent> plan;  // An event that is never due keeps the clock running.
+  if (options.keeps_time) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
+  driver_ = std::make_unique<sim::TimedDriver>(*world_,
+                                               sim::TimedOptions{.seed = options.seed,
+                                                                 .latency_min = options.latency.min,
+                                                                 .latency_max = options.latency.max,
+                                                                 .max_events = UINT64_MAX,
+                                                                 .auto_recover = false,
+                                                                 .plan = plan});
   for (const sim::ActorId actor : nodes())
     endpoints_.push_back(roles_->directory[get_node(*world_, actor).me()]);
   if (options.settle) wait_until_stable(kStartupTimeout);
@@ -212,7 +215,7 @@ bool SimulatedCluster::is_partitioned(const std::string& node) const {
 }
 
 bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
-  sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
+  sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = options_.observer};
   report_role_changes();
   if (until || listener_ != nullptr) {
     record.until = [&](const sim::World&) {  // runs after every event
@@ -243,6 +246,12 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
   report_role_changes();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
+  const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
+  if (is_killed && options_.delivers_after_crash) {  // It stops now, and its links drain.
+    const sim::Fault stop{.kind = sim::FaultKind::pause, .actor = fault.actor};
+    if (const auto pause = sim::find_action(*world_, stop)) driver_->take(*pause);
+    advance(options_.latency.max);
+  }
   driver_->take(*action);
   if (fault.kind != sim::FaultKind::crash) return;
   if (fault.recovery) {

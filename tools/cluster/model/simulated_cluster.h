@@ -31,6 +31,10 @@ struct ClusterOptions {
   sim::StepObserver observer = {};  // optional; called for each event while time advances
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
   std::optional<std::uint64_t> unix_time_ms = {};
+  scenario::TimeRange latency = {sim::microseconds(100), sim::milliseconds(1)};  // between nodes
+  // As after SIGKILL, the messages that a node has sent before its crash still arrive.
+  bool delivers_after_crash = false;
+  bool keeps_time = false;  // otherwise the clock stops while no node has a timer or a message
 };
 
 // A reply, push message or connection failure delivered to an external client.
@@ -108,7 +112,7 @@ class SimulatedCluster final : public Cluster {
   void report_role_changes();  // tells the listener of each since the last call
 
   std::vector<Endpoint> endpoints_;
-  sim::StepObserver observer_;
+  const ClusterOptions options_;
   ClusterListener* listener_ = nullptr;
   std::vector<bool> is_replica_;     // of each node, as last reported
   properties::ActorRolesPtr roles_;  // which actors are nodes and operators; the nodes' addresses

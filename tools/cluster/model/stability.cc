@@ -85,7 +85,7 @@ bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
       if (view != views[actor]) last_change = step.at;
       views[actor] = std::move(view);
     }
-    if (observer_) observer_(*world_, step);
+    if (options_.observer) options_.observer(*world_, step);
   };
   record.until = [&](const sim::World&) { return is_stable_at(last_event); };
   const sim::RunResult run = driver_->run(limit, record);

@@ -121,7 +121,9 @@ void History::record_command(const std::string& node, const protocol::Args& args
   // The command may remove keys, so the risks must be brought up to date before it executes.
   const bool may_have_risks = failovers_.is_stale(node) || risks_.was_any_added();
   // MIGRATE blocks the server. If it crashes in that time, on_fault() cannot read its keys.
-  if (may_have_risks || command == "MIGRATE") update_from(node, keys());
+  // A model node, which answers no query, can be read at any time.
+  const bool will_block = command == "MIGRATE" && cluster_.query(node, {"PING"});
+  if (may_have_risks || will_block) update_from(node, keys());
   recheck_risks();
 }
 

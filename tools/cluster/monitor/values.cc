@@ -167,6 +167,9 @@ Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnaps
       result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
     }
     read_key(key, reader, members, is_final, result);
+    const bool is_damaged =
+        !result.violations.empty() && result.violations.back().severity == sim::Severity::permanent;
+    if (is_damaged && !reads_past_damage) break;
   }
   return result;
 }

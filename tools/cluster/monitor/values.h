@@ -79,6 +79,7 @@ class Values {
   // By key, the first wrong value that was seen during the run, and that a later write may hide.
   std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
+  bool reads_past_damage = true;       // false: read_all() ends at the first permanent violation
 
  private:
   void read_key(const std::string& key, RoutingClient& reader,

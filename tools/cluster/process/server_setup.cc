@@ -10,31 +10,23 @@
 #include "models/scenario/build.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/text.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::cluster {
 namespace {
 
 const char* format_yes_no(bool value) { return value ? "yes" : "no"; }
 
-bool assigns_all_slots(const scenario::Scenario& scenario) {
-  std::size_t count = scenario::anchor_slots(scenario).size();  // one per node with `anchor`
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const auto& range : node.slots) count += range.value.last + 1U - range.value.first;
-  }
-  return count == protocol::kSlots;
-}
-
 ServerConfig make_server_config(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                                 ServerConfig overrides) {
   const scenario::ServerSpec& spec = scenario.servers;
-  // A scenario may assign only a few slots. Requiring full coverage would keep its cluster down.
-  ServerConfig config = {{"cluster-node-timeout", std::to_string(spec.node_timeout_ms)},
-                         {"cluster-require-full-coverage",
-                          format_yes_no(spec.require_full_coverage && assigns_all_slots(scenario))},
-                         {"appendonly", format_yes_no(spec.persist_keys)},
-                         {"appendfsync", "always"},
-                         {"save", ""},
-                         {"repl-diskless-sync-delay", "0"}};
+  ServerConfig config = {
+      {"cluster-node-timeout", std::to_string(spec.node_timeout_ms)},
+      {"cluster-require-full-coverage", format_yes_no(needs_full_coverage(scenario))},
+      {"appendonly", format_yes_no(spec.persist_keys)},
+      {"appendfsync", "always"},
+      {"save", ""},
+      {"repl-diskless-sync-delay", "0"}};
   // Older versions lack the following directives, so each is set only if it is not the default.
   if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";
   if (spec.reads_when_down) config["cluster-allow-reads-when-down"] = "yes";

@@ -1,8 +1,10 @@
-// Runs the model's operators and clients against server binaries, with random pauses between steps.
+// Runs the model's operators and clients against a cluster. The pauses between their steps are
+// random, or with RunRequest::ordinary, the times that the nodes need for their commands.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "tools/analysis/fuzz/server/run_context.h"
@@ -18,6 +20,11 @@ class ActorGroup final : private cluster::ActorHost {
     std::uint32_t phase = 0;                                  // its last position in its plan
     std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
     unsigned replies_to_drop = 0;      // injected fault: the actor misses this many replies
+    // For ordinary timing. An actor that only repeats itself is polling or retrying.
+    std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
+    sim::Instant last_new_command = {};
+    unsigned repeated_steps = 0;                            // since then
+    sim::Instant command_arrival = {}, reply_arrival = {};  // of the last one
   };
   using Members = std::map<sim::ActorId, Member>;
 
@@ -39,6 +46,12 @@ class ActorGroup final : private cluster::ActorHost {
   void send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
                     cluster::ReplyHandler on_reply) override;
   bool is_reachable(sim::ActorId id, sim::ActorId node) const override;
+
+  sim::Duration sample_random_pause(Member& member);
+  sim::Duration sample_ordinary_pause(Member& member);
+  // Runs `task` at once if the cluster has its own latency. Otherwise delays it, but not to before
+  // `last_arrival`, so that pipelined commands and their replies stay in order.
+  void add_latency(sim::Instant& last_arrival, std::function<void()> task);
 
   RunContext& context_;
   Members members_;

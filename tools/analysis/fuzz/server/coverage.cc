@@ -24,7 +24,7 @@ std::optional<Goal> find_effect_goal(const oper::Step& step) {
   return Goal{Goal::nodes_joined, step.label.value};
 }
 
-bool has_joined_nodes(const RunContext& context, const oper::Step& step) {
+bool has_joined_nodes(const ServerContext& context, const oper::Step& step) {
   const protocol::Args args = context.binding.resolve(step.send->args);
   return is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) &&
          context.timeline.has_met(step.to.value, args);
@@ -154,7 +154,7 @@ std::string find_gap_of_file(const CampaignOptions& options, const CampaignResul
 
 }  // namespace
 
-void record_operator_results(RunContext& context, const ActorGroup& actors) {
+void record_operator_results(ServerContext& context, const ActorGroup& actors) {
   for (const sim::ActorId id : context.compiled.roles->operators) {
     const auto& actor = dynamic_cast<const oper::Operator&>(actors.actor(id));
     const std::string& name = context.compiled.system->name(id);

@@ -4,11 +4,12 @@
 
 #include "tools/analysis/fuzz/server/actor_group.h"
 #include "tools/analysis/fuzz/server/campaign.h"
+#include "tools/analysis/fuzz/server/server_context.h"
 
 namespace slotlab::fuzz::server {
 
 // At the end of a run, records the goals that the operators have achieved, and their errors.
-void record_operator_results(RunContext& context, const ActorGroup& actors);
+void record_operator_results(ServerContext& context, const ActorGroup& actors);
 // Returns why a campaign has tested too little to pass, such as "no run completed step 3", or "".
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result);
 

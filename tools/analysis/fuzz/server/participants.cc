@@ -108,16 +108,6 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
   if (roles_.clients != sim::kNoActor) remember_valid_values();
 }
 
-// Returns the slots that some member has ever seen with an owner.
-cluster::SlotRanges RunParticipants::list_assigned_slots(const ClusterSnapshot& members) const {
-  protocol::SlotRanges never_owned = protocol::kEverySlot;
-  for (const Timeline::Node& node : context_.timeline.nodes()) {
-    if (never_owned.empty() || !cluster::is_member(node.name, members)) continue;
-    never_owned = intersect_ranges(never_owned, node.never_owned);
-  }
-  return subtract_ranges(protocol::kEverySlot, never_owned);
-}
-
 // A master's anchor is a slot that only gives it a vote. It needs no owner once the master is lost.
 bool RunParticipants::is_anchor_of_lost_master(protocol::SlotClass slot,
                                                const ClusterSnapshot& members) const {
@@ -129,7 +119,7 @@ bool RunParticipants::is_anchor_of_lost_master(protocol::SlotClass slot,
 
 // Returns the slots that must have an owner: those that the scenario names or the run has assigned.
 cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) const {
-  const protocol::SlotRanges assigned = list_assigned_slots(members);
+  const protocol::SlotRanges assigned = context_.list_assigned_slots(members);
   // If a run creates the cluster but assigns only some slots, cluster-require-full-coverage keeps
   // it down. All slots are then required, so that the missing ones are reported as the cause.
   const bool has_created_cluster = roles_.slots.count() == 0 && !assigned.empty();

@@ -40,7 +40,6 @@ class RunParticipants final : public cluster::Participants {
   bool delays_messages() const override;  // whether an active fault can hold up gossip
 
  private:
-  cluster::SlotRanges list_assigned_slots(const properties::ClusterSnapshot& members) const;
   bool is_anchor_of_lost_master(protocol::SlotClass slot,
                                 const properties::ClusterSnapshot& members) const;
   std::optional<properties::Violation> find_actor_violation(std::string_view property) const;

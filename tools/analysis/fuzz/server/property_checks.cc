@@ -109,6 +109,7 @@ void sample_sometimes_properties(RunContext& context) {
 std::vector<Violation> sample_invariants(RunContext& context) {
   // A snapshot is costly. Unless a transient violation is a failure, one seed of each group
   // samples.
+  if (context.request.ordinary) return {};  // Such a run counts only lasting damage.
   const bool is_sampled_seed = context.request.seed % kSeedsPerGroup == 1;
   const auto is_strict = [&](const std::string& check) {
     return context.select_fail_on(check) == sim::Severity::transient;

@@ -19,13 +19,6 @@ std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   return count;
 }
 
-sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
-  sim::Window window = scenario::make_window(scenario, spec, sim::kNoActor);
-  const std::size_t steps = scenario.get_operator(spec.operator_name).steps.size();
-  if (!spec.before) window.last = static_cast<std::uint32_t>(steps);
-  return window;
-}
-
 std::vector<std::string> list_targets(const scenario::Scenario& scenario,
                                       const scenario::FaultSpec& rule) {
   std::vector<std::string> names = map_to_vector(rule.actors, &Sourced<std::string>::value);
@@ -36,6 +29,18 @@ std::vector<std::string> list_targets(const scenario::Scenario& scenario,
 }
 
 }  // namespace
+
+sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
+  sim::Window window = scenario::make_window(scenario, spec, sim::kNoActor);
+  const std::size_t steps = scenario.get_operator(spec.operator_name).steps.size();
+  if (!spec.before) window.last = static_cast<std::uint32_t>(steps);
+  return window;
+}
+
+scenario::Delay select_length(sim::FaultKind kind) {
+  if (kind == sim::FaultKind::crash) return scenario::Delay::restart;
+  return kind == sim::FaultKind::pause ? scenario::Delay::pause : scenario::Delay::partition;
+}
 
 std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario) {
   std::vector<scenario::FaultSpec> rules = scenario.faults;
@@ -49,6 +54,12 @@ std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scen
 
 RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
     : context_(context), actors_(actors) {
+  if (context.request.ordinary) {
+    sim::Random random = context.make_random("planned faults");
+    for (const auto& [rule, window, offset] : context.request.ordinary->faults)
+      injections_.push_back({rule, sim::Random(random.bits()), window, window.first, offset});
+    return;
+  }
   std::map<std::string, unsigned> rules_by_name;  // gives rules of equal name separate streams
   for (const scenario::FaultSpec& rule : list_fault_rules(context.scenario)) {
     const std::string name = scenario::format_fault_name(rule);
@@ -88,6 +99,8 @@ void RandomFaults::before_step(const std::string& actor) {
     return;
   const auto& op = static_cast<const oper::Operator&>(*actors_.find_member(actor).actor);
   if (op.phase() >= op.plan().size()) return;
+  // A poll may be repeated, and the plan of the faults has taken that into account.
+  if (context_.request.ordinary && op.plan()[op.phase()].until) return;
   const bool is_last_step =
       op.phase() + 1 == op.plan().size() && (!op.config().tool || op.state().planned);
   for (Injection& injection : injections_) {
@@ -114,6 +127,8 @@ void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
 
 void RandomFaults::trigger(Injection& injection) {
   if (std::exchange(injection.triggered, true)) return;
+  if (injection.offset)
+    return schedule(*injection.offset, [this, &injection] { inject(injection); });
   // The fault follows at once (a limit of 0), within a round trip or so, or within a node timeout.
   const sim::Duration limit =
       sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
@@ -168,15 +183,23 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
   return true;
 }
 
+sim::Duration RandomFaults::sample_length(Injection& injection) const {
+  if (context_.request.ordinary) {
+    const scenario::TimingSpec& timing = context_.scenario.timing;
+    return sample_uniformly(injection.random, timing.get(select_length(injection.rule.kind)));
+  }
+  // Half of the faults last long enough for a failover.
+  const sim::Duration timeout = context_.node_timeout();
+  const sim::Duration shortest = injection.random.bernoulli(1, 2) ? timeout : sim::milliseconds(1);
+  return sample_duration(injection.random, shortest, {3 * timeout.us});
+}
+
 void RandomFaults::inject(Injection& injection) {
   const scenario::FaultSpec& rule = injection.rule;
   if (rule.window && get_phase(injection) < injection.window.first) return;  // it has not opened
   if (std::exchange(injection.is_done, true)) return;
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
-  // Half of the faults last long enough for a failover.
-  const sim::Duration timeout = context_.node_timeout();
-  const sim::Duration shortest = injection.random.bernoulli(1, 2) ? timeout : sim::milliseconds(1);
-  const sim::Duration duration = sample_duration(injection.random, shortest, {3 * timeout.us});
+  const sim::Duration duration = sample_length(injection);
   for (const sim::Fault& fault : choose_faults(injection)) {
     const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
     if (!is_injected) continue;

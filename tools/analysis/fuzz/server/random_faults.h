@@ -11,10 +11,17 @@ namespace slotlab::fuzz::server {
 // Returns the scenario's faults, including the aborts that `may-abort` permits.
 std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario);
 
+// Returns the phases of an operator in which a window is open, up to the one after its last step.
+sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec);
+
+// Returns the ordinary condition that says how long a fault of this kind lasts.
+scenario::Delay select_length(sim::FaultKind kind);
+
 class RandomFaults {
  public:
   // Plans 1 to FaultSpec::max_count injections per rule, independently of the other rules. A rule
-  // may have a window: the range of an operator's steps (phases) in which it applies.
+  // may have a window: the range of an operator's steps (phases) in which it applies. With
+  // RunRequest::ordinary, takes its plan instead.
   RandomFaults(RunContext& context, ActorGroup& actors);
 
   // Triggers the injections that are due. Call it at the start and after each actor or script step.
@@ -35,6 +42,7 @@ class RandomFaults {
     sim::Window window = {};
     // When it is due: the operator's phase if the rule has a window, else a count of on_step().
     std::uint64_t trigger = 0;
+    std::optional<sim::Duration> offset = {};  // from then, if it is planned and not random
     bool triggered = false, is_done = false;
   };
 
@@ -43,6 +51,7 @@ class RandomFaults {
   void trigger(Injection& injection);  // schedules inject() after a random delay, only once
   void schedule(sim::Duration delay, std::function<void()> task);
   void inject(Injection& injection);
+  sim::Duration sample_length(Injection& injection) const;  // until its recovery
   std::vector<sim::Fault> choose_faults(Injection& injection) const;
   bool inject_into_actor(const sim::Fault& fault);  // an abort or a lost reply; false if impossible
 

@@ -1,13 +1,9 @@
-// A Runner starts the servers once and restores them for each run. An Execution drives one run: the
-// script, the actors and the faults until all are idle, and then the final checks.
+// A Runner starts the servers once and restores them for each run.
 #include "tools/analysis/fuzz/server/run.h"
 
-#include "models/scenario/default_checks.h"
 #include "models/scenario/server_options.h"
 #include "tools/analysis/fuzz/server/coverage.h"
-#include "tools/analysis/fuzz/server/participants.h"
-#include "tools/analysis/fuzz/server/property_checks.h"
-#include "tools/analysis/fuzz/server/random_faults.h"
+#include "tools/analysis/fuzz/server/execution.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 namespace slotlab::fuzz::server {
@@ -16,12 +12,6 @@ namespace {
 scenario::Scenario remove_script_and_faults(scenario::Scenario scenario) {
   scenario.script.reset();
   scenario.faults.clear();
-  return scenario;
-}
-
-scenario::Scenario remove_random_faults(scenario::Scenario scenario) {
-  scenario.faults.clear();
-  for (scenario::OperatorSpec& spec : scenario.operators) spec.may_abort = false;
   return scenario;
 }
 
@@ -54,126 +44,41 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
   return profile;
 }
 
-// Whether a master with several replicas may hand one to a master that has none.
-// SOURCE: Redis 8.8.0, clusterHandleSlaveMigration, with the default cluster-migration-barrier.
-bool may_migrate_replica(const scenario::Scenario& scenario) {
-  std::multiset<std::string> masters;  // has one entry for each replica
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (node.replica_of) masters.insert(node.replica_of->value);
-  }
-  const auto is_orphan = [&](const auto& node) {
-    return !node.slots.empty() && !masters.contains(node.name.value);
-  };
-  const auto has_spare = [&](const std::string& master) { return masters.count(master) > 1; };
-  return std::ranges::any_of(scenario.nodes, is_orphan) && std::ranges::any_of(masters, has_spare);
-}
-
-// Whether gossip leaves the initial state alone: no special view, replica migration or epoch clash.
-bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
-  return scenario.views.empty() && !may_migrate_replica(scenario) &&
-         properties::evaluate_property(properties::kUniqueEpochs, cluster.snapshot()).verdict ==
-             sim::Verdict::holds;
-}
-
-ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& roles,
-                                                const sim::World& model) {
-  ActorGroup::Members members;
-  for (std::size_t i = roles.nodes.size(); i < model.system().actor_count(); ++i) {
-    const sim::ActorId id{static_cast<std::uint8_t>(i)};
-    members[id] = {model.system().name(id), model.actor(id).clone()};
-  }
-  return members;
-}
-
-class Execution {
+// Adds the scenario's script to an Execution.
+class ScriptedExecution {
  public:
-  Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause)
-      : context_(context),
-        actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
-                context.make_random("pauses"), max_actor_pause, [this] { on_progress(); }),
-        script_(context),
-        faults_(context, actors_),
-        participants_(context, actors_) {
-    context.on_script_step = [this] { on_progress(); };
-    context.on_actor_step = [this](const std::string& actor) { faults_.before_step(actor); };
-    context.on_fault = [this] {
-      sample_sometimes_properties(context_);
-      context_.monitor.sample_premises();  // the P of each check "P leads to Q"
-      actors_.update();
-    };
-  }
+  ScriptedExecution(ServerContext& context, const sim::World& model, sim::Duration max_actor_pause)
+      : context_(context), execution_(context, model, max_actor_pause), script_(context) {}
 
   void run() {
-    faults_.on_step();
-    actors_.update();
+    execution_.start();
     script_.start();
-    wait_until_idle();
-    faults_.trigger_remaining();
-    wait_until_idle();
+    execution_.finish_work([&] { return script_.is_idle(); });
     if (context_.must_stop()) return;
     // After a script has stopped at an error, the final state is not checked if there is a verdict
     // already, or an active fault, which the remaining steps might have ended.
-    const auto is_permanent = [&](const sim::Fault& fault) { return faults_.is_permanent(fault); };
+    const auto is_permanent = [&](const auto& fault) { return execution_.is_permanent(fault); };
     const bool can_judge = context_.outcome.violations.empty() &&
                            std::ranges::all_of(context_.active_faults(), is_permanent);
     if (script_.has_stopped() && !can_judge) return;
     // A node that the script crashed stays down. All other faults of the script end now.
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {  // recover() erases
-      if (fault.kind != sim::FaultKind::crash && !faults_.is_permanent(fault)) {
-        context_.recover(fault);
-      }
+      if (fault.kind != sim::FaultKind::crash && !is_permanent(fault)) context_.recover(fault);
     }
     script_.effects().await();  // atomic migrations and manual failovers outlast their steps
     if (context_.must_stop()) return;
-    check_end_state(context_, participants_, sampled_violations_);
+    execution_.judge();
     script_.effects().check();  // fails a step whose accepted command never took effect
-    record_operator_results(context_, actors_);
+    record_operator_results(context_, execution_.actors());
   }
 
  private:
-  // Runs after each step of the script, and after each reply to an operator or a client.
-  void on_progress() {
-    faults_.on_step();
-    participants_.rate_wrong_reads();  // sets their severity before a later fault can excuse them
-    sample_sometimes_properties(context_);
-    context_.monitor.sample_premises();  // the P of each check "P leads to Q"
-    for (const properties::Violation& each : sample_invariants(context_)) {
-      if (!contains(sampled_violations_, each.property, &properties::Violation::property))
-        sampled_violations_.push_back(each);
-    }
-  }
-
-  // Waits without a limit for the script and the faults, which always end, but only for `limit` for
-  // the operators and clients, which may poll or retry forever.
-  void wait_until_idle() {
-    const auto has_ended = [&] { return script_.is_idle() && faults_.is_idle(); };
-    // Allows for a failover, and for one command that runs into its timeout of 70 s.
-    const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
-    do {
-      context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
-    } while (!has_ended() && !context_.must_stop());
-  }
-
-  RunContext& context_;
-  ActorGroup actors_;
+  ServerContext& context_;
+  Execution execution_;
   ScriptRunner script_;
-  RandomFaults faults_;
-  RunParticipants participants_;
-  std::vector<properties::Violation> sampled_violations_;  // the first of each invariant
 };
 
 }  // namespace
-
-sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
-                             std::optional<sim::Severity> fail_on) {
-  const bool is_named = !scenario::has_default_checks(scenario) &&
-                        contains(scenario.checks, check, &scenario::CheckSpec::name);
-  if (fail_on || !is_named) return fail_on.value_or(sim::Severity::permanent);
-  const bool is_expected = std::ranges::any_of(scenario.expects, [&](const auto& each) {
-    return each.check.value == check && each.expectation == scenario::Expectation::violated;
-  });
-  return is_expected ? sim::Severity::documented : sim::Severity::transient;
-}
 
 RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
                         cluster::ProcessCluster& servers, const sim::World& model,
@@ -183,8 +88,8 @@ RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledSce
       {.property = {property}, .then = {}, .modality = sim::Modality::eventually_always}};
   // These checks need the history of the run, which the monitor has not seen.
   scenario.skipped_checks = properties::list_names(&properties::PropertyInfo::is_skippable);
-  RunContext context(scenario, compiled, servers, {.takes_optional_steps = false});
-  Execution execution(context, model, /*max_actor_pause=*/sim::milliseconds(1));
+  ServerContext context(scenario, compiled, servers, {.takes_optional_steps = false});
+  ScriptedExecution execution(context, model, /*max_actor_pause=*/sim::milliseconds(1));
   context.advance(context.node_timeout());  // in which all nodes reconnect and hear from each other
   execution.run();
   context.outcome.duration = context.elapsed();
@@ -236,9 +141,9 @@ RunOutcome Runner::execute(const scenario::Scenario& scenario, const RunRequest&
   if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
   const std::uint64_t earlier_work = cluster_.simulation().event_count();
-  RunContext context(scenario, compiled_, cluster_, request);
+  ServerContext context(scenario, compiled_, cluster_, request);
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
-  Execution(context, sim::World(compiled_.system), sim::microseconds(max_pause_us)).run();
+  ScriptedExecution(context, sim::World(compiled_.system), sim::microseconds(max_pause_us)).run();
   if (!cluster_.failures().empty()) {
     // Report only the server's failure: any other violation is likely to be a consequence of it.
     context.outcome.violations.clear();

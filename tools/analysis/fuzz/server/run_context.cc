@@ -38,17 +38,16 @@ std::string describe_injection(const sim::Fault& fault) {
 }  // namespace
 
 RunContext::RunContext(const scenario::Scenario& run_scenario,
-                       const scenario::CompiledScenario& model, cluster::ProcessCluster& servers,
+                       const scenario::CompiledScenario& model, cluster::Cluster& nodes,
                        const RunRequest& run_request)
     : scenario(run_scenario),
       compiled(model),
-      cluster(servers),
+      cluster(nodes),
       request(run_request),
-      loop(servers),
-      monitor(servers, run_scenario, properties::kServerFuzz, run_scenario.checks),
-      timeline(servers, run_scenario, monitor.history().keys()),
-      direct_writes(servers, run_scenario, monitor),
-      start_(servers.now()),
+      loop(nodes),
+      monitor(nodes, run_scenario, properties::kServerFuzz, run_scenario.checks),
+      direct_writes(nodes, run_scenario, monitor),
+      start_(nodes.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
   // A foreign node has at some time been outside the cluster. is_member() tells if it still is.
@@ -84,28 +83,9 @@ void RunContext::advance(sim::Duration time, const std::function<bool()>& until)
   });
 }
 
-// Lets the timeline look for changes on the servers, and reacts to each new one.
-void RunContext::update_timeline() {
-  timeline.update();
-  while (traced_changes_ < timeline.changes().size()) {
-    const Change& change = timeline.changes()[traced_changes_++];
-    if (change.kind == Change::Kind::restart) update_id(change.node);  // its ID may be new
-    if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
-      record_keys_of_exiting_nodes();  // one of them may have gained keys
-    }
-    const std::string text = request.records ? describe_change(change) : "";
-    if (!text.empty()) trace({sim::EventKind::step, change.node}, summarize(text));
-    // A node has accepted a peer from another cluster, although no command requested that.
-    if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
-      add_violation(
-          {{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
-    }
-  }
-}
-
 void RunContext::call(const std::string& caller, const std::string& node,
                       const protocol::Args& args, std::uint32_t connection,
-                      cluster::ReplyHandler on_reply) {
+                      cluster::ReplyHandler handler) {
   if (request.records) {
     protocol::Args shown = args;
     std::ranges::replace(shown, std::string(), std::string("\"\""));
@@ -126,7 +106,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
     observe_reply({node, args, reply});
     track_writes({node, args, reply}, before);
     connections_[{node, connection}].record_reply(args, reply && reply->is_error());
-    on_reply(reply);
+    handler(reply);
   });
 }
 
@@ -139,7 +119,7 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
     before.key_count = query_key_count(cluster, node).value_or(0);
   }
   monitor.record_command(node, args);
-  timeline.record_request(node, args);
+  on_request(node, args);
   if (is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/1)) {
     if (auto slot = protocol::parse_slot(args[2])) open_slots.record_setslot(*slot, cluster.now());
   }
@@ -158,15 +138,14 @@ void RunContext::track_admin_command(const cluster::Exchange& exchange, const No
   if (peer && !is_refused && scenario.script) monitor.record_join({node, peer->name});
   const bool has_shut_down = is_call_of(args, "SHUTDOWN") && before.was_up && !reply;
   if (has_shut_down) monitor.history().record_shutdown(node);
-  timeline.record_reply(node, args, is_refused);
-  if (is_call_of(args, "MIGRATE")) record_keys_of_exiting_nodes();  // its target may be exiting
+  on_reply(exchange);
 }
 
 // Records which keys a command has written, so that the monitor can later detect their loss.
 void RunContext::track_writes(const cluster::Exchange& exchange, const NodeBefore& before) {
   const std::string& node = exchange.node;
   for (const std::string& key : direct_writes.record_reply(before.write, exchange.reply))
-    timeline.record_write(node, key, /*element=*/"");
+    on_write(node, key, /*element=*/"");
   // Outside the tested cluster, it only matters whether writes have left any keys on the node.
   if (!before.key_count) return;
   const std::size_t key_count = query_key_count(cluster, node).value_or(0);
@@ -187,7 +166,7 @@ void RunContext::observe_reply(const cluster::Exchange& exchange) {
   if (const auto violation = monitor.record_reply(exchange)) add_violation({*violation});
   const auto write = cluster::parse_element_write(exchange.args);  // set only for a workload
   if (write && exchange.succeeded()) {
-    timeline.record_write(exchange.node, exchange.args[1], write->element);
+    on_write(exchange.node, exchange.args[1], write->element);
   }
 }
 
@@ -204,30 +183,10 @@ void RunContext::update_id(const std::string& node) {
   identities.push_back(std::move(old));
 }
 
-// Reports a SHUTDOWN of each exiting server, so that the monitor records which keys it may
-// lose. This is repeated until the server exits, because it can still receive keys after SIGTERM.
-void RunContext::record_keys_of_exiting_nodes() {
-  for (const std::string& node : exiting_nodes_) monitor.record_command(node, {"SHUTDOWN"});
-}
-
-bool RunContext::terminate(const std::string& node) {
-  if (is_down(node) || !exiting_nodes_.insert(node).second) return false;
-  record_keys_of_exiting_nodes();
-  cluster.terminate(node);
-  last_fault_ = cluster.now();
-  trace({.kind = sim::EventKind::control, .args = {"terminate", node}}, "terminate " + node);
-  return true;
-}
-
-void RunContext::record_exit(const std::string& node) {
-  const sim::Fault crash{.kind = sim::FaultKind::crash, .actor = node};
-  record_keys_of_exiting_nodes();
-  exiting_nodes_.erase(node);
-  std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(crash, each); });
-  active_faults_.push_back(crash);
-  last_fault_ = cluster.now();
-  trace({sim::EventKind::step, node}, node + " exits");
-  on_fault();
+void RunContext::record_fault(const sim::Fault& fault) {
+  std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(fault, each); });
+  const bool persists = !fault.recovery && scenario::fault_syntax(fault.kind).has_recovery();
+  if (persists) active_faults_.push_back(fault);
 }
 
 bool RunContext::apply(const sim::Fault& fault) {
@@ -240,9 +199,7 @@ bool RunContext::apply(const sim::Fault& fault) {
   } catch (const cluster::FaultError&) {
     return false;
   }
-  std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(fault, each); });
-  const bool persists = !fault.recovery && scenario::fault_syntax(fault.kind).has_recovery();
-  if (persists) active_faults_.push_back(fault);
+  record_fault(fault);
   last_fault_by_node_[fault.actor] = last_fault_by_node_[fault.peer] = cluster.now();
   return true;
 }
@@ -261,7 +218,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   trace({.kind = sim::EventKind::control,
          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
         describe_injection(fault));
-  if (fault.power_loss && !fault.recovery) timeline.record_power_loss(fault.actor);
+  if (fault.power_loss && !fault.recovery) on_power_loss(fault.actor);
   on_fault();
   return true;
 }
@@ -288,11 +245,7 @@ bool RunContext::is_partitioned(const std::string& a, const std::string& b) cons
 }
 
 void RunContext::trace(sim::EventId id, const std::string& label) {
-  if (!request.records) return;
-  outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
-  if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
-  // The user has asked to stop at this event, in order to attach a debugger to the servers.
-  request.breakpoint->on_stop(printable(label), cluster.list_debug_targets());
+  if (request.records) outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
 }
 
 void RunContext::add_violation(RunViolation violation) {

@@ -1,8 +1,8 @@
-// The state of one run on server binaries. Its script, operators, clients and random faults all act
-// on the servers through RunContext, so that these three miss nothing:
+// The state of one run in virtual time. Its script, operators, clients and random faults all act on
+// the nodes through RunContext, so that these three miss nothing:
 //   the monitor    decides whether the properties hold
-//   the timeline   has the changes of roles, owners and keys, which explain a violation
 //   the trace      has the events that the user is shown, in RunOutcome::events
+//   the timeline   of a ServerContext explains a violation
 #pragma once
 
 #include <functional>
@@ -13,12 +13,14 @@
 
 #include "models/operator/binding.h"
 #include "tools/analysis/fuzz/server/direct_writes.h"
-#include "tools/analysis/fuzz/server/run.h"
+#include "tools/analysis/fuzz/server/run_request.h"
 #include "tools/analysis/fuzz/server/sampling.h"
-#include "tools/analysis/fuzz/server/timeline.h"
+#include "tools/cluster/monitor/monitor.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
+
+using cluster::is_call_of;
 
 // A slot that was open on `node` when a tool (`redis-cli --cluster`) reported success.
 struct LeftOpenSlot {
@@ -43,7 +45,8 @@ struct OpenSlotBlame {
 class RunContext {
  public:
   RunContext(const scenario::Scenario& run_scenario, const scenario::CompiledScenario& model,
-             cluster::ProcessCluster& servers, const RunRequest& run_request);
+             cluster::Cluster& nodes, const RunRequest& run_request);
+  virtual ~RunContext() = default;
 
   sim::Duration elapsed() const { return cluster.now() - start_; }
   sim::Duration node_timeout() const { return node_timeout_; }  // the longest on any node so far
@@ -66,7 +69,7 @@ class RunContext {
 
   // Sends a command, and passes it and its reply to the monitor, the timeline and the trace.
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
-            std::uint32_t connection, cluster::ReplyHandler on_reply);
+            std::uint32_t connection, cluster::ReplyHandler handler);
   // For a client that does not use call(): passes a reply to the monitor and the timeline.
   void observe_reply(const cluster::Exchange& exchange);
 
@@ -79,12 +82,12 @@ class RunContext {
   bool was_faulty(const std::string& node, sim::Instant since) const;     // at any time until now
   bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
 
-  // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
-  bool terminate(const std::string& node);
-  void record_exit(const std::string& node);
-
-  void update_timeline();                                 // also adds its new changes to the trace
-  void trace(sim::EventId id, const std::string& label);  // only if request.records
+  virtual void update_timeline() {}  // also adds its new changes to the trace
+  // Returns the slots that some member has ever seen with an owner, as far as that is known.
+  virtual protocol::SlotRanges list_assigned_slots(const properties::ClusterSnapshot&) const {
+    return {};
+  }
+  virtual void trace(sim::EventId id, const std::string& label);  // only if request.records
   void add_violation(RunViolation violation);  // unless it is skipped or like an earlier one
   // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
   // keys in that way, and have joined the cluster since.
@@ -94,11 +97,10 @@ class RunContext {
 
   const scenario::Scenario& scenario;
   const scenario::CompiledScenario& compiled;
-  cluster::ProcessCluster& cluster;
+  cluster::Cluster& cluster;
   const RunRequest request;
   cluster::EventLoop loop;
   cluster::Monitor monitor;
-  Timeline timeline;
   DirectWrites direct_writes;  // tells the monitor what the commands of call() have written
   oper::Binding binding;       // the current ID and address of each node name
   std::list<cluster::Workload> workloads;
@@ -108,6 +110,19 @@ class RunContext {
   std::function<void()> on_script_step;                   // a step of the script has ended
   std::function<void(const std::string&)> on_actor_step;  // it is about to take one
   std::function<void()> on_fault;                         // reachability may have changed
+
+ protected:
+  // These do nothing without a timeline.
+  virtual void on_request(const std::string& /*node*/, const protocol::Args&) {}
+  virtual void on_reply(const cluster::Exchange&) {}
+  virtual void on_write(const std::string& /*node*/, const std::string& /*key*/,
+                        const std::string& /*element*/) {}
+  virtual void on_power_loss(const std::string& /*node*/) {}
+
+  void update_id(const std::string& node);     // in `binding`
+  void record_fault(const sim::Fault& fault);  // in active_faults()
+
+  std::optional<sim::Instant> last_fault_;
 
  private:
   struct NodeBefore {  // the receiver of a command, at the time when that is sent
@@ -122,20 +137,15 @@ class RunContext {
   void track_writes(const cluster::Exchange& exchange, const NodeBefore& before);
   bool is_member(const std::string& node);  // false while it is outside the tested cluster
   void update_node_timeout(const std::string& option, const std::string& value);
-  void update_id(const std::string& node);  // in `binding`
-  void record_keys_of_exiting_nodes();
   bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
 
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
-  std::optional<sim::Instant> last_fault_;
   std::map<std::string, sim::Instant> last_fault_by_node_;
-  std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited
   // By node and connection.
   std::map<std::pair<std::string, std::uint32_t>, scenario::ConnectionState> connections_;
   std::set<std::string> nodes_with_untracked_keys_;
-  std::size_t traced_changes_ = 0;  // how many of the timeline's changes are in the trace
 };
 
 }  // namespace slotlab::fuzz::server

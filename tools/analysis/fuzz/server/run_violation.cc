@@ -9,7 +9,7 @@
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/cause.h"
 #include "tools/analysis/cause/mention.h"
-#include "tools/analysis/fuzz/server/run_context.h"
+#include "tools/analysis/fuzz/server/server_context.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -33,7 +33,7 @@ Cause find_server_cause(const cause::History& history, const properties::Violati
 }
 
 // Sets the cause if a slot has no owner because the script has shut that node down.
-void blame_shut_down_owner(RunContext& context, RunViolation& violation) {
+void blame_shut_down_owner(ServerContext& context, RunViolation& violation) {
   if (violation.detected_by() != properties::kSlotHasOwner || !violation.slots) return;
   for (const Timeline::Node& node : context.timeline.nodes()) {
     const bool is_owner = cause::is_claimed(node.view, violation.slots->first);
@@ -46,7 +46,7 @@ void blame_shut_down_owner(RunContext& context, RunViolation& violation) {
 
 }  // namespace
 
-void explain_violations(RunContext& context) {
+void explain_violations(ServerContext& context) {
   context.update_timeline();
   Timeline& timeline = context.timeline;
   for (RunViolation& violation : context.outcome.violations) {

@@ -38,8 +38,8 @@ struct RunViolation : properties::Violation {
   }
 };
 
-class RunContext;
-void explain_violations(RunContext& context);  // sets their causes, once the run has ended
+class ServerContext;
+void explain_violations(ServerContext& context);  // sets their causes, once the run has ended
 
 // Returns the text of a cause for a report, with its entry in the documentation.
 std::string format_cause(const Cause& cause);

@@ -5,6 +5,7 @@
 #include <bit>
 #include <vector>
 
+#include "models/scenario/timing.h"
 #include "sim/random/random.h"
 #include "sim/time/instant.h"
 
@@ -13,7 +14,11 @@ namespace slotlab::fuzz::server {
 // REQUIRES: `items` is not empty.
 template <class T>
 T sample(sim::Random& random, const std::vector<T>& items) {
-  return items[random.below(items.size())];
+  return items[static_cast<std::size_t>(random.below(items.size()))];
+}
+
+inline sim::Duration sample_uniformly(sim::Random& random, scenario::TimeRange range) {
+  return {random.between(range.min.us, range.max.us)};
 }
 
 // Samples each power of two in [min, max] equally often, because races exist at every time scale.

@@ -35,7 +35,7 @@ std::string classify_command(const oper::Command& command) {
 }
 
 // Splits "to A.old!" into "to", " ", "A.old" and "!". A.old names A before it got a new ID.
-std::vector<std::string> split_into_tokens(const RunContext& context, std::string text) {
+std::vector<std::string> split_into_tokens(const ServerContext& context, std::string text) {
   std::vector<std::string> tokens;
   while (!text.empty()) {
     std::string word(text.begin(), std::ranges::find_if_not(text, is_name_character));
@@ -47,7 +47,7 @@ std::vector<std::string> split_into_tokens(const RunContext& context, std::strin
 }
 
 // Whether the script's `text` refers to A.old although A still has its first ID.
-bool lacks_old_id(const RunContext& context, const std::string& text) {
+bool lacks_old_id(const ServerContext& context, const std::string& text) {
   return std::ranges::any_of(split_into_tokens(context, text), [&](const std::string& token) {
     return token.ends_with(".old") && context.binding.nodes.by_name(token) == protocol::kNoNode;
   });
@@ -100,7 +100,7 @@ struct Answer {
   bool is_error() const { return result.status == oper::StepResult::Status::error; }
 };
 
-Answer read_answer(const RunContext& context, const std::optional<protocol::Reply>& reply) {
+Answer read_answer(const ServerContext& context, const std::optional<protocol::Reply>& reply) {
   using enum oper::StepResult::Status;
   if (!reply) return {};
   const std::string raw = oper::flatten_reply(*reply);
@@ -135,7 +135,7 @@ struct CommandPart {
   Step& step;
   const scenario::SendAction& action;
   std::string node;
-  RunContext& context = step.context;
+  ServerContext& context = step.context;
 
   void send() const {
     protocol::Args args = context.binding.resolve(action.command.args);
@@ -186,7 +186,7 @@ struct LogPart {
   Step& step;
   const scenario::LogAction& action;
   std::string node;
-  RunContext& context = step.context;
+  ServerContext& context = step.context;
   cluster::LogReader start = step.script.log_positions.at(action.since).at(node);
   cluster::LogReader log = start;
 
@@ -201,7 +201,7 @@ struct LogPart {
   }
 
   void search() {
-    if (context.cluster.log(node).size() >= kMaxLogBytes)
+    if (context.servers.log(node).size() >= kMaxLogBytes)
       return step.trace_and_fail("the log of " + node + " exceeds 4 MiB");
     const std::optional<std::string> match = read_until_match();
     const std::string assertion = "log: " + oper::format_condition(action.assertion);

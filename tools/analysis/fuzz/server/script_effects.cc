@@ -31,7 +31,7 @@ bool has_moved_since(const Step& step, protocol::Slot slot,
 using MigrationJobs = std::vector<std::pair<std::string, protocol::Reply>>;  // each with its node
 
 // Returns each node's entry for the newest atomic migration of the slot, if that is in `state`.
-MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* state) {
+MigrationJobs list_jobs(ServerContext& context, protocol::Slot slot, const char* state) {
   const oper::Condition condition{oper::Condition::Test::migration, state, slot};
   // Whether the slot's first job in `jobs`, which is a list or a single job, is in `state`.
   const auto has_state = [&](const protocol::Reply& jobs) {
@@ -40,7 +40,7 @@ MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* st
   MigrationJobs found;
   for (const std::string& node : context.scenario.node_names()) {
     protocol::Args query = {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
-    if (context.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
+    if (context.servers.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
     const auto jobs = context.cluster.query(node, query);  // the newest comes first
     if (!jobs || !has_state(*jobs)) continue;  // An older job in that state does not count.
     if (const auto* job = find_first_if(jobs->items, has_state)) found.emplace_back(node, *job);

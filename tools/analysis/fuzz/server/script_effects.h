@@ -7,7 +7,7 @@
 //   CLUSTER SETSLOT slot NODE id                        the shard of that node owns the slot
 #pragma once
 
-#include "tools/analysis/fuzz/server/run_context.h"
+#include "tools/analysis/fuzz/server/server_context.h"
 
 namespace slotlab::fuzz::server {
 
@@ -15,7 +15,7 @@ struct Step;  // a step of the script that has started
 
 class ScriptEffects {
  public:
-  explicit ScriptEffects(RunContext& context) : context_(context) {}
+  explicit ScriptEffects(ServerContext& context) : context_(context) {}
 
   // `node` has accepted the command. It is unset if `--cluster call` sends it to all nodes.
   // After a SETSLOT, an earlier interrupted migration no longer excuses that slot if it stays open.
@@ -39,7 +39,7 @@ class ScriptEffects {
 
   bool has_pending_effect() const;
 
-  RunContext& context_;
+  ServerContext& context_;
   std::vector<std::pair<const Step*, std::optional<std::string>>> failovers_;  // with the node
   std::vector<std::pair<const Step*, protocol::Slot>> migrations_;  // with the first slot
   std::vector<std::tuple<const Step*, std::string, protocol::Args>> meetings_;  // node and MEET

@@ -12,19 +12,20 @@ namespace {
 constexpr std::uint32_t kMigrateTimeoutMs = 12'000;
 constexpr sim::Duration kMaxCommandPause = sim::microseconds(200);
 
-std::optional<properties::LocalView> query_view(RunContext& context, const std::string& node) {
+std::optional<properties::LocalView> query_view(ServerContext& context, const std::string& node) {
   if (!context.is_node(node) || !context.is_up(node)) return std::nullopt;
   return context.cluster.snapshot_node(node).view;
 }
 
-oper::Step make_atomic_step(const RunContext& context, protocol::SlotRange slots,
+oper::Step make_atomic_step(const ServerContext& context, protocol::SlotRange slots,
                             const std::string& from, const std::string& to) {
-  const bool is_redis = context.cluster.binary(from).product != "valkey";
+  const bool is_redis = context.servers.binary(from).product != "valkey";
   return oper::make_atomic_start(is_redis, {slots}, from, to);
 }
 
 // SOURCE: Redis documentation, CLUSTER SETSLOT, "Redis Cluster live resharding explained".
-oper::Plan make_documented_plan(const RunContext& context, const scenario::MigrateAction& migrate,
+oper::Plan make_documented_plan(const ServerContext& context,
+                                const scenario::MigrateAction& migrate,
                                 const properties::LocalView& view, const std::string& from,
                                 const std::string& to) {
   const protocol::Slot slot = migrate.slots.first;
@@ -52,7 +53,7 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
 }
 
 // Returns the commands, or the reason why the migration cannot start. Changes nothing.
-oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate) {
+oper::ToolPlan plan_migration(ServerContext& context, const scenario::MigrateAction& migrate) {
   std::string to = migrate.to;
   std::optional<properties::LocalView> view = query_view(context, to);
   if (view && view->myself().replica) {  // after a failover, the slots go to its new master

@@ -14,10 +14,10 @@ constexpr sim::Duration kNewIdTimeout = sim::seconds(30);
 
 // Gives the node the address that `former_holder` had at the start of the run, or by default an
 // unused one. Returns false if that is impossible.
-bool move_node(RunContext& context, const std::string& node,
+bool move_node(ServerContext& context, const std::string& node,
                const std::string& former_holder = "") {
   try {
-    context.cluster.move_node(node, former_holder);
+    context.servers.move_node(node, former_holder);
   } catch (const cluster::FaultError&) {
     return false;
   }
@@ -34,17 +34,17 @@ bool move_node(RunContext& context, const std::string& node,
   return true;
 }
 
-void delete_files(RunContext& context, const std::string& node, scenario::DeletedFiles files) {
+void delete_files(ServerContext& context, const std::string& node, scenario::DeletedFiles files) {
   using enum scenario::DeletedFiles;
   context.monitor.history().record_deletion(node);
   if (files != data) {  // without nodes.conf, the node restarts with a new ID and no peers
     context.monitor.record_new_identity(node);
     context.loop.foreign_nodes.insert(node);
   }
-  const sim::process::HostId host = context.cluster.host(node);
-  for (const std::string& path : context.cluster.simulation().list_files(host)) {
+  const sim::process::HostId host = context.servers.host(node);
+  for (const std::string& path : context.servers.simulation().list_files(host)) {
     const scenario::DeletedFiles kind = path == "nodes.conf" ? nodes_conf : data;
-    if (files == all || files == kind) context.cluster.simulation().remove_file(host, path);
+    if (files == all || files == kind) context.servers.simulation().remove_file(host, path);
   }
   const std::string name = scenario::kDeletedFilesNames[static_cast<std::size_t>(files)];
   context.trace({.kind = sim::EventKind::control, .args = {"delete", node, name}},
@@ -56,7 +56,7 @@ void delete_files(RunContext& context, const std::string& node, scenario::Delete
 struct FaultStep {
   Step& step;
   const scenario::FaultAction& action;
-  RunContext& context = step.context;
+  ServerContext& context = step.context;
   const sim::Fault& fault = action.fault;
   const std::string& node = fault.actor;
 
@@ -152,7 +152,7 @@ void execute(Step& step, const scenario::FaultAction& action) {
 
 void execute(Step& step, const scenario::EditAction& edit) {
   if (!step.context.is_down(edit.node)) return step.trace_and_fail(edit.node + " is running");
-  cluster::ProcessCluster& servers = step.context.cluster;
+  cluster::ProcessCluster& servers = step.context.servers;
   std::string text = servers.read_nodes_conf(edit.node);
   const std::string old_text = step.expand_placeholders(edit.old_text);
   if (old_text.empty() || text.find(old_text) == std::string::npos) {

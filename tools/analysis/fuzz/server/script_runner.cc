@@ -54,7 +54,7 @@ void ScriptRunner::start_step(std::size_t index) {
 
 void ScriptRunner::save_log_positions(std::size_t step_number) {
   for (const cluster::Endpoint& node : context_.cluster.endpoints())
-    state_.log_positions[step_number].emplace(node.name, context_.cluster.follow_log(node.name));
+    state_.log_positions[step_number].emplace(node.name, context_.servers.follow_log(node.name));
 }
 
 void ScriptRunner::end_step(const Step& step) {
@@ -128,7 +128,7 @@ std::string Step::expand_placeholders(std::string text) const {
 
 void execute(Step& step, const scenario::WorkloadAction& spec) {
   step.count_operation("workload");
-  const auto observer = std::bind_front(&RunContext::observe_reply, &step.context);
+  const auto observer = std::bind_front(&ServerContext::observe_reply, &step.context);
   // The duration names the random stream: unlike a number, it survives the removal of other steps.
   cluster::Workload& workload = step.context.workloads.emplace_back(
       step.context.loop, spec, std::to_string(step.context.workloads.size() + 1),

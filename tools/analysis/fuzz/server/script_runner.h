@@ -27,7 +27,7 @@ struct ScriptState {
 // A step that has started. It ends when each of its parts has succeeded or failed. Most steps have
 // one part, but {to: [A, B], send: PING} has one for each node.
 struct Step {
-  RunContext& context;
+  ServerContext& context;
   ScriptState& script;
   const scenario::ScriptStep& spec;
   std::size_t index = 0;
@@ -65,7 +65,7 @@ void execute(Step& step, const scenario::WorkloadAction& spec);
 
 class ScriptRunner {
  public:
-  explicit ScriptRunner(RunContext& context) : context_(context) {}
+  explicit ScriptRunner(ServerContext& context) : context_(context) {}
 
   void start();  // schedules the first step; the caller then advances the context's time
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
@@ -78,7 +78,7 @@ class ScriptRunner {
   void end_step(const Step& step);  // records its result, and continues or stops the script
   void save_log_positions(std::size_t step_number);
 
-  RunContext& context_;
+  ServerContext& context_;
   const std::vector<scenario::ScriptStep>& specs_ = scenario::script_steps(context_.scenario);
   std::uint32_t connection_ = context_.loop.allocate_connection();  // of all foreground steps
   ScriptState state_{ScriptEffects(context_)};

@@ -34,7 +34,7 @@ std::vector<std::pair<std::string, protocol::Slot>> list_open_slots(cluster::Clu
 struct ToolRun {
   Step& step;
   std::string subcommand;
-  RunContext& context = step.context;
+  ServerContext& context = step.context;
   bool is_fix = subcommand == "fix";
   bool moves_slots = is_fix || subcommand == "reshard" || subcommand == "rebalance";
   std::vector<std::string> named_nodes = {};  // by address, or as the peer in a `call` of MEET
@@ -63,7 +63,7 @@ struct ToolRun {
     context.trace({.kind = sim::EventKind::step, .actor = step.name, .args = args},
                   step.name + " starts --cluster " + join_with_spaces(cli.args));
     // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
-    context.cluster.start_tool(step.name, args, "yes\nyes\nyes\n");
+    context.servers.start_tool(step.name, args, "yes\nyes\nyes\n");
     await_exit();
   }
 
@@ -88,8 +88,8 @@ struct ToolRun {
   }
 
   void finish(bool has_timed_out) const {
-    const std::string output = context.cluster.log(step.name);
-    const int code = context.cluster.exit_status(step.name).value_or(-1);
+    const std::string output = context.servers.log(step.name);
+    const int code = context.servers.exit_status(step.name).value_or(-1);
     const std::string last_line = has_timed_out ? "" : context.summarize(find_last_line(output));
     const std::string outcome =
         has_timed_out ? "the tool timed out"

@@ -12,10 +12,10 @@ const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }
 const CRASH_CAPTION = "Point for the meaning; click a failure to replay it.";
 const crashMaps = new Map(); // by request: {rows, count, isRunning}
 
-function describeCrashCell({ answer, meaning, delays }) { // returns its CSS class and sentence
-  const count = `${delays} ${delays === 1 ? "delay" : "delays"}`;
-  const extent = answer === "FAIL" ? `needs ${count}` : `searched with ${count}`;
-  const text = toSentence(delays === null ? meaning : `${meaning} (${extent})`);
+function describeCrashCell({ answer, meaning, share, runs }) { // returns its CSS class and sentence
+  const often = share > 0 ? `in ${Math.round(share * runs)} of ${runs} timed runs`
+    : `it needs unusual timing: in none of ${runs} timed runs`;
+  const text = toSentence(share === null ? meaning : `${meaning} (${often})`);
   return { kind: CRASH_CLASSES[answer] ?? "warn", text };
 }
 

@@ -1,0 +1,61 @@
+#include "models/scenario/timing.h"
+
+#include "models/scenario/load_parts.h"
+#include "models/scenario/script.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+// Indexed by Delay.
+// SOURCE: docs/reference/results.md, "Ordinary conditions", has the source of each value.
+constexpr std::array<TimeRange, kDelayNames.size()> kDefaultDelays = {{
+    {sim::microseconds(50), sim::microseconds(250)},
+    {sim::microseconds(30), sim::microseconds(30)},
+    {sim::microseconds(10), sim::microseconds(10)},
+    {sim::milliseconds(1), sim::milliseconds(2)},
+    {sim::milliseconds(100), sim::seconds(30)},
+    {sim::seconds(1), sim::seconds(30)},
+    {sim::seconds(1), sim::seconds(30)},
+    {sim::milliseconds(1), sim::milliseconds(1)},
+}};
+
+TimeRange read_time_range(const Value& value) {
+  const char* const expected = "a time from 1us to 3600s, or a range such as 1ms-2ms";
+  const std::string text = value.text(expected);
+  const std::vector<std::string_view> ends = split(text, '-');
+  const auto min = sim::parse_duration(ends.front()), max = sim::parse_duration(ends.back());
+  if (ends.size() > 2 || !min || !max || min->us == 0 || *min > *max || *max > kMaxScriptDuration)
+    value.expected(expected);
+  return {*min, *max};
+}
+
+}  // namespace
+
+std::string format_time_range(TimeRange range) {
+  return sim::to_text(range.min) + (range.min == range.max ? "" : "-" + sim::to_text(range.max));
+}
+
+TimeRange TimingSpec::get(Delay delay) const {
+  return find_or_default(stated, delay, kDefaultDelays.at(static_cast<std::size_t>(delay)));
+}
+
+TimingSpec read_timing(const MapReader& top) {
+  TimingSpec timing;
+  const auto value = top.find("timed-runs");
+  if (!value) return timing;
+  std::vector<std::string> keys = {"keys", "batch"};
+  keys.insert(keys.end(), kDelayNames.begin(), kDelayNames.end());
+  const MapReader map = value->map(keys);
+  map.read_number("keys", 1, kMaxKeysPerSlot, timing.keys);
+  map.read_number("batch", 1, 1000, timing.batch);
+  for (std::size_t i = 0; i < kDelayNames.size(); ++i) {
+    if (const auto range = map.find(kDelayNames[i]))
+      timing.stated[static_cast<Delay>(i)] = read_time_range(*range);
+  }
+  return timing;
+}
+
+}  // namespace slotlab::scenario

@@ -1,0 +1,49 @@
+// The ordinary conditions under which `check` estimates how often a fault does damage: the section
+// 'timed-runs' of a scenario. They affect neither the search nor the runs with random timing.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "models/operator/plan.h"
+#include "sim/time/instant.h"
+
+namespace slotlab::scenario {
+
+inline constexpr std::uint16_t kMaxKeysPerSlot = 1000;
+
+// A time that is uniformly distributed in [min, max].
+struct TimeRange {
+  sim::Duration min = {}, max = {};
+  bool operator==(const TimeRange&) const = default;
+};
+std::string format_time_range(TimeRange range);  // "1ms-2ms", or "1ms" if both ends are equal
+
+enum class Delay : std::uint8_t {
+  latency,          // of one message
+  command,          // the execution of any command
+  key,              // additionally, for each key of a MIGRATE
+  config_write,     // additionally, for a command that writes nodes.conf
+  restart,          // from a crash until the node starts again
+  pause,            // the length of a pause
+  partition,        // the length of a partition, or of added latency
+  after_last_step,  // until a fault's window closes, if it is open at the end
+};
+inline constexpr std::array kDelayNames = {"latency", "command", "key",       "config-write",
+                                           "restart", "pause",   "partition", "after-last-step"};
+
+struct TimingSpec {
+  // The keys in each slot that moves, 1..kMaxKeysPerSlot. Unset: those of the cluster.
+  std::optional<std::uint16_t> keys = {};
+  // The keys per MIGRATE, 1..1000. Unset: oper::kDefaultBatch with `keys`, else that of each step.
+  std::optional<std::uint16_t> batch = {};
+  std::map<Delay, TimeRange> stated = {};
+
+  TimeRange get(Delay delay) const;  // the stated range, or else the default
+  bool operator==(const TimingSpec&) const = default;
+};
+
+}  // namespace slotlab::scenario

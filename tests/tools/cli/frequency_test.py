@@ -1,0 +1,158 @@
+"""Tests the estimate of how often a fault does damage."""
+
+import json
+import math
+import subprocess
+
+import pytest
+
+from harness import ROOT, Slotlab, mask_json
+
+RESHARD = "tests/data/frequency/reshard.yaml"
+# Each step takes 800 us until it executes, and 200 us more until its reply has arrived. The window
+# is three steps and 1 ms long, and an abort between the first two commands leaves the slot without
+# an owner. The probability of that is 1 ms / 4 ms.
+QUARTER = """title: A slot is deleted and added again
+dialect: redis-8
+cluster: {A: {epoch: 1, slots: [5-20]}}
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: A, send: CLUSTER DELSLOTS 5}
+    - {step: 2, to: A, send: CLUSTER ADDSLOTS 5}
+    - {step: 3, to: A, send: CLUSTER SAVECONFIG}
+faults: [{abort: operator}]
+timed-runs: {latency: 100us, command: 100us, config-write: 700us, after-last-step: 1ms}
+"""
+
+
+@pytest.fixture(name="slotlab", scope="module")
+def slotlab_with_timed_runs(slotlab):
+    return Slotlab(slotlab.path, makes_timed_runs=True)
+
+
+def estimate(slotlab, *args, status=1):
+    return slotlab.json("check", *args, "--delays", 0, status=status)["timed_runs"]
+
+
+def count(timed_runs, *kinds):
+    return sum(timed_runs["damage"].get(kind, {"runs": 0})["runs"] for kind in kinds)
+
+
+def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconfig):
+    path, runs, samples = write_file(QUARTER), 40, pytestconfig.getoption("scenarios") or 100
+    results = [estimate(slotlab, path, "--runs", runs, "--seed", i * runs) for i in range(samples)]
+    assert {result["window_us"] for result in results} == {4000}
+    damage = [result["damage"]["permanent"] for result in results]
+    covered = sum(each["low"] <= 0.25 <= each["high"] for each in damage) / samples
+    share = sum(each["runs"] for each in damage) / (runs * samples)
+    print(f"{covered:.3f} of the intervals cover 0.25; {share:.4f} of the runs fail")
+    # The tolerances are three standard deviations.
+    assert covered >= 0.95 - 3 * math.sqrt(0.95 * 0.05 / samples)
+    assert abs(share - 0.25) <= 3 * math.sqrt(0.25 * 0.75 / (runs * samples))
+
+
+def test_a_window_selects_the_instants(slotlab, write_file):
+    args = (write_file(QUARTER), "--abort", "--runs", 20, "--between")
+    inside = estimate(slotlab, *args, "1,2")
+    # SOURCE: Clopper and Pearson (1934). For n of n, the lower bound is 0.025 ** (1 / n).
+    assert inside["damage"]["LOST"] == {"runs": 20, "low": round(0.025**0.05, 4), "high": 1}
+    assert inside["window_us"] == 800
+    assert count(estimate(slotlab, *args, "2,3", status=0), "permanent") == 0
+
+
+def test_a_rare_failure_gets_an_upper_bound(slotlab):
+    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 20)
+    text = slotlab.expect(1, "none of them, less than 17 %; it needs unusual timing", *args)
+    assert text.startswith("FAIL  Slot 7 is left without an owner")
+    assert "Often:" not in slotlab.output(*args, "--no-frequency", status=1)
+
+
+def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
+    args = [slotlab.path, "check", "--crash", "B", "--between", "4,5", "--runs", "1M"]
+    with subprocess.Popen(args, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout.readline().startswith("FAIL")
+        assert process.poll() is None
+        process.kill()
+
+
+def test_damage_in_a_timed_run_is_the_verdict(slotlab):
+    args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
+    assert slotlab.output(*args, "--no-frequency", status=3).startswith("INCONCLUSIVE")
+    assert slotlab.expect(1, "The search has missed this", *args).startswith("FAIL")
+    report = slotlab.json(*args, status=1)
+    assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
+
+
+def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
+    args = ("check", write_file(QUARTER), "--abort", "--between", "2,3")
+    assert slotlab.output(*args, "--runs", 5).startswith("PASS")
+    assert slotlab.output(*args, "--runs", "1M", "--max-time", "2s", status=3).startswith("INCONC")
+
+
+def test_a_fault_that_the_runs_lack_gets_no_frequency(slotlab):
+    args = ("check", "scenarios/crashes/power-loss.yaml", "--runs", 2)
+    slotlab.expect(0, "the frequency is unknown", *args)
+
+
+def test_a_shard_that_waits_for_a_manual_failover_is_unavailable(slotlab):
+    # The remaining master is no majority of two, so it cannot elect the replica.
+    result = estimate(slotlab, "--masters", 2, "--crash", "B", "--between", "start,1", "--runs", 4)
+    assert (count(result, "DOWN"), count(result, "permanent")) == (4, 0)
+
+
+def test_documented_losses_are_counted_separately(slotlab):
+    args = ("--replicas", 0, "--crash", "A", "--between", "start,1", "--runs", 4)
+    result = estimate(slotlab, *args, status=0)
+    assert (count(result, "loss"), count(result, "permanent")) == (4, 0)
+
+
+def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
+    args = ("--crash", "B", "--between", "3,4", "--runs", 10)
+    one, several = estimate(slotlab, *args), estimate(slotlab, *args, "--slots", "0-99")
+    assert (one["slots_in_a_row"], several["slots_in_a_row"]) == (1, 4)
+    assert 3 * one["window_us"] < several["window_us"] < 5 * one["window_us"]
+    assert count(several, "KEYS") == several["runs"] == 10
+
+
+def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
+    path = tmp_path / "mine.yaml"
+    args = ("check", "--crash", "B", "--keys", 1000, "--delays", 0, "--runs", 2, "--out", path)
+    slotlab.expect(1, "1,000 keys per slot (the search has 3), 10 per MIGRATE", *args)
+    assert estimate(slotlab, path, "--runs", 1)["keys_per_slot"] == 1000
+    slotlab.expect_error("--keys", "check", "--keys", 1001)
+
+
+@pytest.mark.parametrize("value", ["0us", "2ms-1ms", "1ms-2ms-3ms", "5", "3601s"])
+def test_invalid_conditions(slotlab, write_file, value):
+    path = write_file(QUARTER.replace("700us", value))
+    slotlab.expect_error(f"{path}:11:", "check", path)
+
+
+def test_threads_do_not_change_the_result(slotlab):
+    args = ("check", "--restart", "any", "--keys", 20, "--delays", 0, "--runs", 20, "--json")
+    one, two = (mask_json(slotlab.output(*args, "--threads", n, status=1)) for n in (1, 2))
+    assert one == two
+
+
+def test_each_dialect_has_its_frequency(slotlab):
+    args = ("check", "--crash", "B", "--between", "3,4", "--delays", 0, "--runs", 10)
+    text = slotlab.expect(1, "in 100 % (69 % to 100 %)", *args, "--dialect", "redis-8,valkey-9")
+    assert "less than 31 %" in " ".join(text.split())
+
+
+# SOURCE: real servers in real time; see docs/internals/conformance.md, "Frequencies".
+@pytest.mark.parametrize("dialect, low, high", [("redis-8", 0.42, 0.68), ("valkey-9", 0, 0.06)])
+def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, low, high):
+    args = (RESHARD, "--crash", "A", "--keys", 100, "--dialect", dialect, "--runs", 40)
+    result = slotlab.run("check", *args, "--delays", 0, "--json")
+    timed_runs = json.loads(result.stdout)["timed_runs"]
+    damage = timed_runs["damage"].get("KEYS", {"low": 0, "high": 0.09})
+    assert timed_runs["runs"] == 40 and damage["low"] <= high and low <= damage["high"]
+
+
+def test_the_frequency_on_a_binary_is_its_own(slotlab):
+    """Only Valkey replicates the open slot, so a model with the wrong rules loses no key."""
+    args = ("--crash", "B", "--between", "3,4", "--runs", 5, "--dialect", "valkey-9")
+    result = estimate(slotlab, *args, "--server", "redis-server")
+    assert result["server"].startswith("redis") and count(result, "KEYS") == 5

@@ -1,0 +1,66 @@
+// Estimates how often a scenario ends in each kind of damage, given that its faults occur. A search
+// says only whether damage is possible. See docs/reference/results.md, "How often".
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/brief_answer.h"
+#include "tools/analysis/frequency/ordinary_run.h"
+
+namespace slotlab::frequency {
+
+inline constexpr std::uint64_t kMaxRuns = 1'000'000;
+
+struct EstimateOptions {
+  // 0..kMaxRuns. The default is 200 on the model (less for a large scenario), and 20 on binaries.
+  std::optional<std::uint64_t> runs = {};
+  std::uint64_t seed = 1;  // of the first run
+  Backend backend = make_model_backend();
+};
+
+struct Estimate {
+  scenario::Scenario scenario = {};  // as it has run
+  std::string server = {};           // see Backend
+  std::size_t slots_in_a_row = 1;
+  std::size_t searched_keys = 0;  // per slot
+
+  std::uint64_t runs = 0;  // with a verdict and with all faults; the following are of these
+  std::map<Damage, std::uint64_t> counts = {};
+  sim::Duration window = {};                     // the mean; see OrdinaryRun
+  std::vector<sim::Duration> step_lengths = {};  // likewise
+
+  std::uint64_t runs_without_fault = 0;
+  std::string unchecked = {};  // why a run has no verdict or was not made, as a clause, or ""
+  OrdinaryRun worst = {};      // the first of them
+  std::uint64_t worst_seed = 0;
+
+  std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
+  std::uint64_t count_permanent() const;  // without `unavailable`
+  // Returns the share of `count` in the runs. REQUIRES: runs > 0.
+  double share(std::uint64_t count) const;
+  // Returns the time per slot during which the fault does a damage that has this probability.
+  sim::Duration scale_window(double probability) const;
+};
+
+// Uses the threads and the budget of `search`. The result does not depend on the number of threads
+// or ranks, unless the budget ends the runs.
+// REQUIRES: `target` is a scenario. ERRORS: throws InputError if the backend cannot run it.
+Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
+                            const SearchOptions& search, const AnalysisContext& context = {});
+
+// Returns the answer of the search and the timed runs together: damage in a run is the verdict if
+// the search has missed it, and a run without a verdict makes a pass inconclusive.
+BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
+                            std::optional<sim::Severity> fail_on);
+
+struct DamageText {
+  const char* word;    // for a table; in upper case for a failure
+  const char* clause;  // "keys are lost or unreadable"
+};
+DamageText describe_damage(Damage damage);
+
+}  // namespace slotlab::frequency

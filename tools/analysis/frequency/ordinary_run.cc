@@ -1,0 +1,208 @@
+#include "tools/analysis/frequency/ordinary_run.h"
+
+#include <fmt/format.h>
+
+#include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/server_options.h"
+#include "sim/time/time_text.h"
+#include "tools/analysis/fuzz/server/execution.h"
+#include "tools/cluster/model/simulated_cluster.h"
+
+namespace slotlab::frequency {
+namespace {
+
+using fuzz::server::PlannedFault;
+using fuzz::server::RunOutcome;
+
+// A run starts at a random point of this period, in which each node pings all others.
+constexpr sim::Duration kHeartbeatRound = sim::seconds(6);
+
+// A rule in one of its windows. Its `offset` is the time for which that is open.
+using OpenWindow = PlannedFault;
+
+// A window closes when the command that completes its last step is sent.
+sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_faults,
+                             sim::Duration end) {
+  if (!open.rule.window) return end;
+  const auto& times = without_faults.step_times.at(open.rule.window->operator_name);
+  if (open.window.first >= times.size() || open.window.first > open.window.last) return {};
+  if (open.window.last + 1 < times.size()) end = times[open.window.last].last_command;
+  return {end.us - std::min(end, times[open.window.first].start).us};
+}
+
+// Returns the windows of each fault. For a range of slots, a scenario lists a fault once for each
+// slot, but the question is about a single one.
+std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
+  std::vector<std::vector<OpenWindow>> faults;
+  for (const scenario::FaultSpec& rule : fuzz::server::list_fault_rules(timed.scenario())) {
+    scenario::FaultSpec previous = faults.empty() ? rule : faults.back().back().rule;
+    const bool may_repeat = timed.slots_in_a_row() > 1 && previous.window != rule.window;
+    previous.window = rule.window;
+    if (!may_repeat || previous != rule) faults.emplace_back();
+    if (!rule.window) faults.back().push_back({rule});
+    for (const sim::Window window :
+         rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>())
+      faults.back().push_back({rule, window});
+  }
+  return faults;
+}
+
+std::string describe_planned_fault(const scenario::Scenario& scenario, const PlannedFault& fault) {
+  std::string origin = "the start";
+  if (fault.window.first > 0) {
+    const oper::Plan& steps = scenario.get_operator(fault.rule.window->operator_name).steps;
+    origin = "step " + steps[fault.window.first - 1].label.value;
+  }
+  return fmt::format("{}, {} after {}", scenario::format_fault_name(fault.rule),
+                     sim::to_text(fault.offset), origin);
+}
+
+// Selects the instants of the faults, and records them and their windows in `run`.
+std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& without_faults,
+                                      sim::Random random, OrdinaryRun& run) {
+  const scenario::TimeRange tail = timed.scenario().timing.get(scenario::Delay::after_last_step);
+  const sim::Duration end = without_faults.duration + fuzz::server::sample_uniformly(random, tail);
+  std::vector<PlannedFault> plan;
+  for (std::vector<OpenWindow>& windows : list_windows(timed)) {
+    sim::Duration total;
+    for (OpenWindow& open : windows) {
+      open.offset = measure_window(open, without_faults, end);
+      total = total + open.offset;
+    }
+    run.window = std::max(run.window, total);
+    if (total.us == 0) run.lacks_fault = true;
+    for (auto n = random.between(1, windows[0].rule.max_count); n > 0 && total.us > 0; --n) {
+      std::uint64_t instant = random.below(total.us);
+      auto open = windows.begin();
+      for (; instant >= open->offset.us; ++open) instant -= open->offset.us;
+      plan.push_back({open->rule, open->window, {instant}});
+      run.faults.push_back(describe_planned_fault(timed.scenario(), plan.back()));
+    }
+  }
+  return plan;
+}
+
+// Whether a running replica still follows a master that is down and has slots.
+bool awaits_manual_failover(cluster::Cluster& cluster) {
+  return std::ranges::any_of(cluster.snapshot().nodes, [&](const properties::NodeSnapshot& node) {
+    if (node.status != sim::Status::up || !node.view) return false;
+    const protocol::NodeLine* const master = node.view->find_node(node.view->myself().master_id);
+    return master && !master->slots.empty() && cluster::is_unavailable_peer(cluster, *master);
+  });
+}
+
+// The monitor also makes checks that a scenario with its own properties has not asked for.
+void record_verdict(fuzz::server::RunContext& context, OrdinaryRun& run) {
+  if (const auto& failures = context.cluster.failures(); !failures.empty())
+    context.outcome.violations = {{cluster::describe_server_failure(failures.front())}};
+  for (const fuzz::server::RunViolation& violation : context.outcome.violations) {
+    const bool is_asked =
+        scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
+        contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
+    if (!is_asked || classify_damage(violation) <= run.damage) continue;
+    run.damage = classify_damage(violation);
+    run.violation = violation;
+  }
+  if (run.damage >= Damage::other) {
+    const bool is_about_slots =
+        run.damage != Damage::writes && context.cluster.failures().empty() &&
+        (run.violation->key.empty() ||
+         run.violation->kind == properties::Violation::Kind::unreadable_key);
+    if (is_about_slots && awaits_manual_failover(context.cluster)) run.damage = Damage::unavailable;
+  } else if (!context.outcome.is_complete) {
+    run.unchecked = *context.outcome.unchecked.begin();
+  }
+}
+
+struct StartedCluster {
+  scenario::Scenario scenario;          // with its epochs and IDs
+  scenario::CompiledScenario compiled;  // supplies the operators and clients
+  ClusterSource restore;
+  bool adds_latency = false;
+};
+
+OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
+                     std::uint64_t seed) {
+  const scenario::Scenario& scenario = started.scenario;
+  const sim::Random random(seed);
+  const sim::World actors(started.compiled.system);
+  const auto prepare = [&]() -> cluster::Cluster& {
+    cluster::Cluster& nodes = started.restore(seed);
+    if (fuzz::server::has_stable_start(scenario, nodes))
+      nodes.advance({random.stream("age").below(kHeartbeatRound.us)});
+    return nodes;
+  };
+  fuzz::server::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
+  OrdinaryRun run;
+  if (!fuzz::server::list_fault_rules(scenario).empty()) {
+    fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
+    fuzz::server::Execution execution(context, actors);
+    execution.start();
+    execution.finish_work();
+    context.outcome.duration = context.elapsed();
+    request.ordinary->faults = plan_faults(timed, context.outcome, random.stream("instants"), run);
+    if (!scenario.operators.empty()) {
+      const auto& times = context.outcome.step_times.at(scenario.operators.front().name.value);
+      for (std::size_t i = 1; i < times.size(); ++i)
+        run.step_lengths.push_back({times[i].start.us - times[i - 1].start.us});
+    }
+  }
+  fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
+  context.monitor.values().reads_past_damage = false;
+  fuzz::server::Execution execution(context, actors);
+  execution.start();
+  execution.finish_work();
+  if (!context.must_stop()) execution.judge();
+  record_verdict(context, run);
+  for (const PlannedFault& fault : request.ordinary->faults) {
+    const std::string name = scenario::format_fault_name(fault.rule);
+    if (!context.outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
+      run.lacks_fault = true;
+  }
+  return run;
+}
+
+}  // namespace
+
+Backend make_model_backend() {
+  return {[](scenario::Scenario scenario, std::uint64_t) -> ClusterSource {
+    cluster::ClusterOptions options{.slots = scenario::named_slots(scenario),
+                                    .settle = false,
+                                    .latency = scenario.timing.get(scenario::Delay::latency),
+                                    .delivers_after_crash = true,
+                                    .keeps_time = true};
+    scenario.clients = {};  // The run drives them from outside, as it does on binaries.
+    scenario.checks.clear();
+    scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
+    std::shared_ptr<cluster::SimulatedCluster> nodes;
+    return [=](std::uint64_t seed) mutable -> cluster::Cluster& {
+      options.seed = seed;
+      nodes = std::make_shared<cluster::SimulatedCluster>(scenario, options);
+      return *nodes;
+    };
+  }};
+}
+
+Damage classify_damage(const properties::Violation& violation) {
+  if (violation.severity != sim::Severity::permanent)
+    return violation.is_documented_loss() ? Damage::documented_loss : Damage::none;
+  const std::string& name = violation.detected_by();
+  if (name == properties::kSlotHasOwner) return Damage::lost;
+  if (name == properties::kViewsAgree) return Damage::split;
+  if (name == properties::kNoUndoneFailover) return Damage::writes;
+  return violation.key.empty() ? Damage::other : Damage::keys;
+}
+
+std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,
+                                      std::uint64_t seed, std::uint64_t count) {
+  const scenario::Scenario scenario = timed.shuffle(sim::Random(seed).stream("order"));
+  const StartedCluster started{scenario,
+                               scenario::build(scenario::replace_dialects_with_binaries(scenario)),
+                               backend.start(scenario, seed), backend.server.empty()};
+  std::vector<OrdinaryRun> runs;
+  for (std::uint64_t i = 0; i < count; ++i) runs.push_back(run_seed(timed, started, seed + i));
+  return runs;
+}
+
+}  // namespace slotlab::frequency

@@ -1,0 +1,61 @@
+// One run under ordinary conditions, with each fault at a uniformly random instant of its window.
+// The length of a window is known only afterwards, so each run is first made without faults. The
+// seed then repeats it up to the first fault.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/frequency/timed_scenario.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::frequency {
+
+// Each call returns the cluster in the same state, and invalidates the result of the previous one.
+// The seed selects the latencies from then on.
+using ClusterSource = std::function<cluster::Cluster&(std::uint64_t seed)>;
+
+struct Backend {
+  // The cluster is in the scenario's initial state, and has the latency of its `timing`.
+  std::function<ClusterSource(const scenario::Scenario&, std::uint64_t seed)> start;
+  std::string server = {};           // "redis 8.8.0"; empty for the model
+  std::uint64_t runs_per_start = 1;  // They share an order of the config epochs and node IDs.
+};
+Backend make_model_backend();
+
+// The state in which a run ends, from the mildest to the worst.
+enum class Damage : std::uint8_t {
+  none,
+  documented_loss,
+  unavailable,  // a master is down, and its replica waits for a manual failover
+  other,        // This and the following are permanent.
+  keys,
+  writes,
+  split,
+  lost,
+};
+Damage classify_damage(const properties::Violation& violation);  // never `unavailable`
+
+struct OrdinaryRun {
+  Damage damage = Damage::none;
+  std::optional<properties::Violation> violation = {};  // set unless the damage is `none`
+  std::vector<std::string> faults = {};                 // such as "crash of B, 3200us after step 3"
+  bool lacks_fault = false;                             // one of them could not occur
+  std::string unchecked = {};                           // why the run has no verdict, if so
+  sim::Duration window = {};                            // the longest of any fault
+  std::vector<sim::Duration> step_lengths = {};         // of the first operator, without faults
+
+  auto members() {  // for serialization
+    return std::tie(damage, violation, faults, lacks_fault, unchecked, window, step_lengths);
+  }
+};
+
+// Starts a cluster, and makes `count` runs on it with consecutive seeds.
+// ERRORS: throws as the backend's cluster does.
+std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,
+                                      std::uint64_t seed, std::uint64_t count);
+
+}  // namespace slotlab::frequency

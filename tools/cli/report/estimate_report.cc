@@ -1,0 +1,200 @@
+#include "tools/cli/report/estimate_report.h"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "models/scenario/fault_syntax.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/violation.h"
+#include "tools/analysis/frequency/interval.h"
+#include "tools/analysis/fuzz/server/random_faults.h"
+#include "tools/cli/report/brief_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+using frequency::Damage;
+using frequency::Estimate;
+using frequency::format_percentage;
+
+constexpr const char* kNoEstimate = "no timed run has both the fault and a verdict";
+
+// Returns "58 % (51 % to 65 %)", or "less than 1.8 %".
+std::string format_frequency(std::uint64_t count, const Estimate& estimate) {
+  const auto [low, high] = frequency::compute_interval(count, estimate.runs);
+  if (count == 0) return "less than " + format_percentage(high);
+  return fmt::format("{} ({} to {})", format_percentage(estimate.share(count)),
+                     format_percentage(low), format_percentage(high));
+}
+
+std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& searched) {
+  std::vector<std::string> lines = {
+      fmt::format("in {} under ordinary conditions, on {}, with 95 % intervals:",
+                  format_count(estimate.runs, "timed run"),
+                  estimate.server.empty() ? "the model" : estimate.server)};
+  const auto add = [&](const char* clause, std::uint64_t count, const char* remark = "") {
+    lines.push_back(fmt::format("{}: {} of them, {}{}", clause,
+                                count == 0 ? "none" : format_number(count),
+                                format_frequency(count, estimate), remark));
+  };
+  const Damage found =
+      searched.violation ? frequency::classify_damage(*searched.violation) : Damage::none;
+  // The search calls the slots of an unavailable shard ownerless.
+  const bool is_rare =
+      found != Damage::none && estimate.count(found) + estimate.count(Damage::unavailable) == 0;
+  if (is_rare) add(describe_damage(found).clause, 0, "; it needs unusual timing");
+  if (found < Damage::other && estimate.count_permanent() == 0) add("permanent damage", 0);
+  for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
+    if (each->first != Damage::none) add(describe_damage(each->first).clause, each->second);
+  }
+  if (estimate.runs_without_fault > 0) {
+    lines.push_back(fmt::format("not counted: {} in which a fault could not occur",
+                                format_count(estimate.runs_without_fault, "run")));
+  }
+  if (!estimate.unchecked.empty()) lines.push_back("incomplete: " + estimate.unchecked);
+  return join(lines, "\n");
+}
+
+std::string describe_fault_window(const Estimate& estimate) {
+  if (estimate.window.us == 0) return {};
+  std::string text = "the fault occurs at a random instant within " + format_time(estimate.window);
+  if (estimate.slots_in_a_row > 1)
+    text += fmt::format(", while {} slots move in a row", estimate.slots_in_a_row);
+  if (const std::uint64_t count = estimate.count_permanent()) {
+    text += fmt::format("; it does permanent damage during {}{}",
+                        format_time(estimate.scale_window(estimate.share(count))),
+                        estimate.slots_in_a_row > 1 ? " per slot" : " of that");
+  }
+  return text;
+}
+
+// Returns the first lines of a report whose answer comes from the timed runs.
+std::string format_timed_answer(const Estimate& estimate, const BriefAnswer& answer) {
+  const std::string word = colour_answer(answer, answer_name(answer.answer));
+  if (!answer.violation) return format_banner(word, make_sentence(answer.unchecked));
+  const std::string faults = join(estimate.worst.faults, "; ");
+  const std::string run = estimate.server.empty()
+                              ? fmt::format("the timed run with --seed {}", estimate.worst_seed)
+                              : "a timed run on " + estimate.server;
+  return format_banner(
+      word, fmt::format("{}\nThe search has missed this. It occurs in {}{}.",
+                        make_sentence(fmt::format("{} ({})", format_headline(*answer.violation),
+                                                  severity_name(answer.violation->severity))),
+                        run, faults.empty() ? "" : ": " + faults));
+}
+
+}  // namespace
+
+std::string format_time(sim::Duration time) {
+  const bool is_long = time >= sim::seconds(1);
+  const double number = static_cast<double>(time.us) / (is_long ? 1e6 : 1e3);
+  const int decimals = number >= 10 ? 0 : number >= 0.1 ? 1 : 2;
+  return fmt::format("{:.{}f} {}", number, decimals, is_long ? "s" : "ms");
+}
+
+std::string describe_conditions(const Estimate& estimate) {
+  const scenario::Scenario& scenario = estimate.scenario;
+  const std::size_t keys = frequency::count_keys_per_slot(scenario);
+  std::vector<std::string> parts = {format_count(keys, "key") + " per slot"};
+  if (keys != estimate.searched_keys)
+    parts.back() += fmt::format(" (the search has {})", estimate.searched_keys);
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.move) append_if_absent(parts, fmt::format("{} per MIGRATE", step.move->batch));
+    }
+  }
+  const auto add = [&](const char* name, scenario::Delay delay) {
+    append_if_absent(
+        parts, fmt::format("{} {}", name, scenario::format_time_range(scenario.timing.get(delay))));
+  };
+  add("latency", scenario::Delay::latency);
+  add("a command", scenario::Delay::command);
+  add("a key", scenario::Delay::key);
+  add("saving nodes.conf", scenario::Delay::config_write);
+  parts.push_back("node timeout " +
+                  sim::to_text(sim::milliseconds(scenario.servers.node_timeout_ms)));
+  for (const scenario::FaultSpec& fault : scenario.faults) {
+    const scenario::Delay length = fuzz::server::select_length(fault.kind);
+    if (fault.recovers && scenario::fault_syntax(fault.kind).has_recovery())
+      add(scenario::kDelayNames.at(static_cast<std::size_t>(length)), length);
+    if (!fault.window || !fault.window->before)
+      add("after the last step", scenario::Delay::after_last_step);
+  }
+  return join(parts, ", ");
+}
+
+std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched) {
+  if (estimate.runs == 0) return format_answer_line("Often:", summarize_estimate(estimate));
+  return format_answer_line("Often:", format_damage_lines(estimate, searched)) +
+         format_answer_line("Window:", describe_fault_window(estimate)) +
+         format_answer_line("Timing:", describe_conditions(estimate));
+}
+
+std::string summarize_estimate(const Estimate& estimate) {
+  if (estimate.runs == 0) {
+    return fmt::format("the frequency is unknown, since {}",
+                       estimate.unchecked.empty() ? kNoEstimate : estimate.unchecked);
+  }
+  std::string text = fmt::format("permanent damage in {} of {}",
+                                 format_frequency(estimate.count_permanent(), estimate),
+                                 format_count(estimate.runs, "timed run"));
+  if (const std::uint64_t count = estimate.count(Damage::unavailable))
+    text += ", and an unavailable shard in " + format_frequency(count, estimate);
+  return estimate.window.us == 0 ? text : text + ", in a window of " + format_time(estimate.window);
+}
+
+Json estimate_to_json(const Estimate& estimate) {
+  Json json = {{"server", text_or_null(estimate.server)},
+               {"runs", estimate.runs},
+               {"runs_without_fault", estimate.runs_without_fault},
+               {"unchecked", text_or_null(estimate.unchecked)},
+               {"window_us", estimate.window.us},
+               {"slots_in_a_row", estimate.slots_in_a_row},
+               {"keys_per_slot", frequency::count_keys_per_slot(estimate.scenario)},
+               {"conditions", describe_conditions(estimate)},
+               {"damage", Json::object()}};
+  const auto add = [&](const std::string& name, std::uint64_t count) {
+    const auto [low, high] = frequency::compute_interval(count, estimate.runs);
+    const auto round = [](double probability) { return std::round(probability * 1e4) / 1e4; };
+    json["damage"][name] = {{"runs", count}, {"low", round(low)}, {"high", round(high)}};
+  };
+  if (estimate.runs > 0) add("permanent", estimate.count_permanent());
+  for (const auto& [damage, count] : estimate.counts) {
+    if (damage != Damage::none) add(describe_damage(damage).word, count);
+  }
+  return json;
+}
+
+CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const BriefAnswer& answer) {
+  Report& result = *report.result;
+  result.details["timed_runs"] = estimate_to_json(estimate);
+  report.frequency = summarize_estimate(estimate);
+  if (answer.answer == report.brief.answer && answer.status == report.brief.status) return report;
+
+  const bool is_missed = answer.violation && answer.violation != report.brief.violation;
+  BriefAnswer shown = answer;
+  if (!is_missed) shown = {.unchecked = answer.unchecked};
+  // The report of the search follows, since it still says what was checked.
+  result.text = format_timed_answer(estimate, shown) + "\n" + result.text;
+  result.status = answer.status;
+  result.details["answer"] = answer_name(answer.answer);
+  if (!answer.unchecked.empty()) append_if_absent(result.unchecked, answer.unchecked);
+  report.status = to_exit_status(answer.status);
+  report.summary = is_missed ? format_headline(*answer.violation) : answer.unchecked;
+  if (answer.status != Status::passed) report.text = result.text;
+  if (answer.status == Status::failed) {
+    report.severity = answer.violation->severity;
+    result.findings.push_back({.property = answer.violation->property,
+                               .severity = report.severity,
+                               .outcome = report.summary,
+                               .seed = estimate.worst_seed});
+  }
+  report.brief = answer;
+  return report;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,24 @@
+// The part of a report that says how often damage occurs.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/frequency/estimate.h"
+#include "tools/cli/report/suite_report.h"
+
+namespace slotlab::cli {
+
+// Returns the lines "Often:", "Window:" and "Timing:". `searched` is the answer of the search.
+std::string format_estimate(const frequency::Estimate& estimate, const BriefAnswer& searched);
+// Returns one clause, such as "permanent damage in 58 % of 200 timed runs (51 % to 65 %)".
+std::string summarize_estimate(const frequency::Estimate& estimate);
+std::string describe_conditions(const frequency::Estimate& estimate);  // as one list
+std::string format_time(sim::Duration time);                           // "0.4 ms", "13 ms", "3.1 s"
+Json estimate_to_json(const frequency::Estimate& estimate);
+
+// Returns the report with `answer`, a result of combine_answers(), in place of that of the search.
+// Its text lacks the lines of format_estimate(). REQUIRES: `report.result` is set.
+CaseReport apply_estimate(CaseReport report, const frequency::Estimate& estimate,
+                          const BriefAnswer& answer);
+
+}  // namespace slotlab::cli

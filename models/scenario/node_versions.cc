@@ -1,4 +1,6 @@
 // Resolves the dialect of each node, and the settings that depend on it.
+#include "models/scenario/node_versions.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,11 +45,6 @@ node::AtomicMigration find_migration_mode(const protocol::Dialect& dialect) {
                                                  : node::AtomicMigration::none;
 }
 
-bool starts_atomic_migration(const Scenario& scenario) {
-  return sends_command(scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
-         sends_command(scenario, {"CLUSTER", "MIGRATION"});
-}
-
 // Rejects the combinations of versions whose behaviour is not modelled.
 void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
   const protocol::Dialect& own = layout.node_dialects.at(node.name.value);
@@ -75,6 +72,11 @@ void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
 }
 
 }  // namespace
+
+bool starts_atomic_migration(const Scenario& scenario) {
+  return sends_command(scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
+         sends_command(scenario, {"CLUSTER", "MIGRATION"});
+}
 
 void assign_dialects(SystemLayout& layout, const std::string& dialect) {
   const Scenario& scenario = *layout.scenario;

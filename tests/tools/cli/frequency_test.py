@@ -62,10 +62,27 @@ def test_a_window_selects_the_instants(slotlab, write_file):
 
 
 def test_a_rare_failure_gets_an_upper_bound(slotlab):
-    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 20)
-    text = slotlab.expect(1, "none of them, less than 17 %; it needs unusual timing", *args)
+    args = ("check", "--crash", "B", "--between", "4,5", "--runs")
+    text = slotlab.expect(1, "none of them, less than 4 %; it needs unusual timing", *args, 100)
     assert text.startswith("FAIL  Slot 7 is left without an owner")
-    assert "Often:" not in slotlab.output(*args, "--no-frequency", status=1)
+    slotlab.expect(1, "less than 52 %; it may need unusual timing", *args, 5)
+    assert "Often:" not in slotlab.output(*args, 5, "--no-frequency", status=1)
+
+
+def test_the_window_names_the_fault(slotlab, write_file):
+    args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2")
+    slotlab.expect(1, "abort of operator at a random instant within 0.8 ms; it does", *args)
+
+
+def test_the_time_of_damage_needs_a_single_fault(slotlab):
+    args = ("check", "manual/wrong-order", "--runs", 10)  # It has an abort and a crash.
+    assert "permanent damage during" not in slotlab.expect(0, "each fault", *args)
+
+
+@pytest.mark.parametrize("method", [(), ("--atomic",)])
+def test_the_conditions_say_that_a_snapshot_takes_no_time(slotlab, method):
+    result = estimate(slotlab, *method, "--crash", "C", "--runs", 1, status=0)
+    assert ("snapshot" in result["conditions"]) == bool(method)
 
 
 def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
@@ -137,7 +154,8 @@ def test_threads_do_not_change_the_result(slotlab):
 
 def test_each_dialect_has_its_frequency(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--delays", 0, "--runs", 10)
-    text = slotlab.expect(1, "in 100 % (69 % to 100 %)", *args, "--dialect", "redis-8,valkey-9")
+    args += ("--dialect", "redis-8,valkey-9")
+    text = slotlab.expect(1, "in 10 of 10 timed runs, 100 % (69 % to 100 %)", *args)
     assert "less than 31 %" in " ".join(text.split())
 
 

@@ -130,7 +130,7 @@ DamageText describe_damage(Damage damage) {
       {"none", "no damage"},
       {"loss", "a documented loss, such as a key that no replica had yet"},
       {"DOWN", "a shard is unavailable until a manual failover"},
-      {"OTHER", "other permanent damage"},
+      {"OTHER", "other permanent damage, such as two masters in one shard"},
       {"KEYS", "keys are lost or unreadable"},
       {"WRITES", "a failover is undone, which loses acknowledged writes"},
       {"SPLIT", "the nodes never agree on the owner"},

@@ -207,12 +207,11 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
 
 Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
   Report report{.format = "slotlab-methods/1"};
-  std::vector<TableRow> table = {
-      {"safest first", "", "takes", "source crashes", "destination crashes"}};
+  std::vector<TableRow> table = {{"safest first", "", "source crashes", "destination crashes"}};
   std::vector<Cell> cells;
   for (const auto& [method, dialect, own] : rows) {
-    table.push_back({method, format_dialect(dialect), format_time(own[0].estimate.window),
-                     format_method_cell(own[0]), format_method_cell(own[1])});
+    table.push_back(
+        {method, format_dialect(dialect), format_method_cell(own[0]), format_method_cell(own[1])});
     for (const Cell& cell : own) {
       const char* const role = &cell == &own[0] ? "source" : "destination";
       report.details["cells"].push_back(

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/node_versions.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -21,7 +22,7 @@ using frequency::Damage;
 using frequency::Estimate;
 using frequency::format_percentage;
 
-constexpr const char* kNoEstimate = "no timed run has both the fault and a verdict";
+constexpr double kMaxRareShare = 0.05;  // A smaller sample cannot show that a failure is rare.
 
 // Returns "58 % (51 % to 65 %)", or "less than 1.8 %".
 std::string format_frequency(std::uint64_t count, const Estimate& estimate) {
@@ -43,10 +44,13 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
   };
   const Damage found =
       searched.violation ? frequency::classify_damage(*searched.violation) : Damage::none;
-  // The search calls the slots of an unavailable shard ownerless.
-  const bool is_rare =
-      found != Damage::none && estimate.count(found) + estimate.count(Damage::unavailable) == 0;
-  if (is_rare) add(describe_damage(found).clause, 0, "; it needs unusual timing");
+  // A run counts only for its worst damage, which may hide the one found. And the search calls the
+  // slots of an unavailable shard ownerless.
+  if (estimate.worst.damage < found && estimate.count(Damage::unavailable) == 0) {
+    const bool is_rare = frequency::compute_interval(0, estimate.runs).high < kMaxRareShare;
+    add(describe_damage(found).clause, 0,
+        is_rare ? "; it needs unusual timing" : "; it may need unusual timing (raise --runs)");
+  }
   if (found < Damage::other && estimate.count_permanent() == 0) add("permanent damage", 0);
   for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
     if (each->first != Damage::none) add(describe_damage(each->first).clause, each->second);
@@ -61,10 +65,18 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
 
 std::string describe_fault_window(const Estimate& estimate) {
   if (estimate.window.us == 0) return {};
-  std::string text = "the fault occurs at a random instant within " + format_time(estimate.window);
+  std::vector<std::string> faults;
+  for (scenario::FaultSpec rule : fuzz::server::list_fault_rules(estimate.scenario)) {
+    rule.window.reset();
+    append_if_absent(faults, scenario::format_fault_name(rule));
+  }
+  const bool is_single = faults.size() == 1;
+  std::string text = fmt::format("each run has {} at a random instant within {}{}",
+                                 is_single ? "the " + faults[0] : "each fault",
+                                 is_single ? "" : "at most ", format_time(estimate.window));
   if (estimate.slots_in_a_row > 1)
     text += fmt::format(", while {} slots move in a row", estimate.slots_in_a_row);
-  if (const std::uint64_t count = estimate.count_permanent()) {
+  if (const std::uint64_t count = estimate.count_permanent(); count > 0 && is_single) {
     text += fmt::format("; it does permanent damage during {}{}",
                         format_time(estimate.scale_window(estimate.share(count))),
                         estimate.slots_in_a_row > 1 ? " per slot" : " of that");
@@ -124,7 +136,11 @@ std::string describe_conditions(const Estimate& estimate) {
     if (!fault.window || !fault.window->before)
       add("after the last step", scenario::Delay::after_last_step);
   }
-  return join(parts, ", ");
+  const bool is_too_fast = estimate.server.empty() && scenario::starts_atomic_migration(scenario);
+  return join(parts, ", ") +
+         (is_too_fast ? "; the snapshot of an atomic migration takes no time, so a server has a "
+                        "longer window and other frequencies (see check --server)"
+                      : "");
 }
 
 std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched) {
@@ -136,12 +152,14 @@ std::string format_estimate(const Estimate& estimate, const BriefAnswer& searche
 
 std::string summarize_estimate(const Estimate& estimate) {
   if (estimate.runs == 0) {
-    return fmt::format("the frequency is unknown, since {}",
-                       estimate.unchecked.empty() ? kNoEstimate : estimate.unchecked);
+    return "the frequency is unknown, since " + (estimate.unchecked.empty()
+                                                     ? "no timed run can inject every fault"
+                                                     : estimate.unchecked);
   }
-  std::string text = fmt::format("permanent damage in {} of {}",
-                                 format_frequency(estimate.count_permanent(), estimate),
-                                 format_count(estimate.runs, "timed run"));
+  const std::uint64_t permanent = estimate.count_permanent();
+  std::string text = fmt::format(
+      "permanent damage in {} of {}, {}", permanent == 0 ? "none" : format_number(permanent),
+      format_count(estimate.runs, "timed run"), format_frequency(permanent, estimate));
   if (const std::uint64_t count = estimate.count(Damage::unavailable))
     text += ", and an unavailable shard in " + format_frequency(count, estimate);
   return estimate.window.us == 0 ? text : text + ", in a window of " + format_time(estimate.window);

@@ -10,7 +10,7 @@ namespace slotlab::cli {
 
 // Returns the lines "Often:", "Window:" and "Timing:". `searched` is the answer of the search.
 std::string format_estimate(const frequency::Estimate& estimate, const BriefAnswer& searched);
-// Returns one clause, such as "permanent damage in 58 % of 200 timed runs (51 % to 65 %)".
+// Returns one clause, such as "permanent damage in 116 of 200 timed runs, 58 % (51 % to 65 %)".
 std::string summarize_estimate(const frequency::Estimate& estimate);
 std::string describe_conditions(const frequency::Estimate& estimate);  // as one list
 std::string format_time(sim::Duration time);                           // "0.4 ms", "13 ms", "3.1 s"

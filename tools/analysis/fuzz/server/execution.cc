@@ -71,6 +71,7 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
     } while (!has_ended() && !context_.must_stop());
   };
   wait_until_idle();
+  if (context_.request.ordinary) return;  // A planned fault cannot occur later than planned.
   faults_.trigger_remaining();
   wait_until_idle();
 }

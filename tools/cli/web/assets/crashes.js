@@ -84,7 +84,7 @@ function drawCrashCell(row, column, label) {
     "aria-pressed": `${app.crashReplay?.cell === cell}`,
     onclick: cell.lines.length > 0 ? () => replayCrash(cell, title) : caption(text),
     onfocus: caption(text), onmouseenter: caption(text), onmouseleave: caption(CRASH_CAPTION),
-  }, cell.label));
+  }, cell.label.replaceAll(" %", "\u00a0%")));
 }
 
 function drawCrashTable(rows, procedure) {

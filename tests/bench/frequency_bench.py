@@ -19,8 +19,8 @@ timed-runs: {restart: 100ms-4s, pause: 100ms-4s}
 FAULTS = [f"--{kind} {node}" for kind in ("crash", "restart", "pause") for node in "AB"]
 QUESTIONS = [
     *(("redis-8", f"{fault} --keys 20") for fault in FAULTS),
-    *(("redis-8", f"{fault} --keys 1") for fault in ("--crash A", "--crash B", "--restart B")),
-    ("redis-8", "--crash B --keys 100"),
+    *(("redis-8", f"{fault} --keys 1") for fault in ("--crash A", "--crash B")),
+    *(("redis-8", f"{fault} --keys 100") for fault in ("--restart B", "--crash B")),
     ("redis-8", "--crash any --keys 20"),
     ("redis-8", "--crash B --keys 5 --slots 0-99"),
     *(("redis-8", f"{fault} --keys 20 --atomic") for fault in FAULTS[1:4]),
@@ -67,7 +67,7 @@ def agrees(program, dialect, question, server, runs):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
-    parser.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"), help="takes an hour")
+    parser.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"), help="takes hours")
     parser.add_argument("--runs", type=int, default=400)
     options = parser.parse_args()
     if not options.servers:

@@ -4,11 +4,14 @@
 // SOURCE: Redis 7.0.15, clusterState.todo_before_sleep and clusterBeforeSleep in src/cluster.c.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "models/node/config.h"
 #include "models/node/state.h"
 #include "models/protocol/dialect.h"
+#include "models/protocol/reason.h"
 #include "sim/base/ranges.h"
 #include "sim/system/actor.h"
 
@@ -30,12 +33,29 @@ struct Todo {
   std::string cancel_jobs_reason = {};  // if not empty, all jobs are cancelled
 };
 
+using protocol::Effect;
+using protocol::Trigger;
+
+// The members of a protocol::Reason, in a form that costs nothing unless the reason is recorded.
+struct ReasonFacts {
+  NodeId peer = kNoNode, former = kNoNode;
+  std::optional<SlotClass> slot = {};
+  const SlotSet* slots = nullptr;  // instead of `slot`
+  std::optional<std::string_view> key = {};
+  std::string_view value = {};
+  Epoch epoch = 0, rival_epoch = 0;
+  std::string_view command = {};  // by default, Context::command
+  std::string_view message = {};
+};
+
 struct Context {
   NodeState& state;
   const NodeSettings& settings;
   sim::Effects& effects;
   Todo todo = {};
   Caller caller = {};                       // sender of the current command
+  std::string_view command = {};            // name of the current command
+  NodeId sender = kNoNode;                  // of the current bus packet
   bool in_exec = false;                     // the current command is part of a transaction
   bool reply_later = false;                 // set by a command that replies in a later event
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
@@ -54,6 +74,13 @@ struct Context {
   bool uses_handover() const { return state.config.handover.has_value(); }  // handover_hooks.h
   sim::ActorId actor_of(NodeId id) const { return settings.directory[id].actor; }
   std::size_t slot_classes() const { return settings.slots.count(); }
+
+  // Records why the node has changed or refused something, as the value of a sim::Note.
+  void record(Effect effect, Trigger trigger = {}, const ReasonFacts& facts = {}) const {
+    if (effects.wants_notes) [[unlikely]]
+      add_reason(effect, trigger, facts);
+  }
+  void add_reason(Effect effect, Trigger trigger, const ReasonFacts& facts) const;
 };
 
 }  // namespace slotlab::node

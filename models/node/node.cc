@@ -120,11 +120,13 @@ void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effec
   effects.note("no reply; the full sync will be retried");
 }
 
-void Node::crash(sim::CrashKind kind) {
+void Node::crash(sim::CrashKind kind, sim::Effects& effects) {
+  const auto before = effects.wants_notes ? std::optional(state_) : std::nullopt;
   Settings next = settings_->served ? settings_->served->saved : nullptr;  // undoes CONFIG SET
   if (settings_->upgrade) next = settings_->upgrade;
   discard_volatile_state(state_, settings_->upgrade ? *next : *settings_, kind);
   if (next) settings_ = next;
+  if (before) record_discarded_state(context(effects), *before);
 }
 
 void Node::restart(sim::Effects& effects) {

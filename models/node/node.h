@@ -36,7 +36,7 @@ class Node final : public sim::Actor {
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
   void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
-  void crash(sim::CrashKind kind) override;
+  void crash(sim::CrashKind kind, sim::Effects& effects) override;
   void restart(sim::Effects& effects) override;
   sim::EventLabel describe_step(sim::StepCode code) const override;
   std::vector<std::string> identify_message(const sim::Message& message) const override;

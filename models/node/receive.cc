@@ -56,6 +56,8 @@ void apply_header(const IncomingPacket& in) {
       header.replica_of == kNoNode || context.rule(Rule::replica_header_raises_epoch);
   if (header.config_epoch > record.config_epoch && may_raise) {
     record.config_epoch = header.config_epoch;
+    if (header.replica_of == kNoNode)
+      context.record(Effect::list_epoch, {}, {.peer = in.sender, .epoch = header.config_epoch});
     context.todo.save = context.todo.fsync = true;
     on_config_epoch_raised(context, header.config_epoch);
   }
@@ -103,7 +105,7 @@ bool apply_identity(const IncomingPacket& in) {
     }
     record.no_addr = true;
     context.todo.save = true;
-    context.effects.note("another node replies at this address: the old node is flagged noaddr");
+    context.record(Effect::lose_address, {}, {.peer = id});
   }
   if (sender_record != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
@@ -145,8 +147,10 @@ void follow_grand_master_on_role_change(const IncomingPacket& in) {
   }
   const NodeId grand_master = master->master;
   set_my_master(context, {.master = grand_master,
-                          .close_slots = !same_shard(context, context.me(), grand_master)});
-  close_all_slots(context);  // even if the node keeps its shard and its replication history
+                          .close_slots = !same_shard(context, context.me(), grand_master),
+                          .trigger = Trigger::sub_replica});
+  close_all_slots(
+      context, Trigger::demotion);  // even if the node keeps its shard and its replication history
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
 }
@@ -165,7 +169,12 @@ void learn_successor(const IncomingPacket& in, NodeId successor) {
   if (context.rule(Rule::stale_role_ignored) && !context.find(successor)->replica) return;
   if (context.rule(Rule::failover_moves_slots)) move_node_slots(context, in.sender, successor);
   set_node_as_master(context, successor);
-  context.find(successor)->config_epoch = in.header().config_epoch;
+  const Epoch epoch = in.header().config_epoch;
+  const Epoch old_epoch = std::exchange(context.find(successor)->config_epoch, epoch);
+  if (successor == context.me() && epoch != old_epoch) {
+    context.record(Effect::new_epoch, Trigger::successor,
+                   {.peer = in.sender, .epoch = epoch, .rival_epoch = old_epoch});
+  }
   context.effects.note("learned the new master from the demoted master's header");
 }
 
@@ -178,7 +187,7 @@ bool demote_sender(const IncomingPacket& in) {
                               is_known_node(context.state, master) &&
                               same_shard(context, master, in.sender);
   if (!stays_in_shard) {
-    del_node_slots(context, in.sender);
+    del_node_slots(context, in.sender, Trigger::demotion);
     context.effects.note("a demoted master lost its slots");
   } else if (!is_stale_role(in, master)) {
     learn_successor(in, master);
@@ -348,6 +357,7 @@ void receive_packet(Context& context, Sender from, const Packet& packet) {
                           .from = from.actor,
                           .sender = known ? packet.header.sender : kNoNode,
                           .is_reply = is_reply_packet(context, packet, from.stream)};
+  context.sender = in.sender;
   if (known) {
     if (context.settings.failure_detection) {
       context.effects.rearm(make_step(StepKind::suspect, in.sender, 0));

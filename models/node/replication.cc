@@ -99,10 +99,10 @@ bool has_open_slots(const Context& context, const protocol::SyncData& data) {
 
 // Slots that are already open are never closed. An unknown node is added; a server lacks its
 // address until its next PING. SOURCE: Valkey 9.1.0, clusterDecodeOpenSlotsAuxField.
-void load_open_slots(Context& context, const SlotMap& loaded, SlotMap& own) {
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
+void load_open_slots(Context& context, const SlotMap& loaded, const auto& open) {
+  for (SlotClass i = 0; i < context.slot_classes(); ++i) {
     if (loaded[i] == kNoNode) continue;
-    own[i] = loaded[i];
+    open(context, i, loaded[i], Trigger::sync);
     if (context.config().nodes.emplace(loaded[i], NodeRecord{}).second) {
       context.memory().peers[loaded[i]].no_link = true;
     }
@@ -113,6 +113,8 @@ void load_snapshot(Context& context, const protocol::SyncData& data) {
   context.memory().history = {.id = data.history};
   context.memory().offset = data.offset;
   touch_all_watched(context);
+  context.record(Effect::sync, {}, {.peer = data.master});
+  record_replaced_keys(context, context.state.keys, data.keys, Trigger::sync);
   context.state.keys = data.keys;
   context.state.expires.clear();
   for (const auto& [key, ttl_ms] : data.ttl_ms)
@@ -125,8 +127,8 @@ void load_snapshot(Context& context, const protocol::SyncData& data) {
   save_dump(context.state, context.settings);
   if (context.uses_handover()) return handover::apply_update(context, *data.handover);
   if (has_open_slots(context, data)) {
-    load_open_slots(context, data.migrating_to, context.config().migrating_to);
-    load_open_slots(context, data.importing_from, context.config().importing_from);
+    load_open_slots(context, data.migrating_to, set_migrating);
+    load_open_slots(context, data.importing_from, set_importing);
   }
 }
 
@@ -272,11 +274,12 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
 // SOURCE: Redis 7.0.15, readSyncBulkPayload in src/replication.c.
 void reject_snapshot(Context& context, const protocol::SyncData& data) {
   touch_all_watched(context);
-  std::ranges::fill(context.state.keys, Keys{});
+  const auto keys = std::exchange(context.state.keys, std::vector<Keys>(context.slot_classes()));
+  record_replaced_keys(context, keys, context.state.keys, Trigger::sync);
   context.state.expires.clear();
   context.memory().history = {};
   context.memory().offset = 0;
-  context.effects.note("full sync failed: cannot load RDB version {}", data.rdb_version);
+  context.record(Effect::reject_key, Trigger::sync, {.peer = data.master});
 }
 
 void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
@@ -310,6 +313,7 @@ std::uint8_t select_snapshot_version(const NodeSettings& master, std::uint8_t re
 }
 
 void resume_replication(Context& context, const protocol::SyncContinue& reply) {
+  context.record(Effect::sync, Trigger::replication, {.peer = reply.master});
   context.memory().replicating_from = reply.master;
   context.memory().data_too_old = false;
   adopt_history(context.state, reply.history);
@@ -425,16 +429,17 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
     case ReplicatedCommand::Kind::set:
       // An error in the stream is only logged. SOURCE: Redis 7.0.15, afterErrorReply.
       if (!protocol::can_load_rdb(context.settings.dialect.rdb_version, command.rdb_version)) {
-        context.effects.note("replicated RESTORE of {} rejected: cannot load RDB version {}",
-                             command.key, command.rdb_version);
+        context.record(Effect::reject_key, Trigger::replication,
+                       {.slot = command.slot, .key = command.key});
         return ApplyResult::applied;
       }
       store_key_in(context, command.slot, command.key,
-                   {.value = command.value, .ttl_ms = command.ttl_ms});
+                   {.value = command.value, .ttl_ms = command.ttl_ms}, Trigger::replication);
       return ApplyResult::applied;
     case ReplicatedCommand::Kind::remove:
-      remove_key_from(context, command.slot, command.key);
-      for (const std::string& key : command.args) remove_key_from(context, command.slot, key);
+      remove_key_from(context, command.slot, command.key, Trigger::replication);
+      for (const std::string& key : command.args)
+        remove_key_from(context, command.slot, key, Trigger::replication);
       return ApplyResult::applied;
     case ReplicatedCommand::Kind::setslot:
       break;

@@ -251,8 +251,11 @@ Rating DamageMonitor::rate_stale_copy(const KeyStatus& key, bool reads_replicas)
     }
     const node::DurableState& config = node.state->config;
     const auto is_ahead = [&](const NodeHistory& master) {
-      return master.state->config.me == config.nodes.at(config.me).master &&
-             key.acceptable.contains(find_value(master.state->keys[key.slot], key.key));
+      if (master.state->config.me != config.nodes.at(config.me).master) return false;
+      const auto value = find_value(master.state->keys[key.slot], key.key);
+      // A replica that still has a key which its master has moved away is behind as well.
+      const bool has_moved = !value && find_value(node.state->keys[key.slot], key.key);
+      return has_moved || key.acceptable.contains(value);
     };
     LossFacts facts = describe_holder(node, key.key);
     facts.is_stale_read = is_master(config) ? node.contested.contains(key.slot) : reads_replicas;

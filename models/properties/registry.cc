@@ -60,7 +60,7 @@ std::vector<PropertyInfo> list_run_checks() {
       make_skippable(make_run_check(
           kNoUndoneFailover, kRunningCluster,
           "No promoted replica returns to its old master without a second failover.",
-          "the failover from {node} to {peer} is undone, and the writes to {peer} are lost")),
+          "the failover from {node} to {peer} is undone, which loses any write to {peer}")),
       make_skippable(
           make_run_check(kNoAccidentalMerge, kServerFuzz, "Only a command joins two clusters.",
                          "{node} has added {peer}, although no command joined their clusters")),

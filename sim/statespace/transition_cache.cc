@@ -75,7 +75,7 @@ std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id 
       next->take(input.source, effects);
       break;
     case Input::Kind::crash:
-      next->crash(static_cast<CrashKind>(input.source));
+      next->crash(static_cast<CrashKind>(input.source), effects);
       break;
     case Input::Kind::restart:
       next->restart(effects);

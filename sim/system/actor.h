@@ -151,8 +151,8 @@ class Process {
   // Handles a call that got no reply, because `to` was unreachable or the reply was dropped.
   virtual void on_call_failed(ActorId /*to*/, const Message& /*request*/, Effects&) {}
 
-  // Crashes the process, keeping only the state that a restart would load.
-  virtual void crash(CrashKind) {}
+  // Crashes the process, keeping only the state that a restart would load. It may only add notes.
+  virtual void crash(CrashKind, Effects&) {}
   // Restarts the process from the state that crash() kept.
   virtual void restart(Effects&) {}
   // Permanently abandons the actor's work, such as an operator's procedure. REQUIRES: can_abort().

@@ -1,6 +1,7 @@
 // Decisions that handlers record for the trace, such as why a message was ignored.
 #pragma once
 
+#include <any>
 #include <concepts>
 #include <initializer_list>
 #include <string>
@@ -11,6 +12,7 @@ namespace slotlab::sim {
 struct Note {
   std::string actor = {};  // the actor that decided; empty in Effects::notes
   std::string text = {};   // "suspects B"
+  std::any value = {};     // the decision in a type of the model, if code needs to read it
 };
 
 // A name or number in the text of a note.

@@ -200,10 +200,18 @@ class World::Host {
     event_.touched.push_back(id);
     event_.rearmed.reserve(event_.rearmed.size() + effects.rearmed.size());
     for (const StepCode code : effects.rearmed) event_.rearmed.emplace_back(id, code);
+    record_notes(id, effects);
+    return dispatch_outputs(*this, id, effects.outputs, loss);
+  }
+
+  void record_notes(ActorId id, const Effects& effects) {
     for (const Note& note : effects.notes) {
       event_.notes.emplace_back(note).actor = world_.system_->name(id);
     }
-    return dispatch_outputs(*this, id, effects.outputs, loss);
+  }
+
+  void record_loss(LinkId id) {
+    if (record_notes_) event_.lost_on.push_back(id);
   }
 
   bool send(ActorId from, const Output& output) {
@@ -211,7 +219,10 @@ class World::Host {
     const LinkId id = system.link(from, output.to, output.stream);
     if (id == kNoLink) return true;
     const LinkSpec& spec = system.spec().links[id];
-    if (!system.can_enqueue(world_.environment_, spec)) return true;
+    if (!system.can_enqueue(world_.environment_, spec)) {
+      record_loss(id);
+      return true;
+    }
     std::vector<MessagePtr>& link = world_.links_[id];
     if (spec.coalesce && !link.empty() &&
         encode_message(*link.back()) == encode_message(*output.message))
@@ -252,9 +263,14 @@ class World::Host {
 
 void World::execute_fault(Action action, Event& event, Host& host) {
   const System::FaultEffect effect = system_->apply_fault(environment_, action);
-  for (const LinkId id : effect.cleared_links) links_[id].clear();
+  for (const LinkId id : effect.cleared_links) {
+    if (!links_[id].empty()) host.record_loss(id);
+    links_[id].clear();
+  }
   if (effect.crashed != kNoActor) {
-    mutable_process(effect.crashed).crash(effect.crash);
+    Effects effects = host.effects();
+    mutable_process(effect.crashed).crash(effect.crash, effects);
+    host.record_notes(effect.crashed, effects);
     event.touched.push_back(effect.crashed);
   }
   if (effect.aborted != kNoActor) {

@@ -49,6 +49,7 @@ class World : public SystemView {
     std::vector<Note> notes;         // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
     std::vector<LinkId> sent_on;     // links on which a message was enqueued, in order
+    std::vector<LinkId> lost_on;     // TraceLevel::notes; links that have lost a message
     std::vector<std::pair<ActorId, StepCode>> rearmed;
     std::vector<Reply> replies;    // TraceLevel::notes
     std::vector<ActorId> touched;  // actors whose handlers ran

@@ -247,9 +247,8 @@ def test_the_sandbox_exports_a_run_that_a_server_confirms(page, slotlab, write_f
         page.click("#run-step")
     page.click("[data-node=B] .menu")
     enter(page, "crash B", "settle")
-    assert "B1 replaces B" in page.text("#narration")
-    assert "Slot 749 is not among them: it belongs to A" in page.text("#narration")
-    assert "Only B had alice and {alice}:cart" in page.text("#narration")
+    assert "B1 is elected in place of B, and inherits slots" in page.text("#narration")
+    assert "only the slots that it knew" in page.text("#narration")
     page.click("#open-export")
     script = "fetch(arguments[0].href).then((response) => response.text()).then(arguments[1])"
     trace = write_file(page.execute_async_script(script, page.find("[download]")), "run.trace")
@@ -295,7 +294,7 @@ def test_messages_move(page):
     moving = "[...document.querySelectorAll('.message')].some((e) => e.getAnimations().length)"
     page.wait(lambda: not page.evaluate(moving))
     enter(page, "deliver B C")
-    page.wait_for_text("#narration", "C learns that B owns slot 749")
+    page.wait_for_text("#narration", "C moves slot 749 from A to B in its view")
     assert page.evaluate("window.hasMoved")
 
 
@@ -307,7 +306,7 @@ def test_the_log_and_the_task_do_not_run_ahead_of_the_picture(page):
             const has = (selector, text) =>
                 document.querySelector(selector).textContent.includes(text);
             const isPromoted = has('[data-node=B1]', 'master');
-            seen.add(isPromoted === has('#log', 'B1 replaces B'));
+            seen.add(isPromoted === has('#log', 'B1 is elected'));
             seen.add(isPromoted || !has('#kicker', 'solved'));
         }).observe(document.body, {childList: true, subtree: true})""")
     enter(page, "settle")
@@ -323,7 +322,7 @@ def test_a_slot_belongs_to_the_promoted_replica_that_has_crashed(page):
 def test_migrate_with_copy_deletes_nothing(page):
     lines = "B> CLUSTER SETSLOT 749 IMPORTING A\nA> MIGRATE B alice 0 5000 COPY"
     go_to(page, level="sandbox", do=lines)
-    assert "keeps its own copy" in page.text("#narration")
+    assert "replies OK" in page.text("#narration") and "moves" not in page.text("#narration")
 
 
 def test_a_damaged_engine_is_reported(browser, slotlab, tmp_path):
@@ -343,9 +342,9 @@ def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp
     browser.open(path.as_uri())
     assert browser.text("#slot-status") == "Slot 7 has no owner"
     browser.press(Keys.HOME, Keys.RIGHT)
-    assert "B is now importing slot 7" in browser.text("#narration")
+    assert "B starts to import slot 7" in browser.text("#narration")
     browser.open(browser.current_url)
-    assert "B is now importing slot 7" in browser.text("#narration")
+    assert "B starts to import slot 7" in browser.text("#narration")
     browser.click("#open-sequence")
     assert "IMPORTING A" in browser.text(".sequence")
 

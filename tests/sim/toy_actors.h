@@ -146,7 +146,7 @@ class Counter : public Toy<Counter> {
     if (code == kCount) ++value_;
     if (code == kSave) saved_ = value_;
   }
-  void crash(CrashKind) override { value_ = saved_; }
+  void crash(CrashKind, Effects&) override { value_ = saved_; }
   void restart(Effects& effects) override { effects.note("reads back {}", value_); }
   bool can_abort() const override { return !aborted_; }
   void abort() override { aborted_ = true; }
@@ -185,7 +185,7 @@ class HeartbeatSender : public Toy<HeartbeatSender> {
     senders_.insert(from);
     if (rearm_on_receive_) effects.rearm(static_cast<StepCode>(from));
   }
-  void crash(CrashKind) override { senders_.clear(); }
+  void crash(CrashKind, Effects&) override { senders_.clear(); }
   EventLabel describe_step(StepCode code) const override {
     return {.description = "sends its heartbeat " + std::to_string(code)};
   }

@@ -212,6 +212,7 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   if (connection.auth == Connection::Auth::pending && !spec->has('n')) {
     return reject_command(spec, connection, Reply::error("NOAUTH Authentication required."));
   }
+  context.command = spec->name;
   if (auto rejection = check_routing(context, *spec, args, connection)) {
     return redirect(*spec, connection, *std::move(rejection));
   }
@@ -232,8 +233,8 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   }
   if (writes_are_paused(context.state) && is_write()) {
     postpone(context, args);
-    context.effects.note("paused for a {}: command postponed",
-                         pauses_writes(context.state.jobs) ? "slot handoff" : "manual failover");
+    context.record(Effect::postpone,
+                   pauses_writes(context.state.jobs) ? Trigger::atomic : Trigger::manual);
     return Reply::nil();
   }
   if (connection.in_multi && !spec->has('m')) {
@@ -279,7 +280,7 @@ void run(Context& context, const Caller& caller, const Args& args) {
   context.caller = caller;
   context.reply_later = context.in_exec = false;
   if (context.state.memory.migration) {
-    context.effects.note("blocked in MIGRATE: command postponed");
+    context.record(Effect::postpone, Trigger::migrate);
     return postpone(context, args);
   }
   if (has_postponed_command(context, caller)) {

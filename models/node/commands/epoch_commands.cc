@@ -12,7 +12,7 @@ namespace slotlab::node {
 namespace {
 
 Reply bump_epoch(Context& context, const Args&) {
-  const bool bumped = bump_config_epoch_without_consensus(context);
+  const bool bumped = bump_config_epoch_without_consensus(context, Trigger::command);
   return Reply::status(
       fmt::format("{} {}", bumped ? "BUMPED" : "STILL", context.my_record().config_epoch));
 }
@@ -27,6 +27,7 @@ Reply set_config_epoch(Context& context, const Args& args) {
   }
   if (context.my_record().config_epoch != 0) return err("Node config epoch is already non-zero");
   context.my_record().config_epoch = static_cast<Epoch>(*epoch);
+  context.record(Effect::new_epoch, {}, {.epoch = context.my_record().config_epoch});
   context.config().current_epoch =
       std::max(context.config().current_epoch, context.my_record().config_epoch);
   context.todo.update_state = true;

@@ -26,7 +26,7 @@ namespace slotlab::node {
 namespace {
 
 void replicate_master(Context& context, NodeId master) {
-  set_my_master(context, {.master = master, .close_slots = true});
+  set_my_master(context, {.master = master, .close_slots = true, .trigger = Trigger::command});
   context.todo.update_state = true;
   context.todo.save = true;
   if (context.rule(Rule::replicate_broadcasts) || context.rule(Rule::epoch_change_broadcast)) {
@@ -35,9 +35,11 @@ void replicate_master(Context& context, NodeId master) {
 }
 
 void reset_cluster_state(Context& context) {
+  context.command = "CLUSTER RESET";
   cancel_tasks(context, "CLUSTER RESET");
   context.schedule_job_reconciliation();
   if (context.my_record().replica) {
+    context.record(Effect::detach, Trigger::command, {.peer = context.my_record().master});
     set_node_as_master(context, context.me());
     leave_replication(context);
     context.memory().history = {};
@@ -45,9 +47,10 @@ void reset_cluster_state(Context& context) {
     remove_all_keys(context);
     if (context.rule(Rule::shard_ids)) context.my_record().shard = context.me();
   }
-  close_all_slots(context);
+  close_all_slots(context, Trigger::command);
   reset_manual_failover(context);
-  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) del_slot(context, slot);
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot)
+    set_owner(context, slot, kNoNode, Trigger::command);
   std::vector<NodeId> others;
   for (const auto& [node, record] : context.config().nodes) {
     if (node != context.me()) others.push_back(node);
@@ -57,6 +60,7 @@ void reset_cluster_state(Context& context) {
 }
 
 void set_identity(Context& context, NodeId next) {
+  context.record(Effect::new_id, Trigger::command);
   DurableState& config = context.config();
   NodeRecord mine = context.my_record();
   mine.config_epoch = 0;
@@ -216,8 +220,8 @@ Reply failover(Context& context, const Args& args) {
   context.effects.rearm(make_step(StepKind::manual_failover_timeout));
   switch (*mode) {
     case FailoverMode::takeover:
-      bump_config_epoch_without_consensus(context);
-      take_over(context);
+      bump_config_epoch_without_consensus(context, Trigger::takeover);
+      take_over(context, Trigger::takeover);
       break;
     case FailoverMode::force:
       allow_manual_election(context);  // the 100 ms cron timer starts the election

@@ -48,15 +48,12 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
     if (requested[range.first]) slots.add(slot_class);
   }
   if (context.uses_handover()) return handover::reject_slot_change(context, slots);
+  context.command = change == Change::bind ? "ADDSLOTS" : "DELSLOTS";
   for (const SlotClass slot : to_list(slots)) {
-    context.config().importing_from[slot] = kNoNode;
+    set_importing(context, slot, kNoNode, Trigger::command);
     cancel_tasks(context, "slots configuration updated",
                  [&](const Job& job) { return job.slots.has(slot); });
-    if (change == Change::bind) {
-      add_slot(context, context.me(), slot);
-    } else {
-      del_slot(context, slot);
-    }
+    set_owner(context, slot, change == Change::bind ? context.me() : kNoNode, Trigger::command);
   }
   context.todo.update_state = true;
   context.todo.save = true;
@@ -122,7 +119,8 @@ std::vector<std::string> keys_in_slot(const Context& context, std::int64_t slot)
 
 Reply flush_slots(Context& context, const Args&) {
   if (has_any_keys(context.state)) return err("DB must be empty to perform CLUSTER FLUSHSLOTS.");
-  del_node_slots(context, context.me());
+  context.command = "FLUSHSLOTS";
+  del_node_slots(context, context.me(), Trigger::command);
   context.todo.update_state = true;
   context.todo.save = true;
   return Reply::ok();

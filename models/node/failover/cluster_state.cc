@@ -41,8 +41,7 @@ void update_state(Context& context) {
   }
   if (!status.ok()) {
     if (memory.state_ok) {
-      context.effects.note(status.majority ? "cluster state fail: a slot is not served"
-                                           : "cluster state fail: in a minority");
+      context.record(Effect::stop_serving, status.majority ? Trigger::unknown : Trigger::minority);
     }
     memory.state_ok = false;
     return;
@@ -54,7 +53,7 @@ void update_state(Context& context) {
   }
   memory.state_ok = true;
   memory.rejoin_delay = RejoinDelay::none;
-  context.effects.note("cluster state ok");
+  context.record(Effect::start_serving);
 }
 
 std::size_t quorum(const NodeState& state) { return state.memory.size / 2u + 1u; }

@@ -52,7 +52,7 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   if (may_report(context, context.me())) ++reports;
   if (reports < quorum(context.state)) return context.effects.note("fail report: no majority yet");
   set_failed(context, node);
-  context.effects.note("marks {} FAIL: quorum reached", node_name(context, node));
+  context.record(Effect::mark_failed, Trigger::quorum, {.peer = node});
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
     broadcast_fail(context, node);
   }
@@ -107,7 +107,7 @@ void broadcast_fail(Context& context, NodeId failed) {
 void suspect(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);
   record.pfail = true;
-  context.effects.note("suspects {}", node_name(context, node));
+  context.record(Effect::suspect, {}, {.peer = node});
   // The server updates the cluster state at the end of the same cron pass but does not save.
   context.todo.update_state = true;
   const bool only_voter = context.memory().size == 1 && may_report(context, context.me());
@@ -134,8 +134,7 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
     return context.effects.note("FAIL ignored: unknown node");
   if (context.find(failed)->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
-  context.effects.note("marks {} FAIL: reported by {}", node_name(context, failed),
-                       node_name(context, sender));
+  context.record(Effect::mark_failed, Trigger::gossip, {.peer = failed, .former = sender});
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {
@@ -144,14 +143,14 @@ void clear_failure_if_needed(Context& context, NodeId node) {
     record.pfail = false;
     context.todo.update_state = true;
     context.todo.save = true;
-    context.effects.note("{} is no longer suspected", node_name(context, node));
+    context.record(Effect::clear_failure, {}, {.peer = node});
     return;
   }
   if (!record.fail) return;
   if (record.replica || !owns_slots(context.state, node) ||
       peer_state(context.state, node).fail_undo_elapsed) {
     clear_failed(context, node);
-    context.effects.note("clears FAIL for {}", node_name(context, node));
+    context.record(Effect::clear_failure, {}, {.peer = node});
     return;
   }
   context.effects.note("FAIL kept: the master owns slots and failed recently");

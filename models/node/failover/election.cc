@@ -72,7 +72,8 @@ void request_votes(Context& context) {
   Election& election = context.memory().election;
   election.epoch = ++config.current_epoch;
   election.sent = true;
-  context.effects.note("requests votes in epoch {}", election.epoch);
+  context.record(Effect::request_votes, {},
+                 {.peer = context.my_record().master, .epoch = election.epoch});
   protocol::Packet request = build_packet(context, PacketType::auth_request);
   request.header.force_ack =
       context.memory().manual.running || is_best_replica(context.state, context.settings);
@@ -162,10 +163,12 @@ bool can_run_election(const NodeState& state, const NodeSettings& settings) {
 
 void election_step(Context& context) {
   const std::string_view reason = check_election_preconditions(context.state, context.settings);
-  if (!reason.empty()) return context.effects.note("no election: {}", reason);
+  if (!reason.empty()) return context.record(Effect::skip_election, {}, {.message = reason});
   Election& election = context.memory().election;
   if (!election.scheduled) {
-    if (election.due) return context.effects.note("no election: the last attempt is too recent");
+    if (election.due)
+      return context.record(Effect::skip_election, {},
+                            {.message = "the last attempt is too recent"});
     schedule_election(context);
     if (!election.due || !context.rule(Rule::forced_failover_immediate)) return;
   }
@@ -176,9 +179,17 @@ void election_step(Context& context) {
     return context.effects.note("election: no majority of votes yet");
   }
   NodeRecord& me = context.my_record();
-  if (me.config_epoch < election.epoch) me.config_epoch = election.epoch;
-  context.effects.note("wins the election of epoch {}", election.epoch);
-  take_over(context);
+  const ManualFailover& manual = context.memory().manual;
+  const Trigger manual_trigger = manual.offset_known ? Trigger::manual : Trigger::forced;
+  // The node has the epoch of its election only if it has already won that once.
+  const bool is_new = me.config_epoch < election.epoch;
+  if (is_new) me.config_epoch = election.epoch;
+  const Epoch epoch = me.config_epoch;
+  take_over(context, !is_new          ? Trigger::old_votes
+                     : manual.running ? manual_trigger
+                                      : Trigger::election);
+  context.record(is_new ? Effect::new_epoch : Effect::keep_epoch, Trigger::election,
+                 {.epoch = epoch});
 }
 
 void on_election_due(Context& context) {
@@ -212,7 +223,8 @@ void on_config_epoch_raised(Context& context, Epoch epoch) {
 
 void on_auth_request(Context& context, const protocol::Packet& packet) {
   const std::string_view reason = check_vote_request(context, packet.header);
-  if (!reason.empty()) return context.effects.note("no vote: {}", reason);
+  if (!reason.empty())
+    return context.record(Effect::deny_vote, {}, {.peer = packet.header.sender, .message = reason});
   DurableState& config = context.config();
   const NodeId candidate = packet.header.sender;
   config.last_vote_epoch = config.current_epoch;
@@ -226,8 +238,7 @@ void on_auth_request(Context& context, const protocol::Packet& packet) {
     context.todo.fsync = true;
   }
   send_packet(context, candidate, build_packet(context, PacketType::auth_ack));
-  context.effects.note("votes for {} in epoch {}", context.settings.directory[candidate].name,
-                       config.current_epoch);
+  context.record(Effect::vote, {}, {.peer = candidate, .epoch = config.current_epoch});
 }
 
 void on_auth_ack(Context& context, const protocol::Packet& packet) {
@@ -245,20 +256,20 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
     return context.effects.note("vote ignored: no election");
   }
   ++election.votes;
+  context.record(Effect::count_vote, {}, {.peer = header.sender});
   context.todo.handle_failover = true;
 }
 
-void take_over(Context& context) {
+void take_over(Context& context, Trigger trigger) {
   const NodeId old_master = context.my_record().master;
   if (!context.my_record().replica || old_master == kNoNode) {
     return context.effects.note("no takeover: not a replica of a known master");
   }
+  context.record(Effect::promote, trigger, {.peer = old_master});
   set_node_as_master(context, context.me());
   stop_replicating(context);
-  for (const SlotClass slot : to_list(context.config().owner.slots_of(old_master))) {
-    del_slot(context, slot);
-    add_slot(context, context.me(), slot);
-  }
+  for (const SlotClass slot : to_list(context.config().owner.slots_of(old_master)))
+    set_owner(context, slot, context.me(), Trigger::failover);
   context.schedule_job_reconciliation();
   update_state(context);
   // The server saves immediately. The model saves at the end of the same atomic step.

@@ -57,6 +57,6 @@ void on_auth_ack(Context& context, const protocol::Packet& packet);
 // Promotes this node, claims the slots that its old master owns in the local view, and broadcasts
 // the change.
 // SOURCE: Redis 7.0.15, clusterFailoverReplaceYourMaster.
-void take_over(Context& context);
+void take_over(Context& context, Trigger trigger);
 
 }  // namespace slotlab::node

@@ -82,7 +82,7 @@ void manual_failover_step(Context& context) {
 
 void on_manual_failover_timeout(Context& context) {
   reset_manual_failover(context);
-  context.effects.note("manual failover timed out");
+  context.record(Effect::abort_failover);
   const NodeRecord& me = context.my_record();
   if (context.settings.replica_signals_failover_end() && me.replica && me.master != kNoNode) {
     send_heartbeat_now(context, me.master, protocol::kOutbound);

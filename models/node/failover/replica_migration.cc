@@ -77,8 +77,8 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
 }
 
 void migrate_replica(Context& context, NodeId orphan) {
-  context.effects.note("migrates to orphaned master {}", context.settings.directory[orphan].name);
-  set_my_master(context, {.master = orphan, .close_slots = true});
+  set_my_master(context,
+                {.master = orphan, .close_slots = true, .trigger = Trigger::orphaned_master});
   // SOURCE: Valkey 9.0.3, clusterHandleReplicaMigration; Redis 8.6.2 behaves the same.
   if (context.rule(Rule::epoch_change_broadcast)) {
     context.todo.save = context.todo.fsync = context.todo.broadcast = true;

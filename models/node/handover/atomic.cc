@@ -47,7 +47,8 @@ void commit_export(Context& context, Job& job, const HandoverGossip& target) {
     own(context).slots[slot].is_atomic = true;
   }
   replicate(context, job.slots);
-  for (const SlotClass slot : to_list(job.slots)) delete_keys_in_slot(context, slot);
+  for (const SlotClass slot : to_list(job.slots))
+    delete_keys_in_slot(context, slot, Trigger::record);
   wait_for_shard(context, Purpose::hand_over, job.slots, kWaitMs);
 }
 

@@ -69,7 +69,10 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
     return Reply::ok();
   }
   const bool is_source = slot.target != kNoShard || (is_owner && shard != own(context).shard);
-  if (request.action == node && !is_source) return Reply::ok();
+  if (request.action == node && !is_source) {
+    context.record(Effect::keep_owner, Trigger::record, {.slot = request.slot});
+    return Reply::ok();
+  }
   const std::string_view obstacle = check_setslot(context, request, shard);
   if (!obstacle.empty()) return err(obstacle);
   const bool hands_over = request.action == node && is_owner;

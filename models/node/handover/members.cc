@@ -21,7 +21,7 @@ void start_term(Context& context, protocol::Term term) {
   replicate(context, all);
   for (const SlotClass slot : to_list(all)) {
     if (keeps_keys(context.state, slot) || find_active_job(context, make_set(slot))) continue;
-    delete_keys_in_slot(context, slot);
+    delete_keys_in_slot(context, slot, Trigger::record);
   }
 }
 
@@ -36,7 +36,7 @@ void list_members(Context& context) {
 
 void follow_master(Context& context, NodeId master) {
   const bool was_master = !context.my_record().replica;
-  set_my_master(context, {.master = master, .close_slots = false});
+  set_my_master(context, {.master = master, .close_slots = false, .trigger = Trigger::successor});
   // The successor can fail before this node has synced with it.
   if (was_master) context.memory().data_too_old = false;
 }

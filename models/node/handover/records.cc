@@ -95,7 +95,7 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
   const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
   if (affects_keys) replicate(context, make_set(slot));
-  if (!is_owner) delete_keys_in_slot(context, slot);  // from a failed attempt
+  if (!is_owner) delete_keys_in_slot(context, slot, Trigger::record);  // from a failed attempt
   context.todo.broadcast |= is_owner;
   end_outdated_job(context, slot);
   return true;
@@ -165,7 +165,8 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
     mine = state;
     mine.target = target;
     if (!is_ours(context, slot)) continue;
-    if (state.is_atomic && state.target != own(context).shard) delete_keys_in_slot(context, slot);
+    if (state.is_atomic && state.target != own(context).shard)
+      delete_keys_in_slot(context, slot, Trigger::record);
   }
   save(context);
 }
@@ -177,12 +178,11 @@ void derive_slot_table(Context& context) {
     // An import ends the previous export, since both use the same flags.
     if (state.source != kNoShard) state.target = kNoShard;
     const ShardId target = state.target == own(context).shard ? kNoShard : state.target;
-    config.migrating_to[slot] = find_master(context.state, target);
-    config.importing_from[slot] = find_master(context.state, state.source);
+    set_migrating(context, slot, find_master(context.state, target), Trigger::record);
+    set_importing(context, slot, find_master(context.state, state.source), Trigger::record);
     const NodeId owner = derive_owner(context, state);
     if (owner == config.owner[slot]) continue;
-    del_slot(context, slot);
-    if (owner != kNoNode) add_slot(context, owner, slot);
+    set_owner(context, slot, owner, Trigger::record);
     context.schedule_job_reconciliation();
     context.todo.check_imports = context.todo.check_exports = true;
     save(context);

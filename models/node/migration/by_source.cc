@@ -157,7 +157,7 @@ Reply flush_slot(Context& context, const Args& args) {
     return err("syntax error");
   }
   if (const auto found = context.settings.slots.find_class(*slot))
-    delete_keys_in_slot(context, *found);
+    delete_keys_in_slot(context, *found, Trigger::command);
   return Reply::ok();
 }
 

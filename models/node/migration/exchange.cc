@@ -48,10 +48,12 @@ void on_connection_lost(Context& context, Job& job, const std::string& reason = 
 }
 
 void grant(Context& context, Job& job) {
+  if (job.phase != JobPhase::paused)
+    context.record(Effect::pause_writes, {}, {.peer = job.target, .slots = &job.slots});
   job.phase = JobPhase::granted;
   context.schedule_job_reconciliation();
   send_job_message(context, job, Kind::grant);
-  context.effects.note("grants the slot handoff; writes are paused");
+  context.effects.note("grants the slot handoff");
 }
 
 // Pauses writes on the source or claims the slots on the target, unless a DEBUG flag prevents it.
@@ -65,7 +67,7 @@ void continue_job(Context& context, Job& job) {
   if (!is_source_driven(context)) return grant(context, job);
   job.phase = JobPhase::paused;
   send_job_message(context, job, Kind::paused);
-  context.effects.note("writes are paused for the slot handoff");
+  context.record(Effect::pause_writes, {}, {.peer = job.target, .slots = &job.slots});
 }
 
 // Message handlers.
@@ -432,6 +434,7 @@ void begin_import(Context& context, Job& job) {
   job.source = owner;
   job.attempt = static_cast<std::uint8_t>(job.attempt % kAttemptModulus + 1);
   job.phase = JobPhase::handshake;
+  context.record(Effect::start_job, Trigger::command, {.peer = owner, .slots = &job.slots});
   send_job_message(context, job, Kind::start);
   replicate_job(context, job);
 }

@@ -33,6 +33,8 @@ void record_error(const Context& context, Job& job, std::string reason) {
 }
 
 void stop_job(Context& context, Job& job, JobPhase phase, bool peer_notified) {
+  if (!job.is_import && (job.phase == JobPhase::paused || job.phase == JobPhase::granted))
+    context.record(Effect::resume_writes, {}, {.peer = job.target, .slots = &job.slots});
   if (job.active() && !peer_notified) send_job_message(context, job, JobMessage::Kind::close);
   job.phase = phase;
   job.target_disconnected = false;
@@ -99,6 +101,7 @@ void send_job_message(Context& context, const Job& job, JobMessage::Kind kind, s
 }
 
 void send_snapshot(Context& context, const Job& job) {
+  context.record(Effect::start_job, Trigger::atomic, {.peer = job.target, .slots = &job.slots});
   auto message = make_job_message(job, JobMessage::Kind::snapshot);
   message->slots = job.slots;
   for (const SlotClass slot : to_list(job.slots)) {
@@ -113,9 +116,10 @@ void send_snapshot(Context& context, const Job& job) {
 void apply_writes(Context& context, const std::vector<protocol::KeyWrite>& writes) {
   for (const protocol::KeyWrite& write : writes) {
     if (write.removed) {
-      remove_key_from(context, write.slot, write.key);
+      remove_key_from(context, write.slot, write.key, Trigger::atomic);
     } else {
-      store_key_in(context, write.slot, write.key, {.value = write.value, .ttl_ms = write.ttl_ms});
+      store_key_in(context, write.slot, write.key, {.value = write.value, .ttl_ms = write.ttl_ms},
+                   Trigger::atomic);
     }
   }
 }
@@ -125,11 +129,9 @@ void replicate_job(Context& context, const Job& job) {
 }
 
 void take_slots(Context& context, Job& job) {
-  for (const SlotClass slot : to_list(job.slots)) {
-    del_slot(context, slot);
-    add_slot(context, context.me(), slot);
-  }
-  bump_config_epoch_without_consensus(context);
+  for (const SlotClass slot : to_list(job.slots))
+    set_owner(context, slot, context.me(), Trigger::atomic);
+  bump_config_epoch_without_consensus(context, Trigger::import);
   context.todo.save = context.todo.fsync = true;
   // Redis keeps the old cluster size, and thus the old quorum, until another event updates it.
   context.todo.update_state |= is_source_driven(context);
@@ -137,7 +139,6 @@ void take_slots(Context& context, Job& job) {
   job.phase = JobPhase::done;
   job.last_error.clear();
   replicate_job(context, job);
-  context.effects.note("takes the migrated slots");
 }
 
 void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified,
@@ -146,7 +147,8 @@ void fail_job(Context& context, Job& job, std::string_view reason, bool peer_not
   record_error(context, job,
                permanent ? std::string(reason)
                          : fmt::format("{} {}", reason, format_state_suffix(context, job, state)));
-  context.effects.note(fmt::format("the migration fails: {}", reason));
+  context.record(Effect::abort_job, {},
+                 {.peer = job.peer(), .slots = &job.slots, .message = reason});
   stop_job(context, job, permanent ? JobPhase::failed : JobPhase::retry_pending, peer_notified);
 }
 
@@ -156,14 +158,17 @@ void cancel_job(Context& context, Job& job, std::string_view reason, std::string
         context, job,
         fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job, state)));
   }
-  context.effects.note(fmt::format("the migration is cancelled: {}", reason));
+  context.record(
+      Effect::abort_job, {},
+      {.peer = job.peer(), .slots = &job.slots, .message = fmt::format("cancelled: {}", reason)});
   stop_job(context, job, JobPhase::cancelled, false);
 }
 
 void drop_keys(Context& context, const SlotSet& slots) {
   for (const SlotClass slot : to_list(slots)) {
     if (context.uses_handover() && handover::keeps_keys(context.state, slot)) continue;
-    if (context.config().owner[slot] != context.me()) delete_keys_in_slot(context, slot);
+    if (context.config().owner[slot] != context.me())
+      delete_keys_in_slot(context, slot, Trigger::atomic);
   }
 }
 

@@ -22,7 +22,7 @@ Epoch greatest_config_epoch(const DurableState& config) {
   return max;
 }
 
-bool bump_config_epoch_without_consensus(Context& context) {
+bool bump_config_epoch_without_consensus(Context& context, Trigger trigger) {
   NodeRecord& mine = context.my_record();
   if (keeps_epoch(context)) return false;
   // SOURCE: Redis 7.0.15, clusterGetMaxEpoch in src/cluster.c.
@@ -31,13 +31,13 @@ bool bump_config_epoch_without_consensus(Context& context) {
   // A new term must exceed the last one, which can have this replica's epoch.
   const bool starts_term = context.uses_handover() && mine.replica;
   if (!starts_term && mine.config_epoch != 0 && mine.config_epoch == max_epoch) {
-    context.effects.note("epoch kept: already the greatest");
+    context.record(Effect::keep_epoch, Trigger::greatest, {.epoch = mine.config_epoch});
     return false;
   }
   mine.config_epoch = ++context.config().current_epoch;
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
-  context.effects.note("epoch bumped");
+  context.record(Effect::new_epoch, trigger, {.epoch = mine.config_epoch});
   return true;
 }
 
@@ -55,7 +55,8 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   // The server saves and fsyncs immediately. The model does so within the same atomic step.
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
-  context.effects.note("epoch collision: moved to a new epoch");
+  context.record(Effect::new_epoch, Trigger::collision,
+                 {.peer = sender, .epoch = mine.config_epoch, .rival_epoch = other->config_epoch});
 }
 
 }  // namespace slotlab::node

@@ -13,7 +13,7 @@ Epoch greatest_config_epoch(const DurableState& config);
 // Assigns a new config epoch unless this node's epoch is non-zero and already the greatest. Returns
 // true (BUMPED) after scheduling a save with fsync, or false (STILL) if nothing changed.
 // SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus in src/cluster.c.
-bool bump_config_epoch_without_consensus(Context& context);
+bool bump_config_epoch_without_consensus(Context& context, Trigger trigger);
 
 // If this node and `sender` are masters with equal config epochs, the one with the smaller ID takes
 // a new epoch.

@@ -154,48 +154,62 @@ std::optional<Reply> parse_setslot(Context& context, const Args& args, Request& 
   return context.rule(Rule::setslot_takes_timeout) ? parse_timeout(args, request) : std::nullopt;
 }
 
-void close_import(Context& context, const Request& request) {
-  SlotMap::Reference importing_from = context.config().importing_from[request.slot];
+// A replica executes SETSLOT only as a part of its master's stream.
+Trigger get_setslot_trigger(const Context& context, Trigger on_master) {
+  return context.my_record().replica ? Trigger::replication : on_master;
+}
+
+void close_import(Context& context, const Request& request, bool is_new_owner) {
   const bool to_myself = request.node == context.me();
   const bool to_my_master =
       context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
-  if (importing_from == kNoNode || (!to_myself && !to_my_master)) return;
-  importing_from = kNoNode;
+  const Epoch epoch = context.my_record().config_epoch;
+  if (context.config().importing_from[request.slot] == kNoNode) {
+    if (to_myself && is_new_owner)
+      context.record(Effect::keep_epoch, Trigger::not_importing, {.epoch = epoch});
+    return;
+  }
+  if (!to_myself && !to_my_master) return;
+  set_importing(context, request.slot, kNoNode, get_setslot_trigger(context, Trigger::setslot));
   if (!to_myself) return;
-  if (context.rule(Rule::bump_on_import)) bump_config_epoch_without_consensus(context);
+  if (context.rule(Rule::bump_on_import)) {
+    bump_config_epoch_without_consensus(context, Trigger::import);
+  } else {
+    context.record(Effect::keep_epoch, {}, {.epoch = epoch});
+  }
   if (context.rule(Rule::broadcast_after_import)) announce(context);
 }
 
 void assign(Context& context, const Request& request) {
-  SlotMap::Reference migrating_to = context.config().migrating_to[request.slot];
-  if (!has_keys(context.state, request.slot)) migrating_to = kNoNode;
+  const Trigger trigger = get_setslot_trigger(context, Trigger::setslot);
+  if (!has_keys(context.state, request.slot))
+    set_migrating(context, request.slot, kNoNode, trigger);
   const bool for_shard = context.rule(Rule::setslot_replicated_first);
   const NodeId holder = for_shard ? top_master(context.state, context.me()) : context.me();
   const bool was_held = context.config().owner[request.slot] == holder;
-  del_slot(context, request.slot);
-  add_slot(context, request.node, request.slot);
+  set_owner(context, request.slot, request.node, trigger);
   if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
       was_held && request.node != holder && request.node != context.me() &&
       !owns_slots(context.state, holder)) {
-    context.effects.note("released its last slot");
-    set_my_master(context, {.master = request.node});
+    set_my_master(context, {.master = request.node, .trigger = Trigger::last_slot});
     context.todo.fsync = true;
   }
-  close_import(context, request);
+  close_import(context, request, /*is_new_owner=*/!was_held);
 }
 
 void execute(Context& context, const Request& request) {
-  DurableState& config = context.config();
+  const Trigger trigger = get_setslot_trigger(context, Trigger::command);
   switch (request.action) {
     case Action::migrating:
-      config.migrating_to[request.slot] = request.node;
+      set_migrating(context, request.slot, request.node, trigger);
       break;
     case Action::importing:
-      config.importing_from[request.slot] = request.node;
+      set_importing(context, request.slot, request.node, trigger);
       break;
     case Action::stable:
-      config.migrating_to[request.slot] = kNoNode;
-      config.importing_from[request.slot] = kNoNode;
+      context.command = "SETSLOT STABLE";
+      set_migrating(context, request.slot, kNoNode, trigger);
+      set_importing(context, request.slot, kNoNode, trigger);
       break;
     case Action::node:
       assign(context, request);
@@ -222,7 +236,7 @@ bool replicate_first(Context& context, const Args& args, const Request& request)
   pending.offset = context.memory().offset;
   add_pending(context, std::move(pending));
   context.reply_later = true;
-  context.effects.note("SETSLOT waits for the replicas");
+  context.record(Effect::postpone, Trigger::replication, {.slot = request.slot});
   return true;
 }
 

@@ -37,10 +37,18 @@ void clear_migrate_target(Context& context, NodeId node) {
   if (peer->second == PeerState{}) peers.erase(peer);
 }
 
-void retarget_open_slots(Context& context, NodeId from, NodeId to) {
-  DurableState& config = context.config();
-  config.migrating_to.replace(from, to);
-  config.importing_from.replace(from, to);
+// Takes a function that returns the new peer of an open slot.
+void change_open_slots(Context& context, Trigger trigger, const auto& find_peer) {
+  const DurableState& config = context.config();
+  if (config.migrating_to.is_all(kNoNode) && config.importing_from.is_all(kNoNode)) return;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    set_migrating(context, slot, find_peer(config.migrating_to[slot]), trigger);
+    set_importing(context, slot, find_peer(config.importing_from[slot]), trigger);
+  }
+}
+
+void retarget_open_slots(Context& context, NodeId from, NodeId to, Trigger trigger) {
+  change_open_slots(context, trigger, [&](NodeId peer) { return peer == from ? to : peer; });
 }
 
 void erase_peer_state(Context& context, NodeId node) {
@@ -124,24 +132,49 @@ bool del_slot(Context& context, SlotClass slot) {
   return true;
 }
 
-void del_node_slots(Context& context, NodeId node) {
+void set_owner(Context& context, SlotClass slot, NodeId owner, Trigger trigger, ReasonFacts facts) {
+  const NodeId former = context.config().owner[slot];
+  del_slot(context, slot);
+  if (owner != kNoNode) add_slot(context, owner, slot);
+  if (owner == former) return;
+  facts.peer = owner;
+  facts.former = former;
+  facts.slot = slot;
+  const Effect effect = former == context.me() ? Effect::give_up_slot : Effect::list_owner;
+  context.record(owner == context.me() ? Effect::take_slot : effect, trigger, facts);
+}
+
+void set_importing(Context& context, SlotClass slot, NodeId peer, Trigger trigger) {
+  const NodeId former = context.config().importing_from[slot];
+  if (peer == former) return;
+  context.config().importing_from[slot] = peer;
+  context.record(peer == kNoNode ? Effect::end_import : Effect::start_import, trigger,
+                 {.peer = peer, .former = former, .slot = slot});
+}
+
+void set_migrating(Context& context, SlotClass slot, NodeId peer, Trigger trigger) {
+  const NodeId former = context.config().migrating_to[slot];
+  if (peer == former) return;
+  context.config().migrating_to[slot] = peer;
+  context.record(peer == kNoNode ? Effect::end_migration : Effect::start_migration, trigger,
+                 {.peer = peer, .former = former, .slot = slot});
+}
+
+void del_node_slots(Context& context, NodeId node, Trigger trigger) {
   for (const SlotClass slot : to_list(context.config().owner.slots_of(node)))
-    del_slot(context, slot);
+    set_owner(context, slot, kNoNode, trigger);
 }
 
 void move_node_slots(Context& context, NodeId from, NodeId to) {
-  for (const SlotClass slot : to_list(context.config().owner.slots_of(from))) {
-    del_slot(context, slot);
-    add_slot(context, to, slot);
-  }
-  if (context.rule(Rule::open_slots_follow_failover)) retarget_open_slots(context, from, to);
+  for (const SlotClass slot : to_list(context.config().owner.slots_of(from)))
+    set_owner(context, slot, to, Trigger::successor);
+  if (context.rule(Rule::open_slots_follow_failover))
+    retarget_open_slots(context, from, to, Trigger::failover);
   context.schedule_job_reconciliation();
 }
 
-void close_all_slots(Context& context) {
-  DurableState& config = context.config();
-  config.migrating_to.assign(context.slot_classes(), kNoNode);
-  config.importing_from.assign(context.slot_classes(), kNoNode);
+void close_all_slots(Context& context, Trigger trigger) {
+  change_open_slots(context, trigger, [](NodeId) { return kNoNode; });
 }
 
 // SOURCE: Redis 7.0.15, clusterNodeRemoveSlave, and the role change in clusterProcessPacket.
@@ -189,7 +222,9 @@ void set_my_master(Context& context, SetMyMaster to) {
 
   context.schedule_job_reconciliation();
   const bool decided_by_caller = context.rule(Rule::same_shard_keeps_open_slots);
-  if (decided_by_caller ? to.close_slots : !mine.replica) close_all_slots(context);
+  context.record(Effect::follow, to.trigger, {.peer = to.master, .former = mine.master});
+  if (decided_by_caller ? to.close_slots : !mine.replica)
+    close_all_slots(context, Trigger::demotion);
   // Another shard has another history. Valkey also discards it on REPLICATE (full_sync_required).
   if (to.close_slots && (decided_by_caller || !same_shard(context, context.me(), to.master))) {
     discard_history(context);
@@ -203,13 +238,13 @@ void set_my_master(Context& context, SetMyMaster to) {
   if (!context.rule(Rule::votes_survive_reparenting)) {
     context.memory().election = {.epoch = context.memory().election.epoch};
   }
-  context.effects.note("became a replica");
 }
 
 void del_node(Context& context, NodeId node) {
   SIM_ASSERT(node != context.me());
-  del_node_slots(context, node);
-  retarget_open_slots(context, node, kNoNode);
+  if (!context.find(node)->handshake) context.record(Effect::forget, {}, {.peer = node});
+  del_node_slots(context, node, Trigger::forget);
+  retarget_open_slots(context, node, kNoNode, Trigger::forget);
   record_master(context, node, kNoNode);
   erase_peer_state(context, node);
   for (auto& [id, record] : context.config().nodes) {

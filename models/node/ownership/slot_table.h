@@ -40,15 +40,23 @@ bool add_slot(Context& context, NodeId node, SlotClass slot);
 // Unassigns a slot. Returns false if it is already unassigned.
 // SOURCE: Redis 7.0.15, clusterDelSlot.
 bool del_slot(Context& context, SlotClass slot);
+// Unassigns a slot, assigns it to `owner` unless that is kNoNode, and records why it has changed.
+void set_owner(Context& context, SlotClass slot, NodeId owner, Trigger trigger,
+               ReasonFacts facts = {});
+
+// Open a slot towards `peer`, or close it if that is kNoNode, and record why it has changed.
+void set_importing(Context& context, SlotClass slot, NodeId peer, Trigger trigger);
+void set_migrating(Context& context, SlotClass slot, NodeId peer, Trigger trigger);
+
 // SOURCE: Redis 7.0.15, clusterDelNodeSlots.
-void del_node_slots(Context& context, NodeId node);
+void del_node_slots(Context& context, NodeId node, Trigger trigger);
 // Transfers all slots of `from` to `to` after a failover within a shard. Depending on the dialect,
 // also retargets open slots that refer to `from`.
 // SOURCE: Redis 8.6.2, clusterMoveNodeSlots in src/cluster_legacy.c.
 void move_node_slots(Context& context, NodeId from, NodeId to);
 // Clears all migrating and importing states.
 // SOURCE: Redis 7.0.15, clusterCloseAllSlots.
-void close_all_slots(Context& context);
+void close_all_slots(Context& context, Trigger trigger);
 
 // Records `node` as a master. Does nothing if it already is one.
 // REQUIRES: `node` is known.
@@ -66,6 +74,7 @@ void set_shard(Context& context, NodeId node, NodeId shard);
 struct SetMyMaster {
   NodeId master = kNoNode;
   bool close_slots = true;  // Valkey 8.0+; other releases close slots only on demotion
+  Trigger trigger = Trigger::unknown;
 };
 // Makes this node a replica of `to.master`. If the node owns slots, the server would abort; the
 // model adds a note and changes nothing.

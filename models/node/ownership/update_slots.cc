@@ -32,32 +32,30 @@ void schedule_config_update(Context& context) {
   context.schedule_job_reconciliation();
 }
 
-// Adds a per-slot note, because the slots of one claim can have different outcomes.
-void note(Context& context, SlotClass slot, std::string_view reason) {
-  if (!context.effects.wants_notes) return;
-  context.effects.note("slot {}: " + std::string(reason),
-                       protocol::format_slots(context.settings.slots, make_set(slot)));
-}
-
 void update_open_state_of_taken_slot(Update& update, SlotClass slot) {
-  SlotMap::Reference migrating_to = update.config().migrating_to[slot];
-  if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode &&
-      !update.in_my_shard) {
-    migrating_to = kNoNode;
-    note(update.context, slot, "migrating state cleared: another shard took it");
-  }
-  SlotMap::Reference importing_from = update.config().importing_from[slot];
-  if (update.context.rule(Rule::open_slots_follow_failover) && importing_from != kNoNode &&
-      importing_from != update.sender) {
-    const bool successor = same_shard(update.context, update.sender, importing_from);
-    importing_from = successor ? update.sender : kNoNode;
-    note(update.context, slot,
-         successor ? "importing state follows the source's failover"
-                   : "importing state cleared: another shard took it");
+  Context& context = update.context;
+  if (context.rule(Rule::bus_clears_migrating) && !update.in_my_shard)
+    set_migrating(context, slot, kNoNode, Trigger::claim);
+  const NodeId source = update.config().importing_from[slot];
+  if (context.rule(Rule::open_slots_follow_failover) && source != kNoNode &&
+      source != update.sender) {
+    const bool successor = same_shard(context, update.sender, source);
+    set_importing(context, slot, successor ? update.sender : kNoNode,
+                  successor ? Trigger::failover : Trigger::claim);
   }
 }
 
-void take_slot(Update& update, SlotClass slot) {
+// The config epochs that decide about a claim.
+ReasonFacts compare_epochs(Update& update, SlotClass slot) {
+  const NodeId owner = update.config().owner[slot];
+  return {.peer = update.sender,
+          .former = owner,
+          .slot = slot,
+          .epoch = update.epoch,
+          .rival_epoch = owner == kNoNode ? 0 : update.context.find(owner)->config_epoch};
+}
+
+void take_slot(Update& update, SlotClass slot, Trigger trigger) {
   Context& context = update.context;
   const NodeId owner = update.config().owner[slot];
   if (owner == context.me()) update.lost.add(slot);
@@ -71,11 +69,9 @@ void take_slot(Update& update, SlotClass slot) {
     (job.is_import ? context.todo.check_imports : context.todo.check_exports) = true;
   }
   update_open_state_of_taken_slot(update, slot);
-  del_slot(context, slot);
-  add_slot(context, update.sender, slot);
+  set_owner(context, slot, update.sender, trigger, compare_epochs(update, slot));
   context.memory().not_claiming.remove(slot);
   schedule_config_update(context);
-  note(context, slot, "assigned to the claimant");
 }
 
 void process_claimed_slot(Update& update, SlotClass slot) {
@@ -87,23 +83,25 @@ void process_claimed_slot(Update& update, SlotClass slot) {
   }
   if (context.rule(Rule::importing_slot_pinned) &&
       update.config().importing_from[slot] != kNoNode) {
-    note(context, slot, "claim ignored: importing it");
-    return;
+    return context.record(Effect::keep_owner, Trigger::importing, compare_epochs(update, slot));
   }
-  const bool granted = context.rule(Rule::granted_slot_accepts_any_claim) &&
-                       owner == context.me() && is_slot_granted(context.state.jobs, slot);
-  if (!granted && !is_unclaimed(context, slot) &&
-      context.find(owner)->config_epoch >= update.epoch) {
-    note(context, slot, "claim ignored: the owner's epoch is not smaller");
-    return;
+  if (owner == kNoNode) return take_slot(update, slot, Trigger::unassigned);
+  if (context.find(owner)->config_epoch < update.epoch) {
+    const bool is_relayed = context.sender != kNoNode && context.sender != update.sender;
+    return take_slot(update, slot, is_relayed ? Trigger::update : Trigger::claim);
   }
-  take_slot(update, slot);
+  if (context.rule(Rule::granted_slot_accepts_any_claim) && owner == context.me() &&
+      is_slot_granted(context.state.jobs, slot)) {
+    return take_slot(update, slot, Trigger::granted);
+  }
+  if (is_unclaimed(context, slot)) return take_slot(update, slot, Trigger::dropped);
+  context.record(Effect::keep_owner, Trigger::claim, compare_epochs(update, slot));
 }
 
 // Retargets a migrating slot after a failover in the target's shard.
 void repoint_migrating(Update& update, SlotClass slot) {
   Context& context = update.context;
-  SlotMap::Reference target = update.config().migrating_to[slot];
+  const NodeId target = update.config().migrating_to[slot];
   if (!context.rule(Rule::open_slots_follow_failover) || target == kNoNode ||
       target == update.sender) {
     return;
@@ -111,25 +109,23 @@ void repoint_migrating(Update& update, SlotClass slot) {
   const NodeRecord* old_target = context.find(target);
   if (old_target == nullptr || !same_shard(context, update.sender, target)) return;
   if (old_target->config_epoch >= update.epoch && !old_target->replica) return;
-  target = update.sender;
+  set_migrating(context, slot, update.sender, Trigger::failover);
   schedule_config_update(context);
-  note(context, slot, "migrating state follows the target's failover");
 }
 
 void finalise_import(Update& update, SlotClass slot) {
   Context& context = update.context;
-  SlotMap::Reference importing_from = update.config().importing_from[slot];
+  const NodeId importing_from = update.config().importing_from[slot];
   if (!context.rule(Rule::auto_finalise_import) || context.my_record().replica ||
       importing_from != update.sender) {
     return;
   }
-  importing_from = kNoNode;
+  set_importing(context, slot, kNoNode, Trigger::dropped);
   schedule_config_update(context);
   if (update.config().owner[slot] == context.me()) return;
-  del_slot(context, slot);
-  add_slot(context, context.me(), slot);
-  if (context.rule(Rule::bump_on_import)) bump_config_epoch_without_consensus(context);
-  note(context, slot, "import finalised: the source dropped it");
+  set_owner(context, slot, context.me(), Trigger::dropped);
+  if (context.rule(Rule::bump_on_import))
+    bump_config_epoch_without_consensus(context, Trigger::import);
 }
 
 void process_unclaimed_slot(Update& update, SlotClass slot) {
@@ -137,7 +133,7 @@ void process_unclaimed_slot(Update& update, SlotClass slot) {
   if (update.config().owner[slot] == update.sender && context.rule(Rule::not_claiming_remembered) &&
       !context.memory().not_claiming.has(slot)) {
     context.memory().not_claiming.add(slot);
-    note(context, slot, "the owner stopped claiming it");
+    context.record(Effect::list_dropped, {}, {.peer = update.sender, .slot = slot});
   }
   repoint_migrating(update, slot);
   finalise_import(update, slot);
@@ -165,7 +161,7 @@ bool follow_claimant(Update& update) {
   const bool migrates = context.settings.allow_replica_migration;
   if (context.rule(Rule::demote_within_shard)) {
     if (!migrates && !update.in_my_shard) {
-      context.effects.note("stays an empty master: replica migration is off");
+      context.record(Effect::stay_master);
       return !context.rule(Rule::empty_master_deletes_keys);
     }
   } else if (context.rule(Rule::demote_only_if_all_claimed) && !migrates &&
@@ -175,7 +171,9 @@ bool follow_claimant(Update& update) {
   // Without shard IDs, a successor is recognized by having exactly this shard's slots.
   const bool is_successor = update.in_my_shard || (!context.rule(Rule::shard_ids) &&
                                                    update.claimed.count() == update.taken_count);
-  set_my_master(context, {.master = update.new_master, .close_slots = !is_successor});
+  set_my_master(context, {.master = update.new_master,
+                          .close_slots = !is_successor,
+                          .trigger = is_successor ? Trigger::successor : Trigger::last_slot});
   schedule_config_update(context);
   return true;
 }
@@ -189,7 +187,7 @@ bool follow_grand_master(Update& update) {
       master->master == context.me()) {
     return false;
   }
-  set_my_master(context, {.master = master->master});
+  set_my_master(context, {.master = master->master, .trigger = Trigger::sub_replica});
   schedule_config_update(context);
   return true;
 }
@@ -224,8 +222,8 @@ void update_role_and_keys(Update& update) {
   detect_slotless_successor(update);
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
   if (is_trimmed_by_migration(update)) return;
-  for (const SlotClass slot : update.dirty) delete_keys_in_slot(update.context, slot);
-  update.context.effects.note("keys of a lost slot deleted");
+  for (const SlotClass slot : update.dirty)
+    delete_keys_in_slot(update.context, slot, Trigger::lost_slot);
 }
 
 }  // namespace

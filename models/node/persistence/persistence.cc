@@ -118,6 +118,31 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   if (!settings.persist_keys) load_dump(state, settings);
 }
 
+void record_discarded_state(const Context& context, const NodeState& before) {
+  const DurableState &old = before.config, &now = context.state.config;
+  const auto record = [&](Effect effect, const ReasonFacts& facts) {
+    context.record(effect, Trigger::disk, facts);
+  };
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const auto compare = [&](const SlotMap DurableState::* map, Effect effect) {
+      const NodeId former = (old.*map)[slot], peer = (now.*map)[slot];
+      if (peer != former) record(effect, {.peer = peer, .former = former, .slot = slot});
+    };
+    const Effect loss = old.owner[slot] == old.me ? Effect::give_up_slot : Effect::list_owner;
+    compare(&DurableState::owner, now.owner[slot] == now.me ? Effect::take_slot : loss);
+    compare(&DurableState::importing_from,
+            now.importing_from[slot] == kNoNode ? Effect::end_import : Effect::start_import);
+    compare(&DurableState::migrating_to,
+            now.migrating_to[slot] == kNoNode ? Effect::end_migration : Effect::start_migration);
+  }
+  const NodeRecord& mine = context.my_record();
+  if (!mine.replica && mine.config_epoch != old.nodes.at(old.me).config_epoch)
+    record(Effect::new_epoch, {.epoch = mine.config_epoch});
+  if (now.last_vote_epoch < old.last_vote_epoch)
+    record(Effect::forget_vote, {.epoch = old.last_vote_epoch});
+  record_replaced_keys(context, before.keys, context.state.keys, Trigger::disk);
+}
+
 void load_config(Context& context) {
   DurableState& config = context.config();
   SIM_ASSERT(config.me != kNoNode && config.nodes.contains(config.me));
@@ -139,20 +164,17 @@ void verify_config_with_data(Context& context) {
   bool changed = false;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const NodeId owner = context.config().owner[slot];
-    SlotMap::Reference importing_from = context.config().importing_from[slot];
+    const NodeId importing_from = context.config().importing_from[slot];
     if (!has_keys(context.state, slot) || owner == context.me() || importing_from != kNoNode) {
       continue;
     }
     changed = true;
     if (owner == kNoNode) {
-      add_slot(context, context.me(), slot);
-      context.effects.note("keys in an unassigned slot: slot claimed");
+      set_owner(context, slot, context.me(), Trigger::stored_keys);
     } else if (context.rule(Rule::foreign_keys_mark_importing)) {
-      importing_from = owner;
-      context.effects.note("keys of another node's slot: marked importing");
+      set_importing(context, slot, owner, Trigger::stored_keys);
     } else {
-      delete_keys_in_slot(context, slot);
-      context.effects.note("keys of another node's slot: deleted");
+      delete_keys_in_slot(context, slot, Trigger::stored_keys);
     }
   }
   if (changed) save_config(context, true);

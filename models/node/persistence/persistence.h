@@ -17,6 +17,9 @@ void save_config(Context& context, bool fsync);
 // Applies a crash. Only nodes.conf and the AOF or, without persist_keys, dump.rdb survive.
 void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);
 
+// Records what the node has lost with its volatile state. `before` is its state before the crash.
+void record_discarded_state(const Context& context, const NodeState& before);
+
 // Loads nodes.conf.
 // SOURCE: Redis 7.0.15, clusterLoadConfig in src/cluster.c.
 void load_config(Context& context);

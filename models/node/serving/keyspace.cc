@@ -60,7 +60,7 @@ const std::string& expiring_key(const NodeState& state, sim::StepCode code) {
 void on_key_expiry(Context& context, sim::StepCode code) {
   const std::string key = expiring_key(context.state, code);
   if (step_b(code) == kKeyDeleted) {
-    remove_key(context, key);
+    remove_key_from(context, *find_key_class(context.settings, key), key, Trigger::expiry);
     return;
   }
   Expiry& expiry = context.state.expires.at(key);
@@ -110,7 +110,8 @@ Expiry make_expiry(const NodeSettings& settings, std::uint64_t ttl_ms) {
 
 const std::string* read_key(Context& context, const std::string& key) {
   if (is_expired(context, key)) {
-    if (is_master(context)) remove_key(context, key);
+    if (is_master(context))
+      remove_key_from(context, *find_key_class(context.settings, key), key, Trigger::expiry);
     return nullptr;
   }
   const auto slot = find_key_class(context.settings, key);
@@ -124,11 +125,13 @@ void store_key(Context& context, const std::string& key, StoredValue stored,
                std::uint8_t rdb_version) {
   const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
-  store_key_in(context, *slot, key, std::move(stored), rdb_version);
+  const Trigger trigger = context.caller.is_node ? Trigger::migrate : Trigger::command;
+  store_key_in(context, *slot, key, std::move(stored), trigger, rdb_version);
 }
 
 void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored,
-                  std::uint8_t rdb_version) {
+                  Trigger trigger, std::uint8_t rdb_version) {
+  context.record(Effect::store_key, trigger, {.slot = slot, .key = key, .value = stored.value});
   propagate_set(context, slot, key, stored, rdb_version);
   context.state.keys[slot][key] = std::move(stored.value);
   context.state.unlogged.erase(key);
@@ -161,12 +164,14 @@ std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass s
 void remove_key(Context& context, const std::string& key) {
   const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
-  remove_key_from(context, *slot, key);
+  remove_key_from(context, *slot, key, Trigger::command);
 }
 
-void remove_key_from(Context& context, SlotClass slot, const std::string& key) {
+void remove_key_from(Context& context, SlotClass slot, const std::string& key, Trigger trigger) {
   context.state.unlogged.erase(key);
-  if (remove_key_unpropagated(context, slot, key)) propagate_delete(context, slot, {key});
+  if (!remove_key_unpropagated(context, slot, key)) return;
+  context.record(Effect::remove_key, trigger, {.slot = slot, .key = key});
+  propagate_delete(context, slot, {key});
 }
 
 void remove_all_keys(Context& context) {
@@ -174,6 +179,8 @@ void remove_all_keys(Context& context) {
   for (std::size_t slot = 0; slot < context.state.keys.size(); ++slot) {
     Keys& keys = context.state.keys[slot];
     for (const auto& [key, value] : keys) {
+      context.record(Effect::remove_key, Trigger::command,
+                     {.slot = static_cast<SlotClass>(slot), .key = key});
       propagate_delete(context, static_cast<SlotClass>(slot), {key});
     }
     keys.clear();
@@ -195,11 +202,30 @@ void touch_all_watched(Context& context) {
   }
 }
 
-void delete_keys_in_slot(Context& context, SlotClass slot) {
+void record_replaced_keys(const Context& context, const std::vector<Keys>& before,
+                          const std::vector<Keys>& after, Trigger trigger) {
+  if (!context.effects.wants_notes) return;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const NodeId master = context.my_record().master;
+    for (const auto& [key, value] : before[slot]) {
+      if (after[slot].contains(key)) continue;
+      context.record(Effect::remove_key, trigger, {.peer = master, .slot = slot, .key = key});
+    }
+    for (const auto& [key, value] : after[slot]) {
+      const std::string* const old = find_or_null(before[slot], key);
+      if (old != nullptr && *old == value) continue;
+      context.record(Effect::store_key, trigger,
+                     {.peer = master, .slot = slot, .key = key, .value = value});
+    }
+  }
+}
+
+void delete_keys_in_slot(Context& context, SlotClass slot, Trigger trigger) {
   const auto names = map_to_vector(context.state.keys[slot], &Keys::value_type::first);
   for (const std::string& name : names) {
     const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());
+    context.record(Effect::remove_key, trigger, {.slot = slot, .key = name});
     if (context.rule(Rule::dirty_deletion_propagated)) {
       replicate_delete(context, slot, {name});
     } else if (keeps_unlogged(context)) {

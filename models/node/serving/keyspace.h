@@ -33,12 +33,12 @@ const std::string* read_key(Context& context, const std::string& key);
 void store_key(Context& context, const std::string& key, StoredValue stored,
                std::uint8_t rdb_version = 0);
 void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored,
-                  std::uint8_t rdb_version = 0);
+                  Trigger trigger, std::uint8_t rdb_version = 0);
 void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms);  // 0: no expiry
 // Deletes a key and propagates the deletion.
 // REQUIRES: the key's slot is in the scenario.
 void remove_key(Context& context, const std::string& key);
-void remove_key_from(Context& context, SlotClass slot, const std::string& key);
+void remove_key_from(Context& context, SlotClass slot, const std::string& key, Trigger trigger);
 // Deletes a key without propagating to the replicas or the AOF. Returns the old value, if any.
 std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot,
                                                    const std::string& key);
@@ -49,7 +49,11 @@ void touch_all_watched(Context& context);
 
 // Deletes all keys of a slot. Whether this reaches the replicas and the AOF depends on the dialect.
 // SOURCE: Redis 7.0.15, delKeysInSlot in src/cluster.c.
-void delete_keys_in_slot(Context& context, SlotClass slot);
+void delete_keys_in_slot(Context& context, SlotClass slot, Trigger trigger);
+
+// Records each key that is deleted or changed when the data set `before` is replaced by `after`.
+void record_replaced_keys(const Context& context, const std::vector<Keys>& before,
+                          const std::vector<Keys>& after, Trigger trigger);
 
 // True if the node reports the keys of the slot. Inaccessible keys may still be stored.
 // SOURCE: Redis 8.6.2, clusterCanAccessKeysInSlot in src/cluster.c.

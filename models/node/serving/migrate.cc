@@ -122,6 +122,14 @@ void close_connection(Context& context) {
   if (!context.uses_handover()) context.memory().data_connection %= kConnectionIdModulus;
 }
 
+// Returns the facts for a reason about the MIGRATE in progress.
+ReasonFacts get_migrate_facts(const Context& context, std::optional<std::string_view> key = {}) {
+  const Migration& migration = *context.state.memory.migration;
+  return {.peer = context.settings.directory.by_name(migration.address),
+          .slot = migration.slot,
+          .key = key};
+}
+
 // Propagates all deletions to the replicas and the AOF as one DEL, at the end of the command.
 // SOURCE: Redis 8.8.0, migrateCommand.
 Reply finish_migrate(Context& context, Reply reply) {
@@ -135,6 +143,11 @@ Reply finish_migrate(Context& context, Reply reply) {
   if (context.uses_handover()) handover::finish_export(context, migration);
   update_write_offset(context, migration.caller, !migration.deleted_keys.empty());
   migration.deleted_keys.clear();
+  if (reply.is_error()) {
+    ReasonFacts facts = get_migrate_facts(context);
+    facts.message = reply.text;
+    context.record(Effect::fail_migrate, {}, facts);
+  }
   return reply;
 }
 
@@ -193,6 +206,7 @@ void on_key_reply(Context& context, const Reply& reply) {
   if (migration.preamble_failed || migration.copy) return;
   if (auto stored = remove_key_unpropagated(context, migration.slot, key)) {
     migration.deleted_keys[key] = *std::move(stored);
+    context.record(Effect::remove_key, Trigger::migrate, get_migrate_facts(context, key));
   }
 }
 
@@ -325,6 +339,8 @@ Reply migrate(Context& context, const Args& args) {
   migration.timeout_ms = *timeout <= 0 ? 1000 : static_cast<std::uint64_t>(*timeout);
   if (*db != 0) migration.preamble.push_back({"SELECT", std::to_string(*db)});
   context.memory().migration = std::move(migration);
+  for (const std::string& key : context.memory().migration->keys)
+    context.record(Effect::send_keys, {}, get_migrate_facts(context, key));
   if (is_self_migration(context.state, context.settings)) {
     context.memory().migration->phase = Phase::reading;  // connected, but blocked and cannot reply
   }

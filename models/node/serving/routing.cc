@@ -18,6 +18,7 @@ namespace {
 // The slot state and key presence for one request.
 struct KeyLookup {
   Slot slot = 0;
+  std::optional<SlotClass> slot_class = {};
   NodeId owner = kNoNode;
   NodeId migrating_to = kNoNode;
   bool importing = false;
@@ -74,10 +75,12 @@ std::optional<Reply> lookup_keys(const Context& context, const RoutedRequest& re
                                  const Connection& connection, KeyLookup& lookup) {
   lookup.slot = protocol::key_slot(request.keys.front());
   const auto slot = context.settings.slots.find_class(lookup.slot);
+  lookup.slot_class = slot;
   if (slot) lookup.owner = context.state.config.owner[*slot];
   const bool cross_slot = std::ranges::any_of(
       request.keys, [&](const std::string& key) { return protocol::key_slot(key) != lookup.slot; });
   if (lookup.owner == kNoNode && !(cross_slot && context.rule(Rule::crossslot_first))) {
+    context.record(Effect::redirect, Trigger::unassigned, {.slot = slot});
     return cluster_down("Hash slot not served");
   }
   if (cross_slot) return Reply::error("CROSSSLOT Keys in request don't hash to the same slot");
@@ -118,7 +121,14 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
   if (request.keys.empty()) return std::nullopt;
   KeyLookup lookup;
   if (auto rejection = lookup_keys(context, request, connection, lookup)) return rejection;
-  if (auto rejection = check_cluster_down(context, request)) return rejection;
+  const auto record = [&](Effect effect, Trigger trigger, NodeId peer = kNoNode) {
+    context.record(effect, trigger,
+                   {.peer = peer, .slot = lookup.slot_class, .key = request.keys.front()});
+  };
+  if (auto rejection = check_cluster_down(context, request)) {
+    record(Effect::redirect, Trigger::cluster_down);
+    return rejection;
+  }
   const bool migrating = lookup.migrating_to != kNoNode;
   if ((migrating || lookup.importing) && request.migrate && may_migrate_here(context)) {
     return std::nullopt;  // MIGRATE runs locally on an open slot
@@ -126,21 +136,36 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
   if (migrating && lookup.missing > 0) {
     const bool partially_present =
         lookup.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
-    if (partially_present) return try_again();
-    if (lookup.migrating_to == context.me()) return std::nullopt;  // migrating to itself
+    if (partially_present) {
+      record(Effect::redirect, Trigger::some_keys);
+      return try_again();
+    }
+    if (lookup.migrating_to == context.me()) {  // migrating to itself
+      record(Effect::serve, Trigger::owner);
+      return std::nullopt;
+    }
     if (context.uses_handover() &&
         !handover::can_redirect(context.state, context.settings,
                                 *context.settings.slots.find_class(lookup.slot))) {
       return Reply::error("TRYAGAIN The migration has not reached every node of its shards yet");
     }
+    record(Effect::redirect, Trigger::missing_key, lookup.migrating_to);
     return redirect(context, "ASK", lookup.slot, lookup.migrating_to);
   }
   if (lookup.importing && (connection.asking || request.asking_flag)) {
-    if (lookup.multiple_keys && lookup.missing > 0) return try_again();
+    if (lookup.multiple_keys && lookup.missing > 0) {
+      record(Effect::redirect, Trigger::some_keys);
+      return try_again();
+    }
+    if (!request.asking_flag) record(Effect::serve, Trigger::importing);
     return std::nullopt;
   }
-  if (can_replica_serve(context, request, connection, lookup.owner)) return std::nullopt;
-  if (lookup.owner == context.me()) return std::nullopt;
+  const bool is_owner = lookup.owner == context.me();
+  if (is_owner || can_replica_serve(context, request, connection, lookup.owner)) {
+    record(Effect::serve, is_owner ? Trigger::owner : Trigger::replica);
+    return std::nullopt;
+  }
+  record(Effect::redirect, lookup.importing ? Trigger::no_asking : Trigger::owner, lookup.owner);
   return redirect(context, "MOVED", lookup.slot, lookup.owner);
 }
 

@@ -189,18 +189,18 @@ TEST(VoteCount, AcceptsVoteForElectionEpoch) {
 
 TEST(Takeover, RequiresKnownMaster) {
   Harness a(A);
-  a.run_handler([](Context& context) { take_over(context); });
+  a.run_handler([](Context& context) { take_over(context, Trigger::takeover); });
   EXPECT_TRUE(a.has_note("no takeover: not a replica of a known master"));
   Harness a1(A1);
   a1.myself().master = kNoNode;
-  a1.run_handler([](Context& context) { take_over(context); });
+  a1.run_handler([](Context& context) { take_over(context, Trigger::takeover); });
   EXPECT_TRUE(a1.myself().replica);
 }
 
 TEST(Takeover, SavesConfigAndEndsManualFailover) {
   Harness a1(A1);
   a1.state.memory.manual = {.running = true, .can_start = true};
-  a1.run_handler([](Context& context) { take_over(context); });
+  a1.run_handler([](Context& context) { take_over(context, Trigger::takeover); });
   EXPECT_TRUE(a1.todo.save && a1.todo.fsync);
   EXPECT_EQ(a1.state.memory.manual, ManualFailover{});
   EXPECT_EQ(a1.state.memory.replicating_from, kNoNode);

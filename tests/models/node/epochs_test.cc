@@ -14,7 +14,7 @@ using protocol::Rule;
 bool bump(TestNode& test_node) {
   sim::Effects effects;
   Context context{test_node.state, *test_node.settings, effects};
-  return bump_config_epoch_without_consensus(context);
+  return bump_config_epoch_without_consensus(context, Trigger::command);
 }
 
 TEST(Bump, BumpsEpochThatIsNotGreatest) {

@@ -46,7 +46,7 @@ TEST(Suspicion, ClusterStateStaysOkUntilMajorityIsLost) {
   EXPECT_TRUE(a.state.memory.state_ok);
   set_pfail(a, C);
   EXPECT_FALSE(a.state.memory.state_ok);
-  EXPECT_TRUE(a.has_note("cluster state fail: in a minority"));
+  EXPECT_TRUE(a.has_reason("stop-serving/minority"));
 }
 
 TEST(FailReport, MarksFailWithQuorum) {
@@ -55,7 +55,7 @@ TEST(FailReport, MarksFailWithQuorum) {
   deliver_fail_report(a, B, C);
   EXPECT_TRUE(a.record(B).fail);
   EXPECT_FALSE(a.record(B).pfail);
-  EXPECT_TRUE(a.has_note("marks B FAIL: quorum reached"));
+  EXPECT_TRUE(a.has_reason("mark-failed/quorum"));
   EXPECT_EQ(a.count_packets(PacketType::fail), 4u);  // B, C, A1 and B1
   EXPECT_EQ(a.sent_to(C).front().subject, B);
   EXPECT_TRUE(a.state.written.nodes.at(B).fail);
@@ -140,7 +140,7 @@ TEST(ClearFailure, ClearsPfail) {
   deliver_pong(a, B);
   EXPECT_FALSE(a.record(B).pfail);
   EXPECT_TRUE(a.todo.save);
-  EXPECT_TRUE(a.has_note("B is no longer suspected"));
+  EXPECT_TRUE(a.has_reason("clear-failure"));
 }
 
 TEST(ClearFailure, IsDelayedForMasterWithSlots) {

@@ -169,7 +169,7 @@ TEST(Takeover, RestoresClusterStateImmediately) {
   fail_master(a1);
   ASSERT_FALSE(a1.state.memory.state_ok);
   a1.run_handler([](Context& context) {
-    take_over(context);
+    take_over(context, Trigger::takeover);
     EXPECT_TRUE(context.memory().state_ok);  // updated immediately, not in before-sleep
   });
 }

@@ -86,18 +86,18 @@ TEST(Election, RecordsReasonWhenNotStarted) {
     harness.run_handler([](Context& c) { election_step(c); });
   };
   step(a);
-  EXPECT_TRUE(a.has_note("no election: this node is a master"));
+  EXPECT_TRUE(a.has_reason("skip-election", "this node is a master"));
   Harness a1(A1);
   step(a1);
-  EXPECT_TRUE(a1.has_note("no election: the master has not failed"));
+  EXPECT_TRUE(a1.has_reason("skip-election", "the master has not failed"));
   fail_master(a1);
   a1.myself().no_failover = true;
   step(a1);
-  EXPECT_TRUE(a1.has_note("no election: failover is disabled on this replica"));
+  EXPECT_TRUE(a1.has_reason("skip-election", "failover is disabled on this replica"));
   a1.myself().no_failover = false;
   a1.myself().master = kNoNode;
   step(a1);
-  EXPECT_TRUE(a1.has_note("no election: the master is unknown"));
+  EXPECT_TRUE(a1.has_reason("skip-election", "the master is unknown"));
 }
 
 TEST(Election, ReplacesEmptyMasterOnlyInValkey) {
@@ -138,7 +138,7 @@ TEST(Election, DelaysRetryWithTimedGuards) {
   a1.take(kElectionExpires);
   EXPECT_EQ(a1.find_step(kScheduleElection), nullptr);
   a1.run_handler([](Context& context) { election_step(context); });
-  EXPECT_TRUE(a1.has_note("no election: the last attempt is too recent"));
+  EXPECT_TRUE(a1.has_reason("skip-election", "the last attempt is too recent"));
   a1.take(kRetryAllowed);
   EXPECT_NE(a1.find_step(kScheduleElection), nullptr);
 }
@@ -174,7 +174,7 @@ TEST(Vote, IsGrantedOncePerEpochAndPersisted) {
   EXPECT_TRUE(b.todo.fsync);
   EXPECT_EQ(b.state.written.last_vote_epoch, 4u);
   b.receive(make_vote_request(b, A1));
-  EXPECT_TRUE(b.has_note("no vote: already voted in this epoch"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "already voted in this epoch"));
   EXPECT_TRUE(b.effects.outputs.empty());
 }
 
@@ -192,19 +192,19 @@ TEST(Vote, IsNotPersistedInRedis30) {
 TEST(Vote, RecordsReasonWhenDenied) {
   Harness a1(A1);
   a1.receive(make_vote_request(a1, B1));
-  EXPECT_TRUE(a1.has_note("no vote: this node is not a master with slots"));
+  EXPECT_TRUE(a1.has_reason("deny-vote", "this node is not a master with slots"));
   Harness b(B);
   b.receive(make_vote_request(b, A1));
-  EXPECT_TRUE(b.has_note("no vote: its master has not failed"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "its master has not failed"));
   b.receive(make_vote_request(b, C));
-  EXPECT_TRUE(b.has_note("no vote: the candidate is a master"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "the candidate is a master"));
   protocol::Packet stale = make_vote_request(b, A1);
   stale.header.current_epoch = 2;
   b.receive(stale);
-  EXPECT_TRUE(b.has_note("no vote: stale epoch"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "stale epoch"));
   b.record(A1).master = kNoNode;
   b.receive(make_vote_request(b, A1));
-  EXPECT_TRUE(b.has_note("no vote: the candidate's master is unknown"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "the candidate's master is unknown"));
 }
 
 TEST(Vote, IsGrantedToForcedRequestWhileMasterIsUp) {
@@ -223,7 +223,7 @@ TEST(Vote, IsDeniedForStaleSlotClaim) {
   request.header.slots.add(kSlot7);
   request.header.config_epoch = 1;  // B owns slot 7 at epoch 2
   b.receive(request);
-  EXPECT_TRUE(b.has_note("no vote: a slot is claimed at a greater epoch"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "a slot is claimed at a greater epoch"));
   b.state.memory.not_claiming.add(kSlot7);  // the epoch check skips unclaimed slots
   b.receive(request);
   EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
@@ -236,7 +236,7 @@ TEST(Vote, IsRateLimitedPerMasterWithTimedGuards) {
   b.receive(make_vote_request(b, A1));
   b.config().current_epoch = 5;
   b.receive(make_vote_request(b, A1));
-  EXPECT_TRUE(b.has_note("no vote: recently voted for a replica of this master"));
+  EXPECT_TRUE(b.has_reason("deny-vote", "recently voted for a replica of this master"));
   b.take(make_step(StepKind::vote_cooldown, A));
   b.receive(make_vote_request(b, A1));
   EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);

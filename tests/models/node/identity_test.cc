@@ -70,7 +70,7 @@ TEST(Identity, NewIdAtSameAddressSetsNoaddrOnOldNode) {
   reply.header.slots = {};
   a.receive_from(to_actor(B), reply);
   EXPECT_TRUE(a.record(B).no_addr);
-  EXPECT_TRUE(a.has_note("another node replies at this address: the old node is flagged noaddr"));
+  EXPECT_TRUE(a.has_reason("lose-address"));
   EXPECT_EQ(a.owner(kAnchorB), B);
   EXPECT_EQ(a.config().nodes.count(D), 0u);
 }

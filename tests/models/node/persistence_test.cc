@@ -133,7 +133,7 @@ TEST(Startup, SetsImportingForKeysInUnownedSlot) {
   b.restart();
   EXPECT_EQ(b.config().importing_from[kSlot7], A);
   EXPECT_FALSE(b.state.keys[kSlot7].empty());
-  EXPECT_TRUE(b.has_note("keys of another node's slot: marked importing"));
+  EXPECT_TRUE(b.has_reason("start-import/stored-keys"));
   EXPECT_EQ(b.state.written.importing_from[kSlot7], A);  // saved immediately
 }
 
@@ -144,7 +144,7 @@ TEST(Startup, DeletesKeysInUnownedSlotInValkey) {
   b.restart();
   EXPECT_EQ(b.config().importing_from[kSlot7], kNoNode);
   EXPECT_TRUE(b.state.keys[kSlot7].empty());
-  EXPECT_TRUE(b.has_note("keys of another node's slot: deleted"));
+  EXPECT_TRUE(b.has_reason("remove-key/stored-keys"));
 }
 
 TEST(Startup, KeepsKeysInImportingSlot) {
@@ -165,7 +165,7 @@ TEST(Startup, ClaimsUnassignedSlotWithKeysWithoutEpochBump) {
   a.restart();
   EXPECT_EQ(a.owner(kSlot7), A);
   EXPECT_EQ(a.myself().config_epoch, 1u);
-  EXPECT_TRUE(a.has_note("keys in an unassigned slot: slot claimed"));
+  EXPECT_TRUE(a.has_reason("take-slot/stored-keys"));
 }
 
 TEST(Startup, ReplicaKeepsKeys) {

@@ -149,7 +149,7 @@ TEST(SetslotNode, DestinationWithGreatestEpochSkipsBumpAndFsync) {
   b.setslot("7 IMPORTING A");
   b.setslot("7 NODE B");
   EXPECT_EQ(b.myself().config_epoch, 9u);
-  EXPECT_TRUE(b.has_note("epoch kept: already the greatest"));
+  EXPECT_TRUE(b.has_reason("keep-epoch/greatest"));
   EXPECT_TRUE(b.todo.save);
   EXPECT_FALSE(b.todo.fsync);
 }

@@ -10,6 +10,7 @@
 #include "models/node/ownership/setslot.h"
 #include "models/node/persistence/persistence.h"
 #include "models/node/receive.h"
+#include "models/protocol/reason_text.h"
 
 namespace slotlab::node {
 namespace {
@@ -131,6 +132,13 @@ void TestNode::restart() {
 
 bool TestNode::has_note(std::string_view reason) const {
   return std::ranges::find(effects.notes, reason, &sim::Note::text) != effects.notes.end();
+}
+
+bool TestNode::has_reason(std::string_view name, std::string_view message) const {
+  return std::ranges::any_of(effects.notes, [&](const sim::Note& note) {
+    const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
+    return reason && name_reason(*reason) == name && reason->message == message;
+  });
 }
 
 std::vector<protocol::Packet> TestNode::sent_to(NodeId node) const {

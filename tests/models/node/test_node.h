@@ -72,6 +72,7 @@ class TestNode {
   void put_key(SlotClass slot, const std::string& key = "k") { state.keys[slot][key] = "v"; }
 
   bool has_note(std::string_view reason) const;  // searches the notes of the last event
+  bool has_reason(std::string_view name, std::string_view message = {}) const;  // see name_reason()
   std::vector<protocol::Packet> sent_to(NodeId node) const;
 
   Settings settings;

@@ -50,7 +50,7 @@ TEST(UpdateSlots, EqualEpochDoesNotWinSlot) {
   TestNode c(C, {.epoch_a = 2});
   c.receive(heartbeat_claiming(c, B, 2));
   EXPECT_EQ(c.owner(kSlot7), A);
-  EXPECT_TRUE(c.has_note("slot 7: claim ignored: the owner's epoch is not smaller"));
+  EXPECT_TRUE(c.has_reason("keep-owner/claim"));
 }
 
 TEST(UpdateSlots, AnyClaimWinsUnassignedSlot) {
@@ -65,7 +65,7 @@ TEST(UpdateSlots, AnyClaimWinsAfterOwnerStopsClaiming) {
   c.receive(heartbeat_without(c, A));
   EXPECT_EQ(c.owner(kSlot7), A);
   EXPECT_TRUE(c.state.memory.not_claiming.has(kSlot7));
-  EXPECT_TRUE(c.has_note("slot 7: the owner stopped claiming it"));
+  EXPECT_TRUE(c.has_reason("list-dropped"));
   c.receive(heartbeat_claiming(c, B, 2));  // smaller than A's 5
   EXPECT_EQ(c.owner(kSlot7), B);
   EXPECT_FALSE(c.state.memory.not_claiming.has(kSlot7));
@@ -101,7 +101,7 @@ TEST(UpdateSlots, IgnoresClaimForImportingSlot) {
   b.setslot("7 IMPORTING A");
   b.receive(heartbeat_claiming(b, C, 9));
   EXPECT_EQ(b.owner(kSlot7), A);
-  EXPECT_TRUE(b.has_note("slot 7: claim ignored: importing it"));
+  EXPECT_TRUE(b.has_reason("keep-owner/importing"));
 
   TestNode unpinned(B, {.rules = {{Rule::importing_slot_pinned, false}}});
   unpinned.setslot("7 IMPORTING A");
@@ -122,7 +122,7 @@ TEST(UpdateSlots, SlotLossClearsMigratingStateInValkey) {
   a.setslot("7 MIGRATING B");
   a.receive(heartbeat_claiming(a, B, 4));
   EXPECT_EQ(a.config().migrating_to[kSlot7], kNoNode);
-  EXPECT_TRUE(a.has_note("slot 7: migrating state cleared: another shard took it"));
+  EXPECT_TRUE(a.has_reason("end-migration/claim"));
 }
 
 TEST(UpdateSlots, DeletesKeysOfLostSlot) {
@@ -132,7 +132,7 @@ TEST(UpdateSlots, DeletesKeysOfLostSlot) {
   a.receive(heartbeat_claiming(a, B, 4));
   EXPECT_TRUE(a.state.keys[kSlot7].empty());
   EXPECT_FALSE(a.state.keys[kAnchorA].empty());
-  EXPECT_TRUE(a.has_note("keys of a lost slot deleted"));
+  EXPECT_TRUE(a.has_reason("remove-key/lost-slot"));
 }
 
 TEST(UpdateSlots, KeepsKeysOfSlotLostByAnotherNode) {
@@ -149,7 +149,7 @@ TEST(UpdateSlots, EmptiedMasterBecomesReplicaOfNewOwner) {
   EXPECT_TRUE(a.myself().replica);
   EXPECT_EQ(a.myself().master, B);
   EXPECT_FALSE(a.state.keys[kSlot7].empty());  // kept until the full sync from B
-  EXPECT_TRUE(a.has_note("became a replica"));
+  EXPECT_TRUE(a.has_reason("follow"));
 }
 
 TEST(UpdateSlots, DemotionWithoutReplicaMigrationDependsOnClaimAndDialect) {
@@ -178,7 +178,7 @@ TEST(UpdateSlots, DemotionWithoutReplicaMigrationDependsOnClaimAndDialect) {
   not_demoted.put_key(kSlot7);
   not_demoted.receive(heartbeat_claiming(not_demoted, B, 4));
   EXPECT_FALSE(not_demoted.myself().replica);
-  EXPECT_TRUE(not_demoted.has_note("stays an empty master: replica migration is off"));
+  EXPECT_TRUE(not_demoted.has_reason("stay-master"));
   EXPECT_FALSE(not_demoted.state.keys[kSlot7].empty());  // the keys are kept too
 }
 
@@ -249,7 +249,7 @@ TEST(UpdateSlotsValkey, MigratingStateFollowsTargetFailover) {
   promoted.header.config_epoch = promoted.header.current_epoch = 4;
   a.receive(promoted);
   EXPECT_EQ(a.config().migrating_to[kSlot7], B1);
-  EXPECT_TRUE(a.has_note("slot 7: migrating state follows the target's failover"));
+  EXPECT_TRUE(a.has_reason("start-migration/failover"));
 }
 
 TEST(UpdateSlotsValkey, MigratingStateFollowsDemotedTargetRegardlessOfEpoch) {

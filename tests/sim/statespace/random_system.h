@@ -52,7 +52,7 @@ class TableActor final : public Actor {
     const auto& number = dynamic_cast<const Number&>(message);
     apply(table_->on_message[std::size_t{state_} * table_->messages + number.value], effects);
   }
-  void crash(CrashKind) override { state_ = table_->after_crash[state_]; }
+  void crash(CrashKind, Effects&) override { state_ = table_->after_crash[state_]; }
   EventLabel describe_step(StepCode code) const override {
     return {.description = "step " + std::to_string(code)};
   }

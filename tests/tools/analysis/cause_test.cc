@@ -1,70 +1,66 @@
-// Tests the changes and causes that are derived from hand-written views and commands.
-#include "tools/analysis/cause/cause.h"
-
+// Tests the chains that are found in hand-written histories.
 #include <gtest/gtest.h>
 
 #include "models/properties/names.h"
+#include "models/protocol/reason_text.h"
+#include "sim/base/ranges.h"
+#include "tools/analysis/cause/chain.h"
 
 namespace slotlab::cause {
 namespace cause_test {
 
-// Two masters without keys, A and B, whose IDs are their names. Only the view of B is known.
-class ScriptedHistory : public History {
- public:
-  ScriptedHistory() {
-    nodes_ = {{.name = "A"}, {.name = "B"}};
-    names_by_id_["A"] = "A";
-  }
+const std::vector<protocol::SlotRange> kSlot7 = {{7, 7}}, kSlot8 = {{8, 8}};
+const properties::Violation kUnowned{.property = properties::kSlotHasOwner, .slots = kSlot7[0]};
 
-  // B now lists slot 7 under `owner`, which may be empty.
-  void show(const std::string& owner, const std::vector<protocol::OpenSlot>& importing = {}) {
-    properties::LocalView view;
-    for (const Node& node : nodes_) {
-      protocol::NodeLine& line = view.nodes.emplace_back();
-      line.id = node.name;
-      line.master = true;
-      line.myself = node.name == "B";
-      if (line.myself) line.importing = importing;
-      if (node.name == owner) line.slots = {{7, 7}};
-    }
-    const SharedView before = set_view(nodes_[1], std::make_shared<properties::LocalView>(view));
-    if (before) record_differences(nodes_[1], before, {});
-  }
-
- private:
-  bool is_complete() const override { return false; }
-  const std::vector<std::string>& keys() const override { return keys_; }
-  bool is_running(const Node&) const override { return true; }
-  sim::Instant now() const override { return {}; }
-  std::optional<std::set<std::string>> read_keys(const Node&,
-                                                 const std::vector<std::string>&) override {
-    return std::nullopt;
-  }
-
-  std::vector<std::string> keys_;
-};
-
-TEST(CauseHistory, SetslotWithTimeoutAssignsSlot) {
-  ScriptedHistory history;
-  history.show("A", {{7, "A"}});
-  history.record_request("B", {"CLUSTER", "SETSLOT", "7", "NODE", "B", "TIMEOUT", "100"});
-  history.show("A");
-  EXPECT_EQ(map_to_vector(history.changes(), &Change::kind),
-            (std::vector{Kind::request, Kind::gain, Kind::release}));
+// A owns slot 7. Each reason is an event of its own.
+History make_history(const std::vector<protocol::Reason>& reasons) {
+  History history = list_initial_reasons({.name = "A", .owner = "A"}, kSlot7[0]);
+  append_range(history, list_initial_reasons({.name = "B", .owner = "A"}, kSlot7[0]));
+  for (const protocol::Reason& reason : reasons)
+    history.push_back({reason, history.back().event + 1});
+  return history;
 }
 
-TEST(CauseHistory, BlamesNoCommandForAnotherSlot) {
-  ScriptedHistory history;
-  history.show("B");
-  history.record_request("B", {"CLUSTER", "DELSLOTSRANGE", "5", "9"});
-  history.record_request("B", {"CLUSTER", "SETSLOT", "20", "STABLE"});
-  history.record_request("B", {"CLUSTER", "DELSLOTS", "1", "30"});
-  history.show("");
-  const OptionalMatch match =
-      explain(history, {.property = properties::kSlotHasOwner, .slots = protocol::SlotRange{7, 7}});
-  ASSERT_TRUE(match);
-  EXPECT_EQ(resolve_mentions(match->text),
-            "DELSLOTSRANGE makes B drop slot 7, and no other node takes it.");
+std::vector<std::size_t> list_events(const Chain& chain) {
+  return map_to_vector(chain.sentences, &Chain::Sentence::event);
+}
+
+TEST(Chain, FollowsTheEpochThatWinsAndNoOther) {
+  const History history = make_history({
+      {.effect = Effect::new_epoch, .trigger = Trigger::command, .node = "A", .epoch = 4},
+      {.effect = Effect::take_slot, .trigger = Trigger::setslot, .node = "B", .slots = kSlot7},
+      {.effect = Effect::take_slot, .trigger = Trigger::setslot, .node = "B", .slots = kSlot8},
+      {.effect = Effect::new_epoch, .trigger = Trigger::command, .node = "A", .epoch = 5},
+      {.effect = Effect::give_up_slot,
+       .trigger = Trigger::setslot,
+       .node = "A",
+       .peer = "B",
+       .slots = kSlot7},
+      {.effect = Effect::give_up_slot,
+       .trigger = Trigger::claim,
+       .node = "B",
+       .peer = "A",
+       .slots = kSlot7,
+       .epoch = 4,
+       .rival_epoch = 2},
+  });
+  const Chain chain = find_chain(history, kUnowned);
+  EXPECT_EQ(list_events(chain), (std::vector<std::size_t>{1, 2, 6}));
+  EXPECT_TRUE(chain.kinds.contains("lack-claim/dropped"));
+}
+
+TEST(Chain, HasOnlyTheLastChangesIfNoReasonIsKnown) {
+  const protocol::Reason opening{
+      .effect = Effect::start_import, .node = "B", .peer = "A", .slots = kSlot7};
+  const Chain chain = find_chain(make_history(std::vector(6, opening)), kUnowned);
+  EXPECT_TRUE(chain.kinds.empty());
+  EXPECT_EQ(list_events(chain), (std::vector<std::size_t>{3, 4, 5, 6}));
+  EXPECT_FALSE(identify_finding(chain, "redis-8"));
+}
+
+TEST(Reason, EachEffectHasAText) {
+  for (int effect = 0; effect <= static_cast<int>(Effect::lack_sync); ++effect)
+    EXPECT_NE(protocol::describe_reason({static_cast<Effect>(effect)}), "");
 }
 
 }  // namespace cause_test

@@ -24,6 +24,9 @@ slotlab_pytest(program_test LABELS sanitize)
 slotlab_pytest(questions_test LABELS slow long ARGS -k rare_failure)
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS slow huge
   ARGS -k "not rare_failure" --scenarios=40)
+slotlab_pytest(reasons_test)
+slotlab_pytest(reasons_sample_test FILE reasons_test.py LABELS slow huge
+  ARGS -k "generated or random" --scenarios=200)
 slotlab_pytest(redirections_test LABELS slow long)
 slotlab_pytest(report_test)
 slotlab_pytest(route_test)

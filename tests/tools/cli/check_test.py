@@ -78,6 +78,7 @@ PROPERTY_KEYS = [
     "severity_search",
     "outcome",
     "cause",
+    "chain",
     "mechanism",
     "finding",
     "delays",

@@ -239,16 +239,6 @@ def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
         assert event in text
 
 
-def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
-    page = (ROOT / "docs/campaign.md").read_text(encoding="utf-8").replace("`", "")
-    paths = (ROOT / "tools/analysis/cause/mechanisms").iterdir()
-    source = "".join(path.read_text(encoding="utf-8") for path in paths)
-    signatures = re.findall(r'\{\s*"([^"]+)",\s+kSeeCampaignPage\}', source)
-    assert len(signatures) == re.sub(r"//.*", "", source).count("kSeeCampaignPage")
-    assert len(signatures) > 10
-    assert [each for each in signatures if f"| {each}" not in page.replace("[", "")] == []
-
-
 @pytest.mark.parametrize(
     "step, message",
     [

@@ -57,7 +57,7 @@ def test_a_failover_after_step_4(slotlab):
 def test_a_held_message_waits_while_time_passes(slotlab):
     replies, _ = step(slotlab, "SET alice 1", "hold A A1", "settle", "release A A1", "settle")
     assert "held: A -> A1: replicated SET alice 1" in replies[2]
-    assert "A1: keys of 749: alice" in replies[4]
+    assert "A1 copies the key alice" in replies[4]
 
 
 def test_timers_follow_the_clock(slotlab):

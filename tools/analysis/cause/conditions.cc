@@ -371,7 +371,8 @@ Hypotheses confirm_hypotheses(const ExaminedRun& run, const sim::Budget& budget)
   tester.test(propose_clients(run), /*limit=*/1);
   for (std::size_t p = 1; p <= run.length; ++p) tester.test(propose_fault(run, p));
   // The delays come last. They need no test: `run.delays` has only those that the outcome needs.
-  if (!run.delays.empty() && std::ranges::none_of(tester.confirmed, &Hypothesis::explains_delays))
+  if (!run.delays.empty() && !run.has_default_order &&
+      std::ranges::none_of(tester.confirmed, &Hypothesis::explains_delays))
     tester.confirmed.push_back(
         {.text = summarize_delays(history, run.delays), .position = SIZE_MAX});
 

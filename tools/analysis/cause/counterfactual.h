@@ -22,7 +22,8 @@ struct ExaminedRun {
   Classifier& classifier;  // of history.target()
   std::size_t property;    // the index of the violated property in that target
   std::size_t length;      // of the counterexample, in events; `history` continues until quiescence
-  std::vector<Delay> delays;  // the late messages and timers that the violation needs
+  std::vector<Delay> delays;       // the late messages and timers that the violation needs
+  bool has_default_order = false;  // The search has needed no delay, so a cause calls nothing late.
 };
 
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.

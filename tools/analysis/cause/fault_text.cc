@@ -61,7 +61,10 @@ std::string summarize_delays(const RunHistory& history, const std::vector<Delay>
   if (first.kind == Delay::Kind::timers && !all_share(&Delay::to)) return "timers are late";
   if (first.kind == Delay::Kind::timers)
     return "a timer of " + mention(system.name(first.to)) + " is late";
-  return fmt::format("{}{}{} is delayed", name_delayed_messages(first.kind),
+  const bool is_from_replica = first.kind == Delay::Kind::replication && all_share(&Delay::from) &&
+                               !history.state(first.first, sim::index(first.from)).is_master();
+  return fmt::format("{}{}{} is delayed",
+                     is_from_replica ? "the acknowledgement" : name_delayed_messages(first.kind),
                      all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
                      all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
 }

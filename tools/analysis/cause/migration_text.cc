@@ -7,13 +7,36 @@
 #include <set>
 
 #include "models/properties/view.h"
-#include "tools/analysis/cause/change.h"
+#include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/cause/procedure_difference.h"
 
 namespace slotlab {
 namespace {
+
+// Whether `args` is CLUSTER with this subcommand, such as "RESET" or "SETSLOT NODE", in any case.
+bool is_cluster_call(const protocol::Args& args, std::string_view subcommand) {
+  const auto has = [&](std::size_t i, std::string_view word) {
+    return i < args.size() && equals_ignore_case(args[i], word);
+  };
+  const std::vector<std::string_view> words = split(subcommand, ' ');
+  const std::size_t action = words[0] == "SETSLOT" ? 3 : 2;  // CLUSTER SETSLOT <slot> <action>
+  return has(0, "CLUSTER") && has(1, words[0]) && (words.size() == 1 || has(action, words[1]));
+}
+
+// Whether a command names `slot`. Two numbers in a row are a range, as in "MIGRATION IMPORT 5 9".
+// A number before any other word is a single slot, as in "SETSLOT 7 IMPORTING A".
+bool names_slot(const protocol::Args& words, protocol::Slot slot) {
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+    const auto first = read_number<protocol::Slot>(words[i]);
+    if (!first) continue;
+    const protocol::Slot last = read_number<protocol::Slot>(words[i + 1]).value_or(*first);
+    if (*first <= slot && slot <= last) return true;
+    ++i;  // The end of a range must not start another one.
+  }
+  return false;
+}
 
 struct StartedMigration {
   std::string source = {}, destination = {};
@@ -37,14 +60,14 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   const auto op = history.find_operator(position);
   if (!op || !node || history.is_fix(*op)) return std::nullopt;  // redis-cli --cluster fix
   const protocol::Args& words = history.event(position).commands.front();
-  if (!cause::names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
+  if (!names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
 
   const RunHistory::NodeState& receiver_before = history.state(position - 1, *node);
   const std::string owner = history.name(receiver_before.config.owner[slot]);  // or "none"
   const auto from_to = [&](const std::string& source, const std::string& destination) {
     return StartedMigration{source, destination, starts_atomic_migration(history, position), op};
   };
-  const auto is = [&](std::string_view name) { return cause::is_cluster_call(words, name); };
+  const auto is = [&](std::string_view name) { return is_cluster_call(words, name); };
   if (is("MIGRATION IMPORT")) return from_to(owner, receiver);
   const std::string operand(words.back());  // The other commands end with the name of a node.
   if (!history.find_node(operand)) return std::nullopt;
@@ -84,8 +107,8 @@ std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
 
 bool starts_atomic_migration(const RunHistory& history, std::size_t position) {
   const std::vector<protocol::Args>& commands = history.event(position).commands;
-  return !commands.empty() && (cause::is_cluster_call(commands[0], "MIGRATESLOTS") ||
-                               cause::is_cluster_call(commands[0], "MIGRATION IMPORT"));
+  return !commands.empty() && (is_cluster_call(commands[0], "MIGRATESLOTS") ||
+                               is_cluster_call(commands[0], "MIGRATION IMPORT"));
 }
 
 bool has_migration(const RunHistory& history) { return find_main_migration(history).has_value(); }

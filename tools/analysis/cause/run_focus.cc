@@ -79,19 +79,6 @@ std::optional<std::size_t> find_wrong_read(const RunHistory& history) {
   return std::nullopt;
 }
 
-std::optional<RunFocus::Write> find_last_write(const RunHistory& history, std::size_t end) {
-  if (history.roles().clients == sim::kNoActor) return std::nullopt;
-  for (std::size_t p = end; p > 0; --p) {
-    // A node can postpone a write, so any event that replies to a client may have executed one.
-    if (!history.is_client(p) && !history.replies_to(p, history.roles().clients)) continue;
-    for (std::size_t node = 0; node < history.node_count(); ++node) {
-      const std::optional<std::string> value = history.find_value(p, node);
-      if (value != history.find_value(p - 1, node)) return RunFocus::Write{p, node, value};
-    }
-  }
-  return std::nullopt;
-}
-
 // Returns the position of the last event that can belong to the cause.
 std::size_t find_end_of_cause(const RunHistory& history, Subject subject) {
   // Any event can contribute to a hang or to a loop of redirections.
@@ -107,11 +94,8 @@ std::size_t find_end_of_cause(const RunHistory& history, Subject subject) {
 RunFocus find_run_focus(const RunHistory& history, const sim::Property& property) {
   const Subject subject = find_subject(history, property);
   RunFocus focus{.violation = identify_violation(history, property, subject)};
-  if (!focus.violation.key.empty()) {
-    if (history.has_wrong_reply()) focus.wrong_read = find_wrong_read(history);
-    const std::size_t noticed_at = focus.wrong_read.value_or(history.result().first_violation);
-    focus.last_write = find_last_write(history, noticed_at);
-  }
+  if (!focus.violation.key.empty() && history.has_wrong_reply())
+    focus.wrong_read = find_wrong_read(history);
   focus.end = focus.wrong_read ? *focus.wrong_read : find_end_of_cause(history, subject);
   return focus;
 }

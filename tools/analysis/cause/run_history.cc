@@ -134,7 +134,9 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   for (std::size_t position = 1; position <= run.actions.size(); ++position) {
     const sim::Action action = run.actions[position - 1];
     const sim::World::Event taken = world.take(action);
-    record(world, {.action = action, .label = taken.label});
+    record(
+        world,
+        {.action = action, .label = taken.label, .notes = taken.notes, .lost_on = taken.lost_on});
     Event& event = events_[position];
     const bool has_receiver = !event.label.to.empty();
     if (has_receiver && find_operator(position)) event.commands = {event.label.id.args};
@@ -154,21 +156,11 @@ void RunHistory::record(const sim::World& world, Event event) {
   for (std::size_t index = 0; index < roles().nodes.size(); ++index) {
     const sim::ActorId id = roles().nodes[index];
     const node::NodeState& now = properties::node_state(world, id);
-    NodeState next{
-        .status = properties::status(world, id),
-        .config = now.config,
-        .keys = now.keys,
-        .is_synced = now.memory.replicating_from != protocol::kNoNode,
-        .has_manual_failover = now.memory.manual.running,
-        .rdb_version =
-            static_cast<const node::Node&>(world.actor(id)).settings().dialect.rdb_version,
-        .has_atomic_job = !now.jobs.list.empty(),
-        .pauses_writes = node::pauses_writes(now.jobs),
-        .unclaimed = now.memory.not_claiming};
-    if (now.memory.migration) {  // a MIGRATE in progress
-      next.blocked_on = now.memory.migration->target;
-      next.blocked_slot = now.memory.migration->slot;
-    }
+    NodeState next{.status = properties::status(world, id),
+                   .config = now.config,
+                   .keys = now.keys,
+                   .has_atomic_job = !now.jobs.list.empty()};
+    if (now.memory.migration) next.blocked_on = now.memory.migration->target;
     const auto old = events_.empty() ? nullptr : events_.back().nodes[index];
     const bool is_unchanged = old && *old == next;
     event.nodes.push_back(is_unchanged ? old : std::make_shared<const NodeState>(std::move(next)));
@@ -184,6 +176,9 @@ void RunHistory::record(const sim::World& world, Event event) {
       state.step_name = op.plan()[op.phase()].base_label();
     }
     if (op.is_refused()) state.error = op.format_error();
+  }
+  for (sim::LinkId link = 0; link < world.system().link_count(); ++link) {
+    if (!world.link(link).empty()) event.queued_on.push_back(link);
   }
   events_.push_back(std::move(event));
 }
@@ -245,24 +240,24 @@ std::string RunHistory::format_step(std::size_t op, const std::string& label) co
   return operators.size() == 1 ? step : fmt::format("{}'s {}", operators[op].name.value, step);
 }
 
+const protocol::Reason* RunHistory::find_reason(std::size_t position, std::size_t node,
+                                                protocol::Effect effect) const {
+  for (const sim::Note& note : events_[position].notes) {
+    const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
+    if (reason != nullptr && reason->effect == effect && note.actor == name(node)) return reason;
+  }
+  return nullptr;
+}
+
 std::optional<std::size_t> RunHistory::find_replaced_master(std::size_t position,
                                                             std::size_t node) const {
-  const node::NodeRecord& before = state(position - 1, node).self();
-  const NodeState& after = state(position, node);
-  if (!before.replica || before.master == protocol::kNoNode || !after.is_master()) return {};
-  // CLUSTER RESET also makes a replica a master, but one that has forgotten its master.
-  if (!after.config.nodes.contains(before.master)) return {};
-  return to_node(before.master);
+  if (find_reason(position, node, protocol::Effect::promote) == nullptr) return {};
+  return to_node(state(position - 1, node).self().master);
 }
 
 bool RunHistory::resolves_collision(std::size_t position, std::size_t node) const {
-  const NodeState& before = state(position - 1, node);
-  const NodeState& after = state(position, node);
-  if (events_[position].action.kind() != sim::ActionKind::deliver) return false;
-  if (!before.is_master() || after.self().config_epoch <= before.self().config_epoch) return false;
-  const protocol::NodeId sender_id = roles().directory.by_name(events_[position].label.from);
-  const node::NodeRecord* const sender = find_or_null(after.config.nodes, sender_id);
-  return sender && !sender->replica && sender->config_epoch == before.self().config_epoch;
+  const protocol::Reason* const reason = find_reason(position, node, protocol::Effect::new_epoch);
+  return reason != nullptr && reason->trigger == protocol::Trigger::collision;
 }
 
 bool RunHistory::has_owner(std::size_t position, protocol::SlotClass slot) const {

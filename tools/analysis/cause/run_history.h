@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/node/state.h"
+#include "models/protocol/reason.h"
 #include "models/protocol/resp.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
@@ -24,15 +25,9 @@ class RunHistory {
   struct NodeState {
     sim::Status status = sim::Status::up;
     node::DurableState config;
-    std::vector<node::Keys> keys;  // by slot class
-    bool is_synced = false;        // a replica that receives its master's writes
-    bool has_manual_failover = false;
+    std::vector<node::Keys> keys;                 // by slot class
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
-    protocol::SlotClass blocked_slot = 0;
-    std::uint8_t rdb_version = 0;
-    bool has_atomic_job = false;  // It takes part in an atomic slot migration.
-    bool pauses_writes = false;   // for the handoff of that migration
-    protocol::SlotSet unclaimed;  // It has seen their owner drop these slots, so accepts any claim.
+    bool has_atomic_job = false;                  // It takes part in an atomic slot migration.
     bool operator==(const NodeState&) const = default;
 
     const node::NodeRecord& self() const { return config.nodes.at(config.me); }
@@ -64,6 +59,9 @@ class RunHistory {
     sim::EventLabel label;
     std::vector<protocol::Args> commands = {};  // of an operator or a client; nodes are named
     std::vector<Reply> replies = {};
+    std::vector<sim::Note> notes = {};
+    // The links that lose a message in the event, and those that have one after it.
+    std::vector<sim::LinkId> lost_on = {}, queued_on = {};
     std::vector<std::shared_ptr<const NodeState>> nodes = {};  // shared while unchanged
     std::vector<OperatorState> operators = {};
   };
@@ -111,7 +109,6 @@ class RunHistory {
   // If the event promotes `node`, returns its former master.
   std::optional<std::size_t> find_replaced_master(std::size_t position, std::size_t node) const;
   // Whether the event makes `node` take a new config epoch to resolve a collision.
-  // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_step_of(std::size_t position, sim::ActorId actor) const;  // its command or timer
@@ -135,6 +132,8 @@ class RunHistory {
   }
 
  private:
+  const protocol::Reason* find_reason(std::size_t position, std::size_t node,
+                                      protocol::Effect effect) const;
   void record(const sim::World& world, Event event);
 
   const CheckTarget& target_;

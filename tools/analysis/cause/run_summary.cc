@@ -4,10 +4,12 @@
 
 #include <bit>
 
+#include "models/protocol/reason_text.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/headline.h"
+#include "tools/analysis/cause/mention.h"
 #include "tools/analysis/cause/model_history.h"
 #include "tools/analysis/cause/run_table.h"
 #include "tools/analysis/check/event_clause.h"
@@ -21,18 +23,18 @@ constexpr std::size_t kMaxReplayedSize = 200'000;
 constexpr std::size_t kMaxCauseSize = 275;  // in characters; three lines of a report
 
 // Returns "In a migration from A to B, B crashes after step 4, and gossip from B is delayed.",
-// followed by the sentences of the mechanism and of the modified rules.
+// followed by the sentences of the chain and of the modified rules.
 std::string format_run_cause(const RunHistory& history, const Conditions& conditions,
-                             const std::string& mechanism) {
+                             const std::string& reasons) {
   std::vector<std::string> clauses = conditions.clauses, sentences;
   if (clauses.size() > 1) clauses.back().insert(0, "and ");
   const std::string setting = describe_setting(history);  // "in a migration from A to B, " or ""
   if (!clauses.empty()) {
     sentences.push_back(make_sentence(fmt::format("{}{}", setting, fmt::join(clauses, ", "))));
-  } else if (!setting.empty() && !mechanism.empty()) {
+  } else if (!setting.empty() && !reasons.empty()) {
     sentences.push_back(make_sentence(setting + "the following happens"));
   }
-  if (!mechanism.empty()) sentences.push_back(mechanism);
+  if (!reasons.empty()) sentences.push_back(reasons);
   std::string text = introduce_nodes(history, join_with_spaces(sentences));  // adds their roles
   // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
   for (const std::string& rule : conditions.rules) {
@@ -40,6 +42,34 @@ std::string format_run_cause(const RunHistory& history, const Conditions& condit
     text += (text.empty() ? "" : " ") + make_sentence(rule);
   }
   return text;
+}
+
+// Words a chain, with marked names. A fault that changes nothing else gets no sentence, because the
+// conditions before it name the faults that matter.
+std::string describe_model_chain(const cause::Chain& chain) {
+  using enum protocol::Effect;
+  std::vector<std::string> sentences;
+  for (const auto& [event, reasons] : chain.sentences) {
+    const bool is_fault =
+        reasons.size() == 1 && contains(std::array{crash, partition}, reasons[0].effect);
+    if (!is_fault) sentences.push_back(describe_reasons(reasons, {.node = mention}));
+  }
+  if (chain.kinds.empty() && !sentences.empty()) sentences.front().insert(0, "The last changes: ");
+  return join_with_spaces(sentences);
+}
+
+std::vector<ViolationSummary::Link> list_chain_links(const cause::Chain& chain,
+                                                     const RunTable& table) {
+  std::vector<ViolationSummary::Link> links;
+  for (const auto& [event, reasons] : chain.sentences) {
+    const auto has_event = [&](const RunTable::Row& row) { return contains(row.events, event); };
+    links.push_back({.event = event,
+                     .row = find_index(table.rows, /*value=*/true, has_event).value_or(0),
+                     .node = reasons.front().node,
+                     .kind = name_reason(reasons.front()),
+                     .text = describe_reasons(reasons)});
+  }
+  return links;
 }
 
 // Describes one counterexample. The Classifier continues a run under the default schedule, which
@@ -57,7 +87,8 @@ class RunDescriber {
         result_(classifier_.evaluate(property, run)),
         stem_(make_prefix(result_.actions, run.stem().size())) {}
 
-  RunSummary describe() {
+  RunSummary describe(bool has_default_order = false) {
+    has_default_order_ = has_default_order;
     RunSummary summary;
     if (!result_.is_violation) return summary;
     summary.is_violation = true;
@@ -70,22 +101,23 @@ class RunDescriber {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
     }
-    const auto match = cause::explain_model_run(history, target_.properties[property_]);
-    if (match) {
-      summary.mechanism = match->mechanism.name;
-      summary.finding = match->mechanism.entry.finding;
-    }
+    const cause::Chain chain = cause::explain_model_run(history, target_.properties[property_]);
+    summary.mechanism = name_chain(chain);
+    summary.finding = identify_finding(chain, target_.dialect);
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
-        find_cause(history, match ? match->text : "", summary);
+        find_cause(history, describe_model_chain(chain), summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
       }
     } catch (const sim::BudgetExceeded&) {
       summary.delays = {"not analyzed: a limit or an interrupt stopped the analysis"};
     }
-    summary.table = make_run_table(history, summary.decisive_event);
+    std::set<std::size_t> events;
+    for (const cause::Chain::Sentence& sentence : chain.sentences) events.insert(sentence.event);
+    summary.table = make_run_table(history, summary.decisive_event, events);
+    summary.chain = list_chain_links(chain, summary.table);
     return summary;
   }
 
@@ -109,7 +141,7 @@ class RunDescriber {
   }
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
-  void find_cause(const RunHistory& history, const std::string& mechanism, RunSummary& summary) {
+  void find_cause(const RunHistory& history, const std::string& reasons, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {  // The default schedule leaves the cycle.
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
@@ -120,12 +152,12 @@ class RunDescriber {
         find_needed_delays(classifier_.continuation(), stem_.actions,
                            [&](const sim::Run& run) { return has_same_outcome(run); });
     summary.delays = describe_delays(history, delays);
-    const ExaminedRun examined{history, classifier_, property_, stem_.actions.size(), delays};
+    const ExaminedRun examined{history, classifier_,       property_, stem_.actions.size(),
+                               delays,  has_default_order_};
     const Conditions conditions = find_conditions(examined, budget_);
-    if (conditions.clauses.empty() && conditions.rules.empty()) return;
     summary.line = conditions.line;
     summary.changes = conditions.changes;
-    summary.cause = format_run_cause(history, conditions, mechanism);
+    summary.cause = format_run_cause(history, conditions, reasons);
     if (summary.finding)
       summary.cause += fmt::format(" This is finding {} of docs/findings.md.", *summary.finding);
   }
@@ -151,7 +183,8 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  sim::Run stem_;  // Unlike `result_`, it is not continued to quiescence.
+  bool has_default_order_ = false;  // see ExaminedRun
+  sim::Run stem_;                   // Unlike `result_`, it is not continued to quiescence.
 };
 
 }  // namespace
@@ -160,8 +193,9 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Ch
   for (std::size_t i = 0; i < result.violations.size(); ++i) {
     if (!result.violations[i]) continue;
     const sim::Run& run = *result.search.properties[i].run;
-    result.violations[i] =
-        RunDescriber(find_run_target(target, result, i), i, run, budget).describe();
+    const bool has_default_order = !result.origins.empty() && result.origins[i].delays == 0;
+    result.violations[i] = RunDescriber(find_run_target(target, result, i), i, run, budget)
+                               .describe(has_default_order);
   }
 }
 
@@ -184,8 +218,7 @@ std::string name_mechanism(const CheckTarget& target, std::size_t property, cons
   const Classification outcome = classifier.evaluate(property, run);
   if (!outcome.is_violation) return {};
   const RunHistory history(target, classifier, outcome);
-  const auto match = cause::explain_model_run(history, target.properties[property]);
-  return match ? match->mechanism.name : "";
+  return name_chain(cause::explain_model_run(history, target.properties[property]));
 }
 
 }  // namespace slotlab

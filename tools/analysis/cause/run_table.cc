@@ -215,14 +215,15 @@ bool joins_row(const RunHistory& history, std::size_t position, const RowEvents&
 }
 
 std::vector<RowEvents> group_into_rows(const RunHistory& history, const ViewColumns& columns,
-                                       std::size_t decisive) {
+                                       std::size_t decisive, const std::set<std::size_t>& kept) {
   const auto cells_at = [&](std::size_t p) { return format_view_cells(history, columns, p); };
   std::vector<RowEvents> rows;
   for (std::size_t position = 1; position <= history.size(); ++position) {
     const RowType type = classify_row(history, position);
     const bool is_message = type == RowType::message;
     const bool is_routine = is_message || type == RowType::query || type == RowType::timer;
-    if (is_routine && cells_at(position) == cells_at(position - 1)) continue;
+    if (is_routine && !kept.contains(position) && cells_at(position) == cells_at(position - 1))
+      continue;
     const std::size_t last_shown = rows.empty() ? 0 : rows.back().positions.back();
     if (!is_message || rows.empty() || !joins_row(history, position, rows.back(), decisive))
       rows.push_back({.type = type});
@@ -278,7 +279,8 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
 
 }  // namespace
 
-RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
+RunTable make_run_table(const RunHistory& history, std::size_t decisive,
+                        const std::set<std::size_t>& kept) {
   if (!history.has_slots()) return {};
   const ViewColumns columns = select_view_columns(history);
   RunTable table;
@@ -286,10 +288,11 @@ RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
   if (columns.shows_epochs) table.heading = "own config epoch, and " + table.heading;
   for (const std::size_t node : columns.nodes) table.nodes.push_back(history.name(node));
   table.rows.push_back({"start", "", format_view_cells(history, columns, 0)});
-  for (const RowEvents& row : group_into_rows(history, columns, decisive)) {
+  for (const RowEvents& row : group_into_rows(history, columns, decisive, kept)) {
     RunTable::Row& added = table.rows.emplace_back(make_row_caption(history, row));
     added.cells = format_view_cells(history, columns, row.positions.back());
     added.is_decisive = row.is_decisive;
+    added.events = row.positions;
   }
   return table;
 }

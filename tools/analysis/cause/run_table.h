@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 
 #include "tools/analysis/cause/run_history.h"
 #include "tools/analysis/check/run_table.h"
@@ -9,7 +10,8 @@
 namespace slotlab {
 
 // Merges adjacent gossip, and omits events that change no cell, except commands and faults.
-// `decisive` is the position of the event to mark, or 0.
-RunTable make_run_table(const RunHistory& history, std::size_t decisive);
+// `decisive` is the position of the event to mark, or 0. The events at `kept` always get a row.
+RunTable make_run_table(const RunHistory& history, std::size_t decisive,
+                        const std::set<std::size_t>& kept = {});
 
 }  // namespace slotlab

@@ -31,6 +31,11 @@ struct ViolationSummary {
     std::string advice;  // "send step 4 before step 5"
     scenario::Scenario scenario;
   };
+  // One sentence of the chain of reasons (see ../cause/chain.h).
+  struct Link {
+    std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state
+    std::string node = {}, kind = {}, text = {};
+  };
   std::string outcome = {};   // How the run ends, which is the reason for the severity.
   std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
   std::string cause = {};     // Why it happens, in sentences; empty if no cause was found.
@@ -39,8 +44,9 @@ struct ViolationSummary {
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
-  std::string mechanism = {};  // The name of the known failure mechanism (see ../cause), or "".
-  std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
+  std::vector<Link> chain = {};
+  std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
+  std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
 };
 
 // Adds the conclusions, and the material for a report, to what the search has found.

@@ -12,6 +12,7 @@ struct RunTable {
     std::string event;                    // "B> SETSLOT 7 NODE B"
     std::vector<std::string> cells = {};  // by node, after the event: "A, importing"
     bool is_decisive = false;
+    std::vector<std::size_t> events = {};  // their numbers in the run, from 1
   };
   std::string heading;  // what the cells show: "owner of slot 7 according to"
   std::vector<std::string> nodes;

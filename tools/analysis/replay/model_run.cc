@@ -21,8 +21,9 @@ class ModelRun::RecordingNode final : public sim::Process {
     record({.kind = Activation::Kind::receive, .from = from, .stream = stream, .message = shared},
            effects, [&] { node_.receive(from, stream, message, effects); });
   }
-  void crash(sim::CrashKind kind) override {
-    record({.kind = Activation::Kind::crash, .crash = kind}, {}, [&] { node_.crash(kind); });
+  void crash(sim::CrashKind kind, sim::Effects& effects) override {
+    record({.kind = Activation::Kind::crash, .crash = kind}, {},
+           [&] { node_.crash(kind, effects); });
   }
   void restart(sim::Effects& effects) override {
     record({.kind = Activation::Kind::restart}, effects, [&] { node_.restart(effects); });

@@ -9,10 +9,12 @@
 #include <utility>
 
 #include "models/properties/membership_change.h"
+#include "models/protocol/reason_text.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/timeline.h"
+#include "tools/analysis/learn/narration.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/table.h"
@@ -63,9 +65,6 @@ std::string format_repl_help() {
   for (const auto& each : kReplCommands) add({each.name, each.argument.usage, each.description});
   return format_table(rows, 2);
 }
-
-// Whether a learner can ignore this fact, such as a peer's epoch.
-bool is_minor_fact(const sim::Fact& fact) { return !fact.essential && !fact.authoritative; }
 
 std::string name_or_none(const properties::ActorRoles& roles, protocol::NodeId id) {
   return id == protocol::kNoNode ? "none" : roles.directory[id].name;
@@ -143,23 +142,27 @@ std::string format_changed_invariants(const learn::Driver& driver,
   return text;
 }
 
-// Formats an event that `line` has caused. Only `take` shows every event and all of its changes.
+// Formats an event that `line` has caused. `take` shows every event and all of its changes, and
+// any other line the reasons of the visible ones.
 std::string format_session_event(const learn::Line& line, const learn::Driver& driver,
                                  const learn::EventRecord& record) {
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   if (!record.is_visible && !shows_all) return "";  // a routine event
   TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
+  std::vector<std::string> lines;
   if (!shows_all) {
-    std::erase_if(event.gained, is_minor_fact);
-    std::erase_if(event.lost, is_minor_fact);
+    event.gained = event.lost = {};
+    for (const learn::Narration& each : learn::narrate_event(record.event, *driver.model().roles))
+      lines.push_back(describe_reasons(each.reasons));
   }
+  append_range(lines, format_event_effects(event));
   std::string text, indent = "  ";
   if (!std::holds_alternative<learn::RedisCommand>(line.request)) {
     const double seconds = static_cast<double>(driver.now().us) / 1e6;
     text = fmt::format("{:8.3f} s  {}\n", seconds, learn::format_event(event.label));
     indent += std::string(12, ' ');  // the width of the time column
   }
-  for (const std::string& effect : format_event_effects(event)) text += indent + effect + "\n";
+  for (const std::string& each : lines) text += indent + each + "\n";
   return text;
 }
 

@@ -48,6 +48,12 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
   json["outcome"] = violation ? Json(violation->outcome) : Json();
   json["cause"] = violation ? text_or_null(violation->cause) : Json();
+  json["chain"] = violation ? Json::array() : Json();
+  for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
+    const auto& [event, row, node, kind, text] = violation->chain[i];
+    json["chain"].push_back(
+        {{"event", event}, {"row", row}, {"node", node}, {"reason", kind}, {"text", text}});
+  }
   json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
   json["finding"] = violation ? value_or_null(violation->finding) : Json();  // in docs/findings.md
   json["delays"] = violation ? Json(violation->delays) : Json();

@@ -73,9 +73,9 @@ std::string format_server_finding(const fuzz::server::Finding& finding, const st
       "{} ({}, {})", format_outcome(finding),
       severity == sim::Severity::documented ? "documented risk" : severity_name(severity), server);
   const fuzz::server::Cause& cause = finding.violation.cause;
-  const char* const prefix = cause.text.empty() || cause.mechanism.empty() ? "Cause: " : "";
   std::string text =
-      format_banner(red("FAIL"), make_sentence(headline) + "\n" + prefix + format_cause(cause));
+      format_banner(red("FAIL"), make_sentence(headline) + (cause.text.empty() ? "" : "\n") +
+                                     format_cause(cause));
   text += "\n" + format_trigger(finding) + "\n" + lines;
   text += format_answer_line("Violates:", finding.signature.check);
   std::string found = format_occurrences(finding.occurrences);

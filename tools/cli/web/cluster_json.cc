@@ -5,9 +5,11 @@
 #include "models/node/migration/jobs.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
+#include "models/protocol/reason_text.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
+#include "tools/analysis/learn/narration.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::cli {
@@ -220,7 +222,9 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
   return json;
 }
 
-Json session_event_to_json(const learn::EventRecord& record, const protocol::Directory& directory) {
+Json session_event_to_json(const learn::EventRecord& record, const properties::ActorRoles& roles,
+                           bool shows_epochs) {
+  const protocol::Directory& directory = roles.directory;
   const sim::EventLabel& label = record.event.label;
   Json json;
   json["kind"] = sim::format_event_id({.kind = label.id.kind});  // such as "deliver"
@@ -229,6 +233,16 @@ Json session_event_to_json(const learn::EventRecord& record, const protocol::Dir
   json["args"] = label.id.args;
   json["text"] = label.text();
   json["description"] = label.description;
+  json["narration"] = Json::array();
+  const protocol::Wording markdown{
+      .node = [](const std::string& name) { return "**" + name + "**"; },
+      .key = [](const std::string& name) { return "`" + name + "`"; },
+      .shows_epochs = shows_epochs};
+  for (const auto& [rank, reasons] : learn::narrate_event(record.event, roles, shows_epochs)) {
+    json["narration"].push_back({{"rank", static_cast<int>(rank)},
+                                 {"reasons", map_to_vector(reasons, protocol::name_reason)},
+                                 {"text", describe_reasons(reasons, markdown)}});
+  }
   json["scenario_replies"] = json["console_answers"] = Json::array();
   for (const sim::World::Event::Reply& each : record.event.replies) {  // to operators and clients
     const auto* message = dynamic_cast<const protocol::ReplyMessage*>(each.message.get());

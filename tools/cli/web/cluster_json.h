@@ -12,6 +12,8 @@ namespace slotlab::cli {
 // client gets for a key in `slot`.
 Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot);
 
-Json session_event_to_json(const learn::EventRecord& record, const protocol::Directory& directory);
+// Returns an event, with a sentence in Markdown on each node that it concerns.
+Json session_event_to_json(const learn::EventRecord& record, const properties::ActorRoles& roles,
+                           bool shows_epochs);
 
 }  // namespace slotlab::cli

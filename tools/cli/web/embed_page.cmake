@@ -4,8 +4,9 @@ include("${CMAKE_CURRENT_LIST_DIR}/../../../cmake/literals.cmake")
 set(styles base task stage crashes dialogs)
 # In dependency order. The scripts are concatenated into one module with imports and exports
 # removed, so top-level names must be unique across files.
-set(scripts dom engine state slots replies changes narration routes stage log console crashes
-            feedback task procedure sequence dialogs controls links main)
+set(scripts dom engine state slots replies narration  # the state, and functions of it
+            actions links procedure                   # actions, which change it
+            sequence routes buttons log console dialogs stage crashes feedback task controls main)
 
 file(READ "${WEB}/assets/page.html" page)
 set(style "")

@@ -178,12 +178,13 @@ class PageApi::Attempt {
   // Executes a line and returns its entry, with one frame per visible event.
   Json run(const std::string& text, const std::string& default_node) {
     const learn::Line line = session_.parse(text, default_node);
+    const bool shows_epochs = !level_ || !contains(level_->hidden, "epochs");
     Json frames = Json::array();
     const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
       if (!record.is_visible) return;
       if (frames.size() >= kMaxFrames && record.answers.empty()) return;
       Json& frame =
-          frames.emplace_back(session_event_to_json(record, driver.model().roles->directory));
+          frames.emplace_back(session_event_to_json(record, *driver.model().roles, shows_epochs));
       frame["cluster"] = cluster_to_json(driver, choose_slot(line));
     };
     execute(line, {sim::TraceLevel::notes, add_frame});

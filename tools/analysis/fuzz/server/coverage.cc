@@ -36,7 +36,7 @@ bool has_moved_slot(const Timeline& timeline, const oper::Step& step) {
   if (destination == nullptr) return false;
   const protocol::Slot slot = step.send->slots.front().first;
   // A step that returns the slot to its first owner needs no change.
-  if (cause::is_claimed(destination->first_view, slot)) return true;
+  if (is_claimed(destination->first_view, slot)) return true;
   return std::ranges::any_of(timeline.changes(), [&](const Change& change) {
     return change.takes_slot(slot) &&
            (change.node == destination->name || change.shard == destination->shard);

@@ -2,22 +2,20 @@
 // (`manual`), with FORCE or TAKEOVER, or with the votes that were left from an earlier election.
 #pragma once
 
-#include "tools/analysis/cause/history.h"
+#include "tools/analysis/fuzz/server/change.h"
 
 namespace slotlab::fuzz::server {
 
 class FailoverTracker {
  public:
-  using Reason = cause::Change::Reason;
-
   // Call one of these for each log line about a failover.
-  void record_request(bool is_forced) { request_ = is_forced ? Reason::forced : Reason::manual; }
+  void record_request(bool is_forced) { request_ = is_forced ? Trigger::forced : Trigger::manual; }
   void record_request_timeout() { request_.reset(); }
   void record_election_start() { is_candidate_ = true; }
   void record_victory() {
-    result_ = is_candidate_ ? request_.value_or(Reason::election) : Reason::old_votes;
+    result_ = is_candidate_ ? request_.value_or(Trigger::election) : Trigger::old_votes;
   }
-  void record_takeover() { result_ = Reason::takeover; }
+  void record_takeover() { result_ = Trigger::takeover; }
   void record_restart() {
     request_.reset();
     is_candidate_ = false;
@@ -29,18 +27,18 @@ class FailoverTracker {
     const bool is_demoted = before.master && !after.master_id.empty();
     if (is_promoted) request_.reset();
     // A takeover needs no votes, so it does not end an election.
-    if (is_demoted || (is_promoted && result_ != Reason::takeover)) is_candidate_ = false;
+    if (is_demoted || (is_promoted && result_ != Trigger::takeover)) is_candidate_ = false;
     const bool shows_result = is_promoted || (after.master && before.epoch != after.epoch);
     if (shows_result) result_.reset();
   }
 
   // Returns the kind of the failover that the log has shown, until a recorded view shows it too.
-  std::optional<Reason> result() const { return result_; }
+  std::optional<Trigger> result() const { return result_; }
 
  private:
-  std::optional<Reason> request_;  // of a CLUSTER FAILOVER that is in progress
-  bool is_candidate_ = false;      // It has started an election.
-  std::optional<Reason> result_;
+  std::optional<Trigger> request_;  // of a CLUSTER FAILOVER that is in progress
+  bool is_candidate_ = false;       // It has started an election.
+  std::optional<Trigger> result_;
 };
 
 }  // namespace slotlab::fuzz::server

@@ -218,7 +218,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   trace({.kind = sim::EventKind::control,
          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
         describe_injection(fault));
-  if (fault.power_loss && !fault.recovery) on_power_loss(fault.actor);
+  on_injection(fault);
   on_fault();
   return true;
 }

@@ -117,7 +117,7 @@ class RunContext {
   virtual void on_reply(const cluster::Exchange&) {}
   virtual void on_write(const std::string& /*node*/, const std::string& /*key*/,
                         const std::string& /*element*/) {}
-  virtual void on_power_loss(const std::string& /*node*/) {}
+  virtual void on_injection(const sim::Fault&) {}
 
   void update_id(const std::string& node);     // in `binding`
   void record_fault(const sim::Fault& fault);  // in active_faults()

@@ -5,43 +5,53 @@
 
 #include <set>
 
+#include "models/protocol/reason_text.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/cause/cause.h"
-#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/cause/chain.h"
 #include "tools/analysis/fuzz/server/server_context.h"
 
 namespace slotlab::fuzz::server {
 namespace {
 
-Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
-  const cause::OptionalMatch explanation = cause::explain(history, violation);
-  if (!explanation) return {};
-  const cause::DocEntry& entry = explanation->mechanism.entry;
-  Cause found{.text = resolve_mentions(explanation->text),  // plain node names
-              .mechanism = explanation->mechanism.name};
-  found.entry = entry.page;
-  if (entry.finding) found.entry += fmt::format(", finding {}", *entry.finding);
+// Returns the chain of a violation, and the words that introduce it. An assertion can test
+// anything, so its chain is that of any damage that the run has had by then, which is stated as a
+// fact.
+std::pair<cause::Chain, std::string> find_server_chain(Timeline& timeline,
+                                                       const properties::Violation& violation) {
+  const bool is_assertion = violation.kind == properties::Violation::Kind::failed_assertion;
+  if (const auto damage = is_assertion ? timeline.find_damage() : std::nullopt) {
+    const properties::Violation& found = damage->violation;
+    const cause::Chain chain = cause::find_chain(damage->history, found);
+    const std::string fact = found.key.empty() ? fmt::format("the failover from {} to {} is undone",
+                                                             found.nodes[0], found.nodes[1])
+                                               : "no running owner has the key " + found.key;
+    if (!chain.kinds.empty()) return {chain, "In this run, " + fact + ". "};
+  }
+  const cause::Chain chain = cause::find_chain(timeline.make_history(violation), violation);
+  return {chain, chain.kinds.empty() && !chain.sentences.empty() ? "The last changes: " : ""};
+}
+
+Cause find_server_cause(ServerContext& context, const properties::Violation& violation) {
+  const auto [chain, introduction] = find_server_chain(context.timeline, violation);
+  std::vector<std::string> sentences;
+  for (const auto& sentence : chain.sentences)
+    append_if_absent(sentences, describe_reasons(sentence.reasons));
+  Cause found{.text = introduction + join_with_spaces(sentences), .mechanism = name_chain(chain)};
+  const std::string& dialect =
+      context.servers.binary(context.timeline.nodes().front().name).dialect;
+  if (const auto finding = identify_finding(chain, dialect))
+    found.entry = fmt::format("docs/findings.md, finding {}", *finding);
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
-  for (const cause::Change& change : history.changes()) {
-    if (change.kind == cause::Change::Kind::edit) edited.insert(change.node);
+  for (const Change& change : context.timeline.changes()) {
+    if (change.effect == Effect::edit_config) edited.insert(change.node);
   }
   if (!edited.empty()) {
     found.text += fmt::format(" The script has edited nodes.conf on {}.", fmt::join(edited, ", "));
   }
+  found.text = printable(context.binding.replace_ids_with_names(found.text));
   return found;
-}
-
-// Sets the cause if a slot has no owner because the script has shut that node down.
-void blame_shut_down_owner(ServerContext& context, RunViolation& violation) {
-  if (violation.detected_by() != properties::kSlotHasOwner || !violation.slots) return;
-  for (const Timeline::Node& node : context.timeline.nodes()) {
-    const bool is_owner = cause::is_claimed(node.view, violation.slots->first);
-    if (!is_owner || !context.monitor.history().is_shut_down(node.name)) continue;
-    violation.cause = {"The script shuts down " + node.name + ", which still has slots.",
-                       "An owner is shut down"};
-    return;
-  }
 }
 
 }  // namespace
@@ -50,13 +60,10 @@ void explain_violations(ServerContext& context) {
   context.update_timeline();
   Timeline& timeline = context.timeline;
   for (RunViolation& violation : context.outcome.violations) {
-    if (!violation.key.empty()) timeline.record_other_databases(violation.key);  // a possible cause
-    violation.cause = find_server_cause(timeline, violation);
-    if (violation.cause.text.empty()) blame_shut_down_owner(context, violation);
-    violation.cause.text = printable(context.binding.replace_ids_with_names(violation.cause.text));
+    violation.cause = find_server_cause(context, violation);
     if (violation.kind != RunViolation::Kind::lost_element) continue;
     const std::string& element = violation.values[0];  // a workload's write, which no event shows
-    if (const auto write = timeline.find_write(violation.key, element)) {
+    if (const auto write = timeline.find_write(violation)) {
       context.trace({sim::EventKind::step, "workload"},
                     fmt::format("{} lacks write {}, which {} acknowledged at {}", violation.key,
                                 element, write->node, sim::to_text(write->time)));
@@ -65,8 +72,6 @@ void explain_violations(ServerContext& context) {
 }
 
 std::string format_cause(const Cause& cause) {
-  if (cause.text.empty()) return "unknown";
-  if (cause.mechanism.empty()) return "unknown. " + cause.text;  // only the last changes
   if (cause.entry.empty()) return cause.text;
   return fmt::format("{} (Known: {}.)", cause.text, cause.entry);
 }

@@ -13,8 +13,8 @@
 namespace slotlab::fuzz::server {
 
 struct Cause {
-  std::string text = {};       // one or two sentences about this run
-  std::string mechanism = {};  // the name of this kind of cause, in any run; empty if unknown
+  std::string text = {};       // the chain of reasons, or else the last changes
+  std::string mechanism = {};  // cause::name_chain(); empty if no reason is known
   std::string entry = {};      // "docs/findings.md, finding 2"; empty if it is undocumented
   bool is_documented() const { return !entry.empty(); }
   auto members() { return std::tie(text, mechanism, entry); }  // for serialization
@@ -41,7 +41,7 @@ struct RunViolation : properties::Violation {
 class ServerContext;
 void explain_violations(ServerContext& context);  // sets their causes, once the run has ended
 
-// Returns the text of a cause for a report, with its entry in the documentation.
+// Returns the text of a cause for a report, with its entry in the documentation. May be empty.
 std::string format_cause(const Cause& cause);
 
 }  // namespace slotlab::fuzz::server

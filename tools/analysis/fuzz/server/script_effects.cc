@@ -15,7 +15,7 @@ constexpr sim::Duration kOperationTimeout = sim::seconds(70);
 
 bool was_promoted_since(const Step& step, const std::optional<std::string>& node) {  // unset: any
   return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
-    return change.time >= step.start && change.kind == Change::Kind::promotion &&
+    return change.time >= step.start && change.effect == Effect::promote &&
            (!node || change.node == *node);
   });
 }
@@ -23,8 +23,8 @@ bool was_promoted_since(const Step& step, const std::optional<std::string>& node
 bool has_moved_since(const Step& step, protocol::Slot slot,
                      std::optional<unsigned> except_to_shard = {}) {
   return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
-    return change.time >= step.start && change.kind == Change::Kind::gain && change.affects(slot) &&
-           change.shard != except_to_shard;
+    return change.time >= step.start && change.takes_slot(slot) &&
+           change.trigger != Trigger::failover && change.shard != except_to_shard;
   });
 }
 
@@ -51,7 +51,10 @@ MigrationJobs list_jobs(ServerContext& context, protocol::Slot slot, const char*
 // The first error that any server has logged since the step began is a hint at why it has failed.
 std::string describe_logged_error(const Step& step) {
   for (const Change& change : step.context.timeline.changes()) {
-    if (change.kind != Change::Kind::logged_error || change.time < step.start) continue;
+    const bool is_error = change.effect == Effect::abort_failover ||
+                          change.effect == Effect::reject_key ||
+                          (change.effect == Effect::log && change.trigger == Trigger::command);
+    if (!is_error || change.time < step.start) continue;
     return "; " + printable(step.context.binding.replace_ids_with_names(describe_change(change)));
   }
   return "";
@@ -81,7 +84,7 @@ void check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
   if (has_moved_to_other_shard) return;  // That later move has overruled the assignment.
   std::string owner;
   for (const Timeline::Node* node : step.context.timeline.list_running()) {
-    if (!cause::is_claimed(node->view, slot)) continue;
+    if (!is_claimed(node->view, slot)) continue;
     if (node->shard == shard) return;
     owner = node->name;
   }

@@ -8,15 +8,15 @@ namespace slotlab::fuzz::server {
 void ServerContext::update_timeline() {
   timeline.update();
   while (traced_changes_ < timeline.changes().size()) {
-    const Change& change = timeline.changes()[traced_changes_++];
-    if (change.kind == Change::Kind::restart) update_id(change.node);  // its ID may be new
-    if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
+    const Change change = timeline.changes()[traced_changes_++];
+    if (change.effect == Effect::restart) update_id(change.node);  // its ID may be new
+    if (change.effect == Effect::take_slot || change.effect == Effect::promote) {
       record_keys_of_exiting_nodes();  // one of them may have gained keys
     }
     const std::string text = request.records ? describe_change(change) : "";
     if (!text.empty()) trace({sim::EventKind::step, change.node}, summarize(text));
     // A node has accepted a peer from another cluster, although no command requested that.
-    if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
+    if (change.effect == Effect::meet && change.trigger != Trigger::command) {
       add_violation(
           {{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
     }
@@ -44,6 +44,7 @@ void ServerContext::record_exit(const std::string& node) {
   record_fault({.kind = sim::FaultKind::crash, .actor = node});
   last_fault_ = cluster.now();
   trace({sim::EventKind::step, node}, node + " exits");
+  timeline.record_exit(node);
   on_fault();
 }
 

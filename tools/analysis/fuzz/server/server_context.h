@@ -35,7 +35,7 @@ class ServerContext final : public RunContext {
                 const std::string& element) override {
     timeline.record_write(node, key, element);
   }
-  void on_power_loss(const std::string& node) override { timeline.record_power_loss(node); }
+  void on_injection(const sim::Fault& fault) override { timeline.record_fault(fault); }
   void record_keys_of_exiting_nodes();
 
   std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited

@@ -8,6 +8,10 @@
 
 #include <utility>
 
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
+#include "models/protocol/reason_text.h"
 #include "models/scenario/involvement.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -15,40 +19,52 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Returns the numbers of the databases other than 0 in which the node has keys.
-std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node) {
-  const std::optional<protocol::Reply> reply = cluster.query(node, {"INFO", "keyspace"});
-  if (!reply) return {};
-  std::vector<std::string> databases;
-  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
-    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
-    databases.emplace_back(line.substr(2, line.find(':') - 2));
-  }
-  return databases;
+bool deletes_keys(const protocol::Args& args) {
+  const std::string command = to_upper(args[0]);
+  return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
+}
+
+// Returns the number that follows `prefix` in a line of a log, or 0.
+std::uint64_t read_logged_number(std::string_view line, std::string_view prefix) {
+  line.remove_prefix(std::min(line.size(), line.find(prefix) + prefix.size()));
+  return read_digits<std::uint64_t>(line.substr(0, line.find_first_not_of("0123456789")))
+      .value_or(0);
 }
 
 }  // namespace
+
+std::string describe_change(const Change& change) {
+  using enum Effect;
+  if (!change.message.empty() && change.effect != skip_election)
+    return change.node + " logs: " + change.message;
+  const bool is_shown_elsewhere =
+      contains(std::array{crash, restart, stall, partition, edit_config, store_key, skip_election},
+               change.effect);
+  if (is_shown_elsewhere || change.trigger == Trigger::migrate) return {};
+  return change.node + " " + describe_reason(change);
+}
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
     : cluster_(cluster),
       keys_(keys),
       // A handshake gets the node timeout, but at least 1 s. SOURCE: Redis 8.8.0, clusterCron.
-      merges_(nodes_, sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
+      merges_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
-    Node& node = nodes_.emplace_back(Node{.name = name, .shard = make_group_id()});
+    Node& node = nodes_.emplace_back(Node{.name = name, .shard = ++shard_count_});
     merges_.place_node(name, spec.joined);
     servers_.push_back({.host = cluster.host(name),
                         .log = cluster.follow_log(name),
                         .address = cluster.endpoint(name).address()});
-    if (const cause::SharedView view = read_view(node)) History::set_view(node, view);
+    if (const SharedView view = read_view(node)) set_view(node, view);
     names_by_id_[cluster.initial_id(name)] = name;
   }
   for (Node& node : nodes_) {  // A replica shares the shard and the keys of its master.
     const std::string master = scenario::find_initial_shard(scenario, node.name);
     node.shard = find_node(master)->shard;
     for (const std::string& key : scenario.node(master)->key_names()) node.keys.insert(key);
+    node.first_keys = node.keys;
   }
 }
 
@@ -56,18 +72,150 @@ Timeline::Server& Timeline::get_server(const Node& node) {
   return servers_[static_cast<std::size_t>(&node - nodes_.data())];
 }
 
-bool Timeline::is_running(const Node& node) const {
-  return cluster_.status(node.name) == sim::Status::up;
+std::vector<const Timeline::Node*> Timeline::list_running() const {
+  std::vector<const Node*> running;
+  for (const Node& node : nodes_) {
+    if (node.view && cluster_.status(node.name) == sim::Status::up) running.push_back(&node);
+  }
+  return running;
 }
 
-bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) const {
-  return line.address() == cluster_.endpoint(node.name).address();
+const AcknowledgedWrite* Timeline::find_write(const properties::Violation& violation) const {
+  // A client may add a unique element to a key with each write, which identifies a lost write.
+  const bool has_element = violation.kind == properties::Violation::Kind::lost_element;
+  return find_or_null(writes_, std::pair(violation.key, has_element ? violation.values[0] : ""));
+}
+
+cause::History Timeline::make_history(const properties::Violation& violation) const {
+  const protocol::Slot slot =
+      violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
+  const auto name_owner = [&](const SharedView& view) {
+    const protocol::NodeLine* const line = view->find_owner(slot);
+    return line ? find_name(line->id) : "";
+  };
+  const auto name_peer = [&](const std::vector<protocol::OpenSlot>& slots) {
+    const auto* const open = find_by(slots, &protocol::OpenSlot::slot, slot);
+    return open ? find_name(open->id) : "";
+  };
+  cause::History history;
+  for (const Node& node : nodes_) {
+    if (!node.first_view) continue;
+    const protocol::NodeLine& self = node.first_view->myself();
+    cause::InitialNode initial{node.name, find_name(self.master_id), name_owner(node.first_view),
+                               name_peer(self.importing), name_peer(self.migrating)};
+    if (node.first_keys.contains(violation.key)) initial.keys[violation.key] = {};
+    append_range(history, list_initial_reasons(initial, {slot, slot}));
+  }
+  const std::size_t first_change = history.size();
+  // Each change gets an even number, so that a write fits between two.
+  for (const Change& change : changes_) history.emplace_back(change).event *= 2;
+  const std::string& check = violation.detected_by();
+  const AcknowledgedWrite* const write = find_write(violation);
+  if (write && check != properties::kNoKeyLoss && check != properties::kNoOrphanedKeys) {
+    const auto next =
+        history.begin() + static_cast<std::ptrdiff_t>(first_change + write->earlier_changes);
+    history.insert(next, {{.effect = Effect::store_key,
+                           .trigger = Trigger::command,
+                           .node = write->node,
+                           .keys = {violation.key},
+                           .value = "the lost write"},
+                          std::prev(next)->event + 1});
+  }
+  for (const Node* node :
+       list_running()) {  // Only the last owner in a view of a third node is known.
+    const std::string owner = name_owner(node->view);
+    const cause::HistoryIndex index(history, slot, {});
+    const cause::RecordedReason* const known = index.find_owner(node->name, index.end());
+    if (owner == node->name || (known && known->peer == owner)) continue;
+    history.push_back(
+        {{.effect = Effect::list_owner, .node = node->name, .peer = owner, .slots = {{slot, slot}}},
+         2 * event_ + 2});
+  }
+  return history;
+}
+
+bool Timeline::has_lost(const std::string& key) const {
+  const protocol::Slot slot = protocol::key_slot(key);
+  const auto serves_key = [&](const Node* node) {
+    const bool is_importing = contains_slot(node->view->myself().importing, slot);
+    return node->keys.contains(key) && (is_claimed(node->view, slot) || is_importing);
+  };
+  const auto is_deletion = [&](const Change& change) {
+    return change.effect == Effect::remove_key && change.trigger == Trigger::command &&
+           contains(change.keys, key);
+  };
+  return std::ranges::none_of(list_running(), serves_key) &&
+         std::ranges::none_of(changes_, is_deletion);
+}
+
+std::optional<RecordedDamage> Timeline::find_damage() {
+  std::map<std::string, std::string> successors;  // by the master that they have replaced
+  for (const Change& change : changes_) {
+    if (change.effect == Effect::promote) successors[change.peer] = change.node;
+    if (change.effect == Effect::promote || change.effect == Effect::follow)
+      successors.erase(change.node);
+    if (change.effect != Effect::give_up_slot || change.trigger != Trigger::greater_epoch ||
+        find_or_default(successors, change.peer) != change.node) {
+      continue;
+    }
+    RecordedDamage damage{.violation = {.property = properties::kNoUndoneFailover,
+                                        .slots = change.slots.front(),
+                                        .nodes = {change.peer, change.node}},
+                          .history = {}};
+    damage.history = make_history(damage.violation);
+    std::erase_if(damage.history, [&](const auto& each) { return each.event > 2 * change.event; });
+    return damage;
+  }
+  ++event_;
+  for (const Node* node : list_running()) {
+    if (node->view->myself().master) observe_keys(get_node(node->name), protocol::kEverySlot);
+  }
+  const std::string* const key = find_first_if(keys_, [&](auto& each) { return has_lost(each); });
+  if (key == nullptr) return {};
+  const properties::Violation loss{.property = properties::kNoKeyLoss, .key = *key};
+  return RecordedDamage{loss, make_history(loss)};
+}
+
+void Timeline::add(const Node& node, protocol::Reason reason) {
+  reason.node = node.name;
+  changes_.push_back({{std::move(reason), event_}, now(), node.shard});
+}
+
+SharedView Timeline::set_view(Node& node, SharedView view) {
+  names_by_id_[view->myself().id] = node.name;
+  for (const protocol::NodeLine& line : view->nodes) {
+    if (node.never_owned.empty() || line.slots.empty()) continue;
+    node.never_owned = subtract_ranges(std::move(node.never_owned), line.slots);
+  }
+  if (!node.first_view) node.first_view = view;
+  return std::exchange(node.view, std::move(view));
+}
+
+void Timeline::observe_keys(Node& node, const protocol::SlotRanges& slots,
+                            protocol::Reason removal) {
+  const auto is_in_slots = [&](const auto& key) {
+    return protocol::contains_slot(slots, protocol::key_slot(key));
+  };
+  const std::vector<std::string> wanted = filter_to_vector(keys_, is_in_slots);
+  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node.name, wanted);
+  if (!stored) return;
+  protocol::Reason arrival{.effect = Effect::store_key};
+  removal.effect = Effect::remove_key;
+  for (const std::string& key : wanted) {
+    const bool is_stored = stored->contains(key);
+    if (is_stored ? !node.keys.insert(key).second : node.keys.erase(key) == 0) continue;
+    protocol::Reason& change = is_stored ? arrival : removal;
+    change.keys.push_back(key);
+    change.slots.push_back({protocol::key_slot(key), protocol::key_slot(key)});
+  }
+  if (!arrival.keys.empty()) add(node, arrival);
+  if (!removal.keys.empty()) add(node, removal);
 }
 
 bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
                        sim::Instant since) const {
   const std::string address = meet[2] + ":" + meet[3];
-  const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
+  const SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
   if (view && contains(view->nodes, address, &protocol::NodeLine::address)) return true;
   if (cluster_.find_name(address) == node) return true;  // a MEET with itself
   return find_or_default(known_until_, std::pair(node, address)) > since;
@@ -85,10 +233,6 @@ void Timeline::update() {
   }
 }
 
-void Timeline::catch_up(Node& node) {
-  if (running_fixes_ > 0) update(node);  // during `fix`, update() may have skipped this node
-}
-
 void Timeline::update(Node& node) {
   Server& server = get_server(node);
   const std::uint64_t activations = cluster_.simulation().activation_count(server.host);
@@ -104,46 +248,61 @@ void Timeline::update(Node& node) {
   record_view_changes(node);
 }
 
-void Timeline::record_power_loss(const std::string& name) {
-  Node& node = *find_mutable_node(name);
-  get_server(node).evidence.reason = Change::Reason::power_loss;
+void Timeline::record_fault(const sim::Fault& fault) {
+  if (fault.recovery || find_node(fault.actor) == nullptr) return;
+  Node& node = get_node(fault.actor);
+  ++event_;
+  if (fault.kind == sim::FaultKind::pause) add(node, {Effect::stall});
+  if (fault.kind == sim::FaultKind::partition && !fault.peer.empty())
+    add(node, {.effect = Effect::partition, .peer = fault.peer});
+  if (fault.kind != sim::FaultKind::crash) return;
+  add(node, {Effect::crash, fault.power_loss ? Trigger::power_loss : Trigger::unknown});
+  if (!fault.power_loss) return;
+  get_server(node).evidence.is_from_disk = true;
   record_view_changes(node);
-  get_server(node).evidence.reason.reset();
+  get_server(node).evidence.is_from_disk = false;
+}
+
+void Timeline::record_exit(const std::string& name) {
+  ++event_;
+  add(get_node(name), {Effect::crash, Trigger::command});
 }
 
 void Timeline::record_edit(const std::string& name) {
-  Node& node = *find_mutable_node(name);
-  History::add(node, {.kind = Change::Kind::edit});
-  record_view_changes(node, /*is_edit=*/true);
+  ++event_;
+  add(get_node(name), {Effect::edit_config});
+  record_view_changes(get_node(name), /*is_edit=*/true);
 }
 
-void Timeline::record_other_databases(const std::string& key) {
-  for (const Node& node : nodes_) {
-    if (!node.view || !node.view->myself().master) continue;
-    for (const std::string& database : list_other_databases(cluster_, node.name)) {
-      cluster_.query(node.name, {"SELECT", database});
-      const auto value = cluster_.query(node.name, {"GET", key});
-      cluster_.query(node.name, {"SELECT", "0"});
-      if (!value || value->type != protocol::Reply::Type::bulk) continue;
-      History::add(node, {.kind = Change::Kind::other_database,
-                          .lost_keys = {key},
-                          .database = database,
-                          .value = value->text});
-    }
+void Timeline::record_write(const std::string& name, const std::string& key,
+                            const std::string& element) {
+  if (Node& node = get_node(name); node.keys.insert(key).second) {
+    ++event_;
+    const protocol::Slot slot = protocol::key_slot(key);
+    add(node, {.effect = Effect::store_key, .slots = {{slot, slot}}, .keys = {key}});
   }
+  writes_[{key, element}] = {name, now(), changes_.size()};
 }
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
-  History::record_request(name, args);
+  Node& node = get_node(name);
+  ++event_;
+  if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);  // These are not its effect.
+  if (is_call_of(args, "CLUSTER")) get_server(node).pending.push_back(args);
   if (const cluster::Endpoint* peer = find_meet_peer(cluster_, args))
     merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
 }
 
 void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
-  if (is_call_of(args, "MIGRATE", /*min_operands=*/3)) {
-    record_moved_keys(*find_mutable_node(name), args);
-  }
-  History::record_reply(name, args);
+  Node& node = get_node(name);
+  ++event_;
+  if (is_call_of(args, "MIGRATE", /*min_operands=*/3)) record_moved_keys(node, args);
+  if (deletes_keys(args))
+    observe_keys(node, protocol::kEverySlot,
+                 {.trigger = Trigger::command, .command = to_upper(args[0])});
+  std::vector<protocol::Args>& pending = get_server(node).pending;
+  if (const auto sent = std::ranges::find(pending, args); sent != pending.end())
+    pending.erase(sent);
   if (is_call_of(args, "CLUSTER MEET"))
     merges_.end_request(name + " " + join_with_spaces(args), is_error, now());
 }
@@ -162,58 +321,84 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
   --running_fixes_;
 }
 
-// This is the only place where a log line becomes a change, or the reason for the next one.
-// SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
+// SOURCE, for both functions: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
+void Timeline::read_evidence(std::string_view line, Evidence& evidence) {
+  struct LoggedTrigger {
+    const char* text;
+    std::optional<Trigger> Evidence::* change;
+    Trigger trigger;
+  };
+  static constexpr LoggedTrigger kLoggedTriggers[] = {
+      {"configEpoch collision", &Evidence::epoch, Trigger::collision},
+      // This is BUMPEPOCH, unless another line shows an import or a takeover.
+      {"New configEpoch set to", &Evidence::epoch, Trigger::command},
+      {"Epoch updated after importing", &Evidence::epoch, Trigger::import},
+      {"is ready to takeover slots", &Evidence::gain, Trigger::atomic},
+      {"completed successfully. This node", &Evidence::gain, Trigger::atomic},
+      {"Clear my importing source", &Evidence::gain, Trigger::dropped},
+      {"I have keys for unassigned slot", &Evidence::gain, Trigger::stored_keys},
+      {"-> failover-granted", &Evidence::loss, Trigger::granted},
+      {"assigned to another node. Deleting keys", &Evidence::removal, Trigger::stored_keys},
+      {"Deleting keys in dirty slot", &Evidence::removal, Trigger::lost_slot},
+      {"Migrating to orphaned", &Evidence::role, Trigger::orphaned_master},
+      {"I'm a sub-replica!", &Evidence::role, Trigger::sub_replica}};
+  for (const auto& [text, change, trigger] : kLoggedTriggers) {
+    if (line.find(text) != line.npos) evidence.*change = trigger;
+  }
+  for (const char* prefix : {"Assigning slot ", "Epoch updated after importing slot "}) {
+    if (line.find(prefix) == line.npos) continue;
+    evidence.assigned.insert(static_cast<protocol::Slot>(read_logged_number(line, prefix)));
+  }
+}
+
 void Timeline::read_log_line(Node& node, std::string_view line) {
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
-  const auto add_line = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
-    History::add(node, {.kind = kind, .election_epoch = epoch, .log_line = std::string(line)});
+  const auto add_line = [&](Effect effect, Trigger trigger = {}) {
+    add(node, {.effect = effect, .trigger = trigger, .message = std::string(line)});
   };
+  read_evidence(line, server.evidence);
+  ++event_;
   if (has("Ready to accept connections")) {
     record_restart(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
-    node.sync = cause::Sync::done;
-    History::add(node,
-                 {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
-    History::observe_keys(node, protocol::kEverySlot);  // a sync may change any key
+    const std::string master = node.view ? find_name(node.view->myself().master_id) : "";
+    const bool is_partial = has("partial");
+    add(node, {.effect = Effect::sync,
+               .trigger = is_partial ? Trigger::replication : Trigger::unknown,
+               .peer = master});
+    observe_keys(node, protocol::kEverySlot,
+                 {.trigger = is_partial ? Trigger::replication : Trigger::sync, .peer = master});
   } else if (has("failover") && has(" request accepted")) {
     server.failover.record_request(has("Forced"));
   } else if (has("Manual failover timed out")) {
     server.failover.record_request_timeout();
-    add_line(Change::Kind::logged_error);
+    add_line(Effect::abort_failover);
   } else if (has("Currently unable to failover: Disconnected")) {
-    History::add(node, {.kind = Change::Kind::stale_data});
+    add(node, {.effect = Effect::skip_election, .message = "its data is too old"});
   } else if (has("Starting a failover election")) {
     server.failover.record_election_start();
-    add_line(Change::Kind::candidacy);
+    add(node, {.effect = Effect::request_votes,
+               .peer = node.view ? find_name(node.view->myself().master_id) : "",
+               .message = std::string(line)});
   } else if (has("Failover election won")) {
     server.failover.record_victory();
   } else if (has("Taking over the ")) {
     server.failover.record_takeover();
-  } else if (has("configEpoch collision")) {
-    server.evidence.has_collision = true;
-  } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
-    server.evidence.has_atomic_import = true;
   } else if (has("New slot import job created")) {
-    History::add(node, {.kind = Change::Kind::atomic_import});
-  } else if (has("successfully received slot snapshot")) {
-    History::add(node, {.kind = Change::Kind::snapshot_end});
-  } else if (has("Write pause timeout") || has("Write loss risk")) {
-    add_line(Change::Kind::pause_timeout);
+    add(node, {Effect::start_job});
+  } else if (has("Write pause timeout")) {
+    add_line(Effect::resume_writes, Trigger::timeout);
+  } else if (has("Write loss risk")) {
+    add_line(Effect::resume_writes);
   } else if (has("payload version or checksum are wrong")) {
-    add_line(Change::Kind::rejected_payload);
+    add_line(Effect::reject_key);
   } else if (has("== CRITICAL ==")) {
-    add_line(Change::Kind::logged_error);
-  } else if (has("Failover auth granted")) {  // "... to ID for epoch 5"
-    add_line(Change::Kind::vote,
-             read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
-  } else if (has("Clear my importing source")) {
-    // Valkey ends an import without SETSLOT NODE if the source no longer claims the slot.
-    add_line(Change::Kind::claim_by_heartbeat);
-  } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
+    add_line(Effect::log, Trigger::command);
+  } else if (has("Failover auth granted") || has("Clear my importing source") ||
+             has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
-    add_line(Change::Kind::log_line);  // shown in the trace
+    add_line(Effect::log);  // shown in the trace
   }
 }
 
@@ -224,10 +409,12 @@ void Timeline::record_restart(Node& node) {
   // an accident even if an old MEET once asked for it in vain, so such requests expire now.
   const std::string address = cluster_.endpoint(node.name).address();
   if (std::exchange(server.address, address) != address) merges_.expire_requests(now());
-  History::record_start(node);
+  add(node, {Effect::restart});
+  observe_keys(node, protocol::kEverySlot,
+               {.trigger = std::exchange(server.evidence.removal, {}).value_or(Trigger::disk)});
 }
 
-cause::SharedView Timeline::read_view(Node& node) {
+SharedView Timeline::read_view(Node& node) {
   Server& server = get_server(node);
   std::optional<std::string> config = cluster_.simulation().read_file(server.host, "nodes.conf");
   if (!config || *config == server.config) return nullptr;
@@ -241,52 +428,57 @@ cause::SharedView Timeline::read_view(Node& node) {
 }
 
 void Timeline::record_view_changes(Node& node, bool is_edit) {
-  const cause::SharedView view = read_view(node);
+  const SharedView view = read_view(node);
   if (!view) return;
-  const cause::SharedView before = History::set_view(node, view);
-  if (!before) return;  // this is the node's first view
+  const SharedView before = set_view(node, view);
+  if (!before) return;                                    // this is the node's first view
+  if (!get_server(node).evidence.is_from_disk) ++event_;  // It belongs to the crash.
   for (const auto& line : before->nodes) known_until_[{node.name, line.address()}] = now();
   if (before->myself().id != view->myself().id) {
     merges_.record_reset(node);
-    return History::record_new_id(node, before, cluster::name_old_identity(node.name));
+    names_by_id_[before->myself().id] = cluster::name_old_identity(node.name);  // Others list it.
+    node.shard = ++shard_count_;
+    add(node, {Effect::new_id});
+    if (!before->myself().slots.empty())
+      add(node, {.effect = Effect::give_up_slot, .slots = before->myself().slots});
+    return;
   }
   record_merges(node, before, is_edit);
   Server& server = get_server(node);
-  cause::Evidence evidence = std::exchange(server.evidence, {});
+  Evidence evidence = std::exchange(server.evidence, {});
   evidence.failover = server.failover.result();
   server.failover.record_view(before->myself(), view->myself());
-  History::record_differences(node, before, evidence);
+  record_differences(node, before, evidence);
 }
 
 // Tests each peer that is new in the node's view for a merge of two clusters.
-void Timeline::record_merges(const Node& node, const cause::SharedView& before, bool is_edit) {
+void Timeline::record_merges(const Node& node, const SharedView& before, bool is_edit) {
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
-    if (auto merge = merges_.record_new_peer(node, *before, *peer, is_edit))
-      History::add(node, *merge, before);
+    if (auto merge = merges_.record_new_peer(node, *before, *peer, is_edit)) add(node, *merge);
   }
-}
-
-std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,
-                                                         const std::vector<std::string>& keys) {
-  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node.name, keys);
-  if (!stored) return std::nullopt;
-  std::set<std::string> names;
-  for (const auto& entry : *stored) names.insert(entry.first);
-  return names;
 }
 
 // Keys that a MIGRATE has moved are not lost when the source gives up the slot.
 void Timeline::record_moved_keys(Node& source, const protocol::Args& migrate) {
-  Node* const target = find_mutable_node(cluster_.find_name(migrate[1] + ":" + migrate[2]));
+  Node* const target =
+      find_by(nodes_, &Node::name, cluster_.find_name(migrate[1] + ":" + migrate[2]));
   for (const std::string& key : migrate) {  // any argument that names a key of the source
     if (target == nullptr || !source.keys.contains(key)) continue;
-    const auto stored = read_keys(source, {key});
+    const auto stored = cluster_.read_stored_keys(source.name, {key});
     if (!stored || stored->contains(key)) continue;
     source.keys.erase(key);
     target->keys.insert(key);
+    const protocol::SlotRanges slots = {{protocol::key_slot(key), protocol::key_slot(key)}};
+    add(*target,
+        {.effect = Effect::store_key, .trigger = Trigger::migrate, .slots = slots, .keys = {key}});
+    add(source, {.effect = Effect::remove_key,
+                 .trigger = Trigger::migrate,
+                 .peer = target->name,
+                 .slots = slots,
+                 .keys = {key}});
   }
 }
 

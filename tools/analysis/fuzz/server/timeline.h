@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tools/analysis/fuzz/server/change.h"
 #include "tools/analysis/fuzz/server/failover_tracker.h"
 #include "tools/analysis/fuzz/server/timeline_merges.h"
 #include "tools/cluster/monitor/monitor.h"
@@ -18,13 +19,23 @@
 
 namespace slotlab::fuzz::server {
 
-using cause::Change;
 using cluster::is_call_of;
 
-// The base class stores the list of changes, and a Node with the last known view and keys of each
-// server. It finds changes by comparing successive views. This class supplies it with those views.
-class Timeline : public cause::History {
+struct AcknowledgedWrite {
+  std::string node;
+  sim::Instant time;
+  std::size_t earlier_changes = 0;
+};
+
+struct RecordedDamage {
+  properties::Violation violation;
+  cause::History history;  // ends where the damage shows
+};
+
+class Timeline {
  public:
+  using Node = ObservedNode;
+
   // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
   Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
            const std::vector<std::string>& keys);
@@ -32,11 +43,14 @@ class Timeline : public cause::History {
   // Call after every event of the simulation. Cheap if nothing has changed. While
   // `redis-cli --cluster fix` runs, it reads a node with a long nodes.conf only every 50 ms.
   void update();
-  // Call after the files of a node that is down have changed.
-  void record_power_loss(const std::string& node);
+  // Call after the fault, after a server has exited, or after the script has edited its nodes.conf.
+  void record_fault(const sim::Fault& fault);
+  void record_exit(const std::string& node);
   void record_edit(const std::string& node);
-  // Records the masters that store `key` in another database than 0. Call when the run has ended.
-  void record_other_databases(const std::string& key);
+
+  // Records that `node` acknowledges a write. `element`, if set, distinguishes the writes to `key`.
+  void record_write(const std::string& node, const std::string& key, const std::string& element);
+
   // Call before a command is sent and after its reply, so that changes can be attributed to it.
   void record_request(const std::string& node, const protocol::Args& args);
   void record_reply(const std::string& node, const protocol::Args& args, bool is_error);
@@ -49,14 +63,30 @@ class Timeline : public cause::History {
   // Whether `node` has known a peer at the address in `CLUSTER MEET host port` after `since`.
   bool has_met(const std::string& node, const protocol::Args& meet, sim::Instant since = {}) const;
 
-  // False, because the files are only sampled: a change that is undone at once can be missed.
-  bool is_complete() const override { return false; }
-  const std::vector<std::string>& keys() const override { return keys_; }
-  bool is_running(const Node& node) const override;
-  // Whether `line`, from the view of any server, shows the current address of `node`.
-  bool has_address(const Node& node, const protocol::NodeLine& line) const override;
+  const std::vector<Change>& changes() const { return changes_; }  // oldest first
+  const std::vector<Node>& nodes() const { return nodes_; }
+  std::vector<const Node*> list_running() const;  // the running nodes whose view is known
+  // These return null or "" if nothing is found. `id` may be a former ID of a node.
+  const Node* find_node(std::string_view name) const { return find_by(nodes_, &Node::name, name); }
+  std::string find_name(const std::string& id) const { return find_or_default(names_by_id_, id); }
+  const AcknowledgedWrite* find_write(
+      const properties::Violation& violation) const;  // the lost one
+
+  // Returns the changes, between the first and the last state of the slot that is damaged. The
+  // files are only sampled, so a change that is undone at once can be missing.
+  cause::History make_history(const properties::Violation& violation) const;
+  // Returns the first failover that is undone, or else a key that no running owner has although no
+  // command has deleted it. For a run whose script has stopped before the final checks.
+  std::optional<RecordedDamage> find_damage();
 
  private:
+  // What a server's log says about the next change of its view.
+  struct Evidence {
+    std::optional<Trigger> failover = {}, epoch = {}, gain = {}, loss = {}, role = {}, removal = {};
+    std::set<protocol::Slot> assigned = {};  // by SETSLOT NODE
+    bool is_from_disk = false;               // A power loss has undone the last saves.
+  };
+
   // What has been read from the process, log and files of one node.
   struct Server {
     sim::process::HostId host = 0;
@@ -64,28 +94,40 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     cluster::LogReader log;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    // What its log says about the reason for the next change of its view, such as a collision.
-    cause::Evidence evidence = {};
+    Evidence evidence = {};
     FailoverTracker failover = {};
+    std::vector<protocol::Args> pending = {};  // the commands that await a reply
   };
+  class ViewComparer;  // timeline_views.cc
 
-  sim::Instant now() const override { return cluster_.now(); }
-  bool is_fix_running() const override { return running_fixes_ > 0; }
-  std::optional<std::set<std::string>> read_keys(const Node& node,
-                                                 const std::vector<std::string>& keys) override;
-  void catch_up(Node& node) override;  // reads a node that update() may have skipped
+  sim::Instant now() const { return cluster_.now(); }
+  Node& get_node(std::string_view name) { return *find_by(nodes_, &Node::name, name); }
+  void add(const Node& node, protocol::Reason reason);
+  SharedView set_view(Node& node, SharedView view);  // returns the previous one
+  void record_differences(Node& node, const SharedView& before, const Evidence& evidence);
+  // Updates Node::keys for these slots. A key that is gone gets a copy of `removal`.
+  void observe_keys(Node& node, const protocol::SlotRanges& slots, protocol::Reason removal = {});
+
+  bool has_lost(const std::string& key) const;
 
   Server& get_server(const Node& node);
   void update(Node& node);
+  static void read_evidence(std::string_view line, Evidence& evidence);
   void read_log_line(Node& node, std::string_view line);
-  cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
+  SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
-  void record_merges(const Node& node, const cause::SharedView& before, bool is_edit);
+  void record_merges(const Node& node, const SharedView& before, bool is_edit);
   void record_restart(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
   cluster::ProcessCluster& cluster_;
   const std::vector<std::string>& keys_;
+  std::vector<Node> nodes_;
+  std::map<std::string, std::string> names_by_id_;
+  std::vector<Change> changes_;
+  std::size_t event_ = 0;  // counts the observations; see RecordedReason::event
+  std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;  // by key and element
+  unsigned shard_count_ = 0;
   std::vector<Server> servers_;  // in the order of nodes()
   unsigned running_fixes_ = 0;   // of redis-cli --cluster fix
   MergeDetector merges_;         // finds nodes of two clusters that meet without a request

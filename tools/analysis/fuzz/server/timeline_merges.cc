@@ -36,13 +36,8 @@ void join_clusters(ClusterNumbers& numbers, const std::string& node, const std::
 
 }  // namespace
 
-void MergeDetector::copy_intended_clusters_to_nodes() {
-  for (Node& node : nodes_) node.cluster = intended_.at(node.name);
-}
-
 void MergeDetector::place_node(const std::string& node, bool is_in_initial_cluster) {
   intended_[node] = actual_[node] = is_in_initial_cluster ? 0 : ++last_number_;
-  copy_intended_clusters_to_nodes();
 }
 
 void MergeDetector::record_reset(const Node& node) {
@@ -60,14 +55,12 @@ void MergeDetector::end_request(const std::string& name, bool is_refused, sim::I
   if (!request || is_refused) return;
   const std::vector<std::string>& nodes = request.mapped();
   for (const std::string& node : nodes) join_clusters(intended_, node, nodes[0]);
-  copy_intended_clusters_to_nodes();
   last_accepted_request_ = now;
 }
 
 void MergeDetector::expire_requests(sim::Instant now) {
   if (now <= last_accepted_request_ + handshake_timeout_) return;
   intended_ = actual_;
-  copy_intended_clusters_to_nodes();
 }
 
 // Open requests count too, because a handshake can end before MEET's reply reaches the operator.
@@ -81,9 +74,9 @@ bool MergeDetector::were_asked_to_meet(const Node& a, const Node& b) const {
   return cluster_a == cluster_b;
 }
 
-std::optional<cause::Change> MergeDetector::record_new_peer(const Node& node,
-                                                            const properties::LocalView& before,
-                                                            const Node& peer, bool is_edit) {
+std::optional<protocol::Reason> MergeDetector::record_new_peer(const Node& node,
+                                                               const properties::LocalView& before,
+                                                               const Node& peer, bool is_edit) {
   // Without being asked, Valkey meets a node that has been reset at a known address. That is
   // harmless if the reset node knows no slot owners.
   const bool is_harmless = (reset_nodes_.contains(node.name) && !has_owners(before)) ||
@@ -92,14 +85,13 @@ std::optional<cause::Change> MergeDetector::record_new_peer(const Node& node,
 
   join_clusters(actual_, node.name, peer.name);
   join_clusters(intended_, node.name, peer.name);
-  copy_intended_clusters_to_nodes();
 
   // Within one cluster, different owners only mean that one of the views is out of date.
   const protocol::SlotRanges contested = list_contested_slots(before, *peer.view);
   const bool has_conflict = !contested.empty() && !has_common_owner(before, *peer.view);
   if (!is_accidental && !has_conflict) return std::nullopt;
-  cause::Change merge{.kind = cause::Change::Kind::merge, .peer = peer.name, .slots = contested};
-  if (!is_accidental) merge.reason = cause::Change::Reason::command;  // An edit counts as one too.
+  protocol::Reason merge{.effect = Effect::meet, .peer = peer.name, .slots = contested};
+  if (!is_accidental) merge.trigger = Trigger::command;  // An edit counts as one too.
   return merge;
 }
 

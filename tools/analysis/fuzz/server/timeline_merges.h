@@ -3,7 +3,7 @@
 // accidental. A merge that was asked for is harmful too, if both clusters own the same slot.
 #pragma once
 
-#include "tools/analysis/cause/history.h"
+#include "tools/analysis/fuzz/server/change.h"
 
 namespace slotlab::fuzz::server {
 
@@ -12,11 +12,9 @@ using ClusterNumbers = std::map<std::string, unsigned>;
 
 class MergeDetector {
  public:
-  using Node = cause::History::Node;
+  using Node = ObservedNode;
 
-  // The detector keeps Node::cluster in `nodes` up to date, for the explanation of failures.
-  MergeDetector(std::vector<Node>& nodes, sim::Duration handshake_timeout)
-      : nodes_(nodes), handshake_timeout_(handshake_timeout) {}
+  explicit MergeDetector(sim::Duration handshake_timeout) : handshake_timeout_(handshake_timeout) {}
 
   // Puts a node into the initial cluster, or else into a new cluster of its own.
   void place_node(const std::string& node, bool is_in_initial_cluster);
@@ -32,15 +30,13 @@ class MergeDetector {
 
   // Call when `node` has learned of `peer`. `before` is the previous view of `node`, and `is_edit`
   // means that the script has written the peer into nodes.conf. Returns the merge if it is harmful.
-  std::optional<cause::Change> record_new_peer(const Node& node,
-                                               const properties::LocalView& before,
-                                               const Node& peer, bool is_edit);
+  std::optional<protocol::Reason> record_new_peer(const Node& node,
+                                                  const properties::LocalView& before,
+                                                  const Node& peer, bool is_edit);
 
  private:
   bool were_asked_to_meet(const Node& a, const Node& b) const;
-  void copy_intended_clusters_to_nodes();
 
-  std::vector<Node>& nodes_;
   sim::Duration handshake_timeout_;
   ClusterNumbers actual_;    // Nodes share a number if they have met.
   ClusterNumbers intended_;  // Nodes share a number if they have met, or were asked to meet.

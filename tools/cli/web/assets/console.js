@@ -1,8 +1,8 @@
 // The input line of the console, with its menu of nodes, history, help and completion.
 // shows(part) is false while the level hides the passing of "time" or the nodes' "state".
 
+import { goTo, runLine, selectNode } from "./actions.js";
 import { byId, el, hues, setChildren } from "./dom.js";
-import { goTo, runLine } from "./controls.js";
 import { catalog, hasEngine } from "./engine.js";
 import { logUnrecorded } from "./log.js";
 import { splitLine } from "./narration.js";
@@ -22,8 +22,8 @@ export function markSelectedNode() {
   }
 }
 
-export function selectNode(name) {
-  if (name) byId("node").value = name;
+export function drawSelectedNode() {
+  byId("node").value = app.node;
   byId("node").className = hues.get(byId("node").value) ?? ""; // the colour of its shard
   markSelectedNode();
 }
@@ -36,7 +36,7 @@ export function talkTo(name) {
 export function resetConsole() { // also selects the node that received the latest command
   setChildren(byId("node"), listNodeNames().map((value) => el("option", { value }, `${value}>`)));
   const asked = listPath().map(({ line = "" }) => splitLine(line).node).findLast(Boolean);
-  selectNode(asked ?? app.level?.node);
+  selectNode(asked || app.level?.node || listNodeNames()[0]);
   input.value = byId("completions").textContent = "";
 }
 
@@ -113,7 +113,7 @@ input.onkeydown = (event) => {
   }
   event.preventDefault();
 };
-byId("node").onchange = () => selectNode();
+byId("node").onchange = ({ target }) => selectNode(target.value);
 byId("prompt").onsubmit = (event) => {
   event.preventDefault();
   const line = input.value.trim();

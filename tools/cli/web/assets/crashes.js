@@ -2,11 +2,10 @@
 // A row is a `process` (a node or the operator) and a `kind` of fault: "A crashes". A cell is one
 // response of the engine; its `lines` are the console commands that reproduce its failure, if any.
 
-import { byId, el, hues, keepFocus, nodeName, rich, setChildren } from "./dom.js";
-import { play } from "./controls.js";
+import { replayCrash } from "./actions.js";
+import { byId, el, hues, keepFocus, nodeName, rich, setChildren, toSentence } from "./dom.js";
 import { callEngine } from "./engine.js";
-import { startSession, app, enqueue, getLevelText, isSolved, select } from "./state.js";
-import { toSentence } from "./task.js";
+import { app, getLevelText, isSolved } from "./state.js";
 
 const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }; // else "warn"
 const CRASH_CAPTION = "Point for the meaning; click a failure to replay it.";
@@ -53,25 +52,6 @@ async function computeCrashMap() {
   drawCrashMap();
 }
 
-// Plays the cell's run in a new session. `ownSession` keeps the learner's for leaveReplay().
-const replayCrash = (cell, title) => enqueue(async () => {
-  const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
-  const response = await callEngine({ op: "open", ...source, lines: cell.lines });
-  const { info, root, current } = app;
-  const ownSession = app.crashReplay?.ownSession ?? { source: app.source, info, root, current };
-  app.crashReplay = { cell, title, ...describeCrashCell(cell), ownSession };
-  startSession(source, response);
-  select(app.root);
-  app.onChange();
-  play();
-});
-
-export const leaveReplay = () => enqueue(() => {
-  Object.assign(app, app.crashReplay?.ownSession);
-  Object.assign(app, { crashReplay: null, isPlaying: false, feedback: null });
-  app.onChange();
-});
-
 function drawCrashCell(row, column, label) {
   const cell = row.cells[column];
   if (!cell) return el("td");
@@ -82,7 +62,7 @@ function drawCrashCell(row, column, label) {
   return el("td", {}, el("button", {
     class: kind, title: `${title}. ${text}`, "data-key": `crash ${title}`,
     "aria-pressed": `${app.crashReplay?.cell === cell}`,
-    onclick: cell.lines.length > 0 ? () => replayCrash(cell, title) : caption(text),
+    onclick: cell.lines.length > 0 ? () => replayCrash(cell, { title, kind, text }) : caption(text),
     onfocus: caption(text), onmouseenter: caption(text), onmouseleave: caption(CRASH_CAPTION),
   }, cell.label.replaceAll(" %", "\u00a0%")));
 }

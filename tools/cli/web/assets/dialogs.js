@@ -1,12 +1,12 @@
 // The dialogs: levels, findings, a node's menu, its messages, the editor and the export.
 
-import { byId, el, rich, setChildren } from "./dom.js";
-import { runLine } from "./controls.js";
+import { runLine } from "./actions.js";
+import { drawMessage, listFaults } from "./buttons.js";
+import { button, byId, el, rich, setChildren } from "./dom.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { openPlace } from "./links.js";
 import { drawSequence } from "./sequence.js";
 import { findNode, formatRange } from "./slots.js";
-import { drawMessage, listFaults } from "./stage.js";
 import { app, askAboutSession, enqueue, listSolved } from "./state.js";
 
 function openDialog(title, kind, ...content) {

@@ -75,3 +75,9 @@ export function store(key, value) {
     localStorage.setItem(`slotlab-${key}`, JSON.stringify(value));
   } catch {}
 }
+
+export const button = (id, label, onclick, style = "quiet") => // or "normal" or "primary"
+  el("button", { id, class: style, "data-key": id, onclick }, label);
+export const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
+export const wideOnly = (text) => el("span", { class: "long" }, text); // hidden if space is short
+export const capitalize = (text) => text[0].toUpperCase() + text.slice(1);

@@ -5,10 +5,10 @@
 // Without `do` and `at`, they are a place. A page from `slotlab show` embeds a run of the checker,
 // `catalog.run`, with the response of the engine (the simulator), so it can show it without one.
 
+import { giveFeedback } from "./actions.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
-import { giveFeedback } from "./feedback.js";
-import { drawNewSession } from "./main.js";
-import { app, enqueue, listLines, listPath, listSolved, select, startSession } from "./state.js";
+import { app, enqueue, listLines, listPath, listSolved, notify, select,
+  startSession } from "./state.js";
 
 const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
 const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
@@ -60,7 +60,7 @@ function showSession(place, { source, run, response }, at = null) {
   app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
   startSession(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
-  drawNewSession();
+  notify("session");
 }
 
 export const openPlace = ({ do: typedText, at, ...requested }) => enqueue(async () => {

@@ -1,10 +1,10 @@
 // The log of the console, which shows the entries up to `app.current`. An entry is the result of
 // one console `line`, with one of its `frames` per event; narration.js lists their fields.
 
+import { finishAnimation } from "./actions.js";
 import { byId, el, nodeName, setChildren, stripMarkup } from "./dom.js";
-import { finishAnimation } from "./controls.js";
 import { hasEngine } from "./engine.js";
-import { RANK, narrateFrames, splitLine } from "./narration.js";
+import { narrateFrames, RANK, splitLine } from "./narration.js";
 import { findNode } from "./slots.js";
 import { app, listPath } from "./state.js";
 

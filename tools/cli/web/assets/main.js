@@ -1,16 +1,17 @@
 // Starts the page, redraws it when the session (see state.js) changes, and runs its top bar.
 
-import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
-import { resetConsole } from "./console.js";
-import { drawCurrent, drawTimeControls } from "./controls.js";
+import { scheduleReachabilityCheck } from "./actions.js";
+import { drawSelectedNode, resetConsole } from "./console.js";
+import { animateEntry, drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
+import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { scheduleReachabilityCheck } from "./feedback.js";
 import { makeLink, openPlace } from "./links.js";
-import { drawLog } from "./log.js";
+import { drawLog, logUnrecorded } from "./log.js";
 import { splitLine } from "./narration.js";
 import { layOutStage } from "./stage.js";
-import { app, getOwnEntry, listLines, listSolved, saveProgress, shows } from "./state.js";
+import { app, getOwnEntry, listLines, listSolved, saveProgress, shows,
+  subscribe } from "./state.js";
 import { drawTask } from "./task.js";
 
 function drawProgress() {
@@ -23,7 +24,7 @@ function drawProgress() {
 
 // Redraws the page for `app.current`, the result of the latest line. `isArriving` means that the
 // events of that line are about to be animated; another call without it follows the animation.
-app.onChange = ({ isArriving } = {}) => {
+function drawPage({ isArriving } = {}) {
   if (!app.current) return drawTask();
   if (app.level) saveProgress();
   const classes = document.body.classList;
@@ -47,7 +48,7 @@ app.onChange = ({ isArriving } = {}) => {
   drawCrashMap();
   drawCurrent();
   scheduleReachabilityCheck();
-};
+}
 
 // Returns the name and label of each dialect in the menu.
 function listDialects() {
@@ -59,7 +60,7 @@ function listDialects() {
   return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
 }
 
-export function drawNewSession() {
+function drawNewSession() {
   setChildren(byId("dialect"), listDialects().map(([value, label]) =>
     el("option", { value, selected: value === app.info.dialect }, label)));
   if (app.level?.procedure) {
@@ -67,9 +68,17 @@ export function drawNewSession() {
   }
   document.title = `${app.info.title} · Slotlab`;
   resetConsole();
-  app.onChange();
+  drawPage();
   if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
 }
+
+subscribe("session", drawNewSession);
+subscribe("change", drawPage);
+subscribe("advance", animateEntry);
+subscribe("playback", drawTimeControls);
+subscribe("feedback", drawTask);
+subscribe("node", drawSelectedNode);
+subscribe("reply", logUnrecorded);
 
 // Replays the user's lines in another dialect, and stops at the first that is not possible there.
 byId("dialect").onchange = ({ target: { value: dialect } }) =>

@@ -5,21 +5,30 @@
 //   description, text  the command or message, and the same with its sender and receiver
 //   console_answers    {line, reply} for each typed command that the event answers
 //   scenario_replies   the replies to a command of the scenario's own operator or clients
+//   narration          {rank, text, reasons} for each node, from the reasons that it has recorded
 //   cluster            the state after it
 
-import { explainChange } from "./changes.js";
 import { listNames } from "./dom.js";
 import { explainReply } from "./replies.js";
 import { findNode, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
 
-// The importance of a sentence. An `outcome` is that of a command or an atomic migration.
-export const RANK = {
-  noEffect: 0, minor: 1, routine: 2, notable: 3, outcome: 4,
-  slotOrEpochGain: 5, slotLoss: 6, dataReplaced: 7, promotion: 8, fault: 9,
+// The importance of a sentence, as in tools/analysis/learn/narration.h.
+export const RANK = { none: 0, minor: 1, routine: 2, notable: 3, outcome: 4, fault: 9 };
+
+// What a learner should know about a kind of reason. Each holds whenever that reason occurs.
+const REMARKS = {
+  "start-import/command": "It will accept the slot's keys. The owner does not change.",
+  "start-migration/command": "It serves the keys that it still has, and redirects for all others.",
+  "take-slot/setslot": "This changes only its own view.",
+  "give-up-slot/setslot": "It does not check that the other node has taken the slot.",
+  "promote/election": "It inherits only the slots that it knew its master to own.",
+  "remove-key/migrate": "It has deleted its own copy only after the destination's OK.",
+  "redirect/owner": "Send the command there instead.",
+  "redirect/missing-key": "The client must try there, after `ASKING`.",
 };
 
-export const say = (rank, text) => ({ rank, text }); // makes a sentence
+const say = (rank, text) => ({ rank, text }); // makes a sentence
 const findMostImportant = (sentences) => // the last of those with the highest rank
   sentences.reduce((best, each) => (each.rank >= best.rank ? each : best));
 
@@ -44,37 +53,34 @@ function describeFault({ kind, from, to, args, text }) { // returns nothing for 
   }[kind];
 }
 
-function explainConsoleAnswer(frame, before, after) {
-  if (frame.console_answers.length === 0) return null;
-  const { line, reply } = frame.console_answers.at(-1);
-  const { node, words } = splitLine(line);
-  return say(RANK.outcome, explainReply(node, words, reply, before, after));
-}
-
-// Explains a command of the scenario's operator or clients, or a typed one that has no reply yet.
-function explainSentCommand(frame, before, after) {
-  const isFromOutside = frame.kind === "step" && !findNode(after, frame.from);
-  if (!isFromOutside || !findNode(after, frame.to)) return null;
-  const words = frame.description.split(/\s+/);
+// Describes the last reply to a typed command, or else a command of an operator or a client.
+function describeCommand(frame) {
+  const answer = frame.console_answers.at(-1);
+  if (answer) {
+    const { node, words } = splitLine(answer.line);
+    return say(RANK.notable, explainReply(node, words, answer.reply));
+  }
+  const isFromOutside = frame.kind === "step" && !findNode(frame.cluster, frame.from);
+  if (!isFromOutside || !findNode(frame.cluster, frame.to)) return null;
   const [reply] = frame.scenario_replies;
-  if (reply) return say(RANK.outcome, explainReply(frame.to, words, reply, before, after));
-  const [name, target] = words;
-  return say(RANK.noEffect, /^migrate$/i.test(name) && findNode(after, target)
-    ? `**${frame.to}** sends the keys to **${target}**, and keeps them until it gets OK.`
-    : `**${frame.to}** receives \`${frame.description}\`.`);
+  if (!reply) return say(RANK.none, `**${frame.to}** receives \`${frame.description}\`.`);
+  return say(RANK.notable, explainReply(frame.to, frame.description.split(/\s+/), reply));
 }
 
-function narrateFrame(frame, before) {
+function addRemark({ rank, text, reasons }) {
+  const remark = reasons.map((reason) => REMARKS[reason]).find(Boolean);
+  return say(rank, remark ? `${text} ${remark}` : text);
+}
+
+function narrateFrame(frame) {
+  const sentences = frame.narration.map(addRemark);
   const fault = describeFault(frame);
-  if (fault) return say(RANK.fault, fault);
-  const after = frame.cluster;
-  const candidates = [say(RANK.noEffect, `${frame.text}.`), explainChange(frame, before),
-    explainSentCommand(frame, before, after), explainConsoleAnswer(frame, before, after)];
+  if (fault) return say(RANK.fault, [fault, ...sentences.map(({ text }) => text)].join(" "));
+  const candidates = [say(RANK.none, `${frame.text}.`), describeCommand(frame), ...sentences];
   return findMostImportant(candidates.filter(Boolean));
 }
 
-export const narrateFrames = (entry) => entry.frames.map((frame, i) =>
-  (frame.cachedSentence ??= narrateFrame(frame, (entry.frames[i - 1] ?? entry.parent).cluster)));
+export const narrateFrames = (entry) => entry.frames.map(narrateFrame);
 
 function describeStart(cluster) { // shows(part) is false if the level hides that part
   if (!shows("state")) return "Each node knows something different. Ask them in the console.";

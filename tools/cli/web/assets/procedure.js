@@ -1,12 +1,10 @@
 // The editor of the level in which the learner writes a procedure: a list of commands, in whose
 // runs the checker searches for a failure. enqueue() runs an action after the earlier ones.
 
-import { byId, store } from "./dom.js";
-import { play } from "./controls.js";
+import { giveFeedback, play } from "./actions.js";
+import { byId, store, toSentence } from "./dom.js";
 import { callEngine } from "./engine.js";
-import { giveFeedback } from "./feedback.js";
-import { app, enqueue, getLevelText, select, startSession } from "./state.js";
-import { toSentence } from "./task.js";
+import { app, enqueue, getLevelText, notify, select, startSession } from "./state.js";
 
 // Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
 export const checkProcedure = () => enqueue(async () => {
@@ -28,7 +26,7 @@ export const checkProcedure = () => enqueue(async () => {
     failed: { kind: "bad", text: `**FAIL** ${reason}` },
     inconclusive: { kind: "", text: `**INCONCLUSIVE** ${reason}` },
   }[result.status];
-  app.onChange();
+  notify("change");
   if (lines.length > 0) play();
 });
 

@@ -64,3 +64,5 @@ export function listShownSlots(cluster) {
   const slots = new Set([cluster.slot, ...singles.map(({ first }) => first)]);
   return [...slots].filter((slot) => slot != null).slice(0, 3);
 }
+
+export const hasPair = (pairs, from, to) => pairs.some(([a, b]) => a === from && b === to);

@@ -7,17 +7,16 @@
 // level (the lesson) hides that part. el(tag, attributes, ...children) omits false and null.
 // A `reply` has its `text` and, if they apply, an `error` and a `redirection`.
 
-import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, shorten, shrinkToFit,
-  stripMarkup } from "./dom.js";
+import { runLine } from "./actions.js";
+import { drawMessage, listFaults } from "./buttons.js";
 import { markSelectedNode, talkTo } from "./console.js";
-import { runLine } from "./controls.js";
 import { openMessages, openNodeMenu } from "./dialogs.js";
-import { hasEngine } from "./engine.js";
+import { byId, capitalize, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, shorten,
+  shrinkToFit, stripMarkup, wideOnly } from "./dom.js";
 import { splitLine } from "./narration.js";
 import { animateDeparture, drawRoutes, identifyMessage } from "./routes.js";
-import { labelMessage } from "./sequence.js";
-import { findNode, formatRange, listSegments, listShownSlots, lookUp } from "./slots.js";
-import { summarizeSlot } from "./slots.js";
+import { findNode, formatRange, hasPair, listSegments, listShownSlots, lookUp,
+  summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
 
 const MAX_CARD_KEYS = 4;
@@ -28,9 +27,6 @@ let drawn = null; // the cluster on the screen
 const tag = (kind, isNew, ...content) =>
   el("span", { class: `tag ${kind} ${isNew ? "changed" : ""}` }, content);
 const softText = (...content) => el("span", { class: "soft" }, content);
-const wideOnly = (text) => el("span", { class: "long" }, text); // hidden where space is short
-const capitalize = (text) => text[0].toUpperCase() + text.slice(1);
-const hasPair = (pairs, from, to) => pairs.some(([a, b]) => a === from && b === to);
 
 // Returns the initial owner of each slot range, for the levels that hide the current state.
 function listInitialSegments() {
@@ -133,22 +129,6 @@ function listFlags(node, cluster) {
   ].filter(Boolean);
 }
 
-// Returns [label, console command] for each fault or recovery of `node` that is allowed now.
-export function listFaults(node, cluster) {
-  const byStatus = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
-  const isAllowed = (kind) => app.info.allows_all_faults ||
-    app.current.allowed_faults.some((each) => each.kind === kind && each.node === node.name);
-  const kinds = byStatus[node.status].filter(isAllowed);
-  const faults = kinds.map((kind) => [capitalize(kind), `${kind} ${node.name}`]);
-  if (!app.info.allows_all_faults) return faults; // only the sandbox does, and offers partitions
-  for (const { name } of cluster.nodes.filter((peer) => peer !== node)) {
-    faults.push(hasPair(cluster.partitions, node.name, name)
-      ? [`Reconnect to ${name}`, `heal ${node.name} ${name}`]
-      : [`Disconnect from ${name}`, `partition ${node.name} ${name}`]);
-  }
-  return faults;
-}
-
 // The sandbox has a menu of faults. A level has a button for the fault that it allows, if any.
 function drawMenu(node, cluster) {
   const attributes = { class: "menu push", "data-key": `menu ${node.name}` };
@@ -198,26 +178,6 @@ function drawCard(node, was, cluster, slots) {
     el("div", { class: "row heading" },
       el("h2", {}, node.name), drawRole(node, was), drawEpoch(node, was), drawMenu(node, cluster)),
     drawCardBody(node, was, cluster, slots));
-}
-
-export function drawMessage(message, cluster) {
-  const { from, to, connection } = message;
-  const isHeld = hasPair(cluster.held, from, to);
-  const [label, details] = labelMessage(message);
-  const id = identifyMessage(message);
-  const button = (kind, line, title, ...content) => el("button", {
-    class: kind, title, "data-line": line, "data-key": `${kind} ${id}`,
-    disabled: !hasEngine, onclick: () => runLine(line),
-  }, content);
-  const suffix = connection === "bus" ? "" : ` ${connection}`;
-  const hold = isHeld ? "release" : "hold";
-  const effect = isHeld ? "Stop holding the messages" : "While time passes, keep back the messages";
-  const classes = `message ${hues.get(from)} ${isHeld ? "held" : ""}`;
-  return el("span", { class: classes, "data-message": id },
-    button("deliver", `deliver ${from} ${to}${suffix}`,
-      `Deliver to ${to}${shows("epochs") ? `: ${message.text}` : ""}`,
-      nodeName(from), `: ${label}`, wideOnly(details)),
-    hasEngine && button("hold", `${hold} ${from} ${to}`, `${effect} from ${from} to ${to}`, hold));
 }
 
 function drawInbox(node, cluster) {

@@ -24,9 +24,15 @@ export const app = {
   // The crash map is a table of runs with faults. While one of them is shown, this describes it,
   // and its `ownSession` keeps the learner's `source`, `info`, `root` and `current`.
   crashReplay: null,
+  node: "", // the node to which the console sends commands
   isPlaying: false,
-  onChange: () => {}, // redraws the page; main.js sets it
+  isAnimating: false, // the events of the current entry are being shown one by one
 };
+
+// An action changes the state, and notifies a topic. main.js subscribes the view that draws it.
+const views = new Map();
+export const subscribe = (topic, view) => views.set(topic, view);
+export const notify = (topic, ...details) => views.get(topic)(...details);
 
 // Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
@@ -118,7 +124,7 @@ export function enqueue(action) {
     .catch((error) => {
       if (error.text === undefined) return reportError(error); // only engine errors have `text`
       app.feedback = { kind: "bad", text: `Error: ${error.text}.` };
-      app.onChange();
+      notify("change");
     })
     .finally(() => (document.body.dataset.busy = --queued));
   return queue;

@@ -2,22 +2,18 @@
 // checker's result. A make*Panel() function returns the parts of each, and drawTask() places them.
 // In a level with a `procedure`, the learner edits a list of steps instead of typing commands.
 
-import { byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit } from "./dom.js";
+import { goTo, leaveReplay, play, requestHint, runLine } from "./actions.js";
 import { fillConsole } from "./console.js";
-import { goTo, play, runLine } from "./controls.js";
-import { leaveReplay } from "./crashes.js";
+import { button, byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit,
+  toSentence } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { drawFeedback, requestHint } from "./feedback.js";
+import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
 import { app, findLast, isSolved } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
-export const button = (id, label, onclick, style = "quiet") => // or "normal" or "primary"
-  el("button", { id, class: style, "data-key": id, onclick }, label);
-export const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
-
 const isSandbox = () => app.place.level === "sandbox"; // the other levels have a number
 const LAST_LEVEL = catalog.levels.length - 1;
 

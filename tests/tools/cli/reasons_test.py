@@ -1,0 +1,186 @@
+"""A cause and a narration say only what the nodes have done.
+
+--scenarios sets the number of generated failures, and of sessions for each dialect.
+"""
+
+import itertools
+import json
+import random
+import re
+import sys
+
+import pytest
+
+from harness import ROOT, SEED, serve_page
+
+sys.path += [str(ROOT / "tests/live"), str(ROOT / "tests/tools/cli")]
+import catalog
+from learn_test import LEVELS
+from renaming_test import generate_violations
+
+# These reasons come from the scheduler or the scenario. Any other is a note of a handler.
+NOT_NOTES = r"(crash|restart|partition|refuse)\b.*|.*/start"
+
+
+def list_rows(report):
+    """Returns the text of each row of the table, with its continuation lines."""
+    table = report[report.index("\n  start ") :].split("\n\n")[0]
+    return re.split(r"\n  (?=\S)", table)[1:]
+
+
+def assert_chain_is_in_run(slotlab, path, trace):
+    """Returns whether a reason is known."""
+    report = slotlab.run("check", path, "--threads", 1, "--trace", trace)
+    name = re.search(r"(?m)^property:? +(.*)$", trace.read_text())[1].strip('"')
+    results = slotlab.json("check", path, "--threads", 1, status=report.returncode)["properties"]
+    (result,) = [each for each in results if each["name"] == name]
+    events = json.loads(slotlab.run("show", trace, "--json").stdout)["events"]
+    rows = list_rows(report.stdout)
+    chain = result["chain"]
+    assert len(chain) <= 4
+    for key in "event", "row":
+        assert [link[key] for link in chain] == sorted(link[key] for link in chain)
+    for link in chain:
+        assert (link["row"] == 0) == (link["event"] == 0), link
+        if link["event"] > 0 and not any(row.startswith("...") for row in rows):
+            assert re.search(rf"\b{link['node']}\b|^reply ", rows[link["row"]]), link
+        # The table continues the trace until the cluster is quiescent.
+        if link["event"] <= len(events) and not re.fullmatch(NOT_NOTES, link["reason"]):
+            notes = [note.replace(": ", " ", 1) for note in events[link["event"] - 1]["notes"]]
+            first_words = " ".join(link["text"].split()[:3]).rstrip(",.")
+            assert any(note.startswith(first_words) for note in notes), (link, notes)
+    return bool(result["mechanism"])
+
+
+def test_generated_failures(slotlab, pytestconfig, write_file, tmp_path):
+    count = pytestconfig.getoption("scenarios") or 8
+    violations = itertools.islice(generate_violations(slotlab, tmp_path, "--count", 1), count)
+    unexplained = [
+        scenario
+        for scenario, _ in violations
+        if not assert_chain_is_in_run(slotlab, write_file(scenario), tmp_path / "run.trace")
+    ]
+    assert len(unexplained) <= -(-count // 40), unexplained
+
+
+@pytest.mark.parametrize("finding", catalog.FINDINGS, ids=lambda finding: finding.name)
+def test_scenario_of_a_finding_names_it(slotlab, finding):
+    if finding.model_property:
+        results = json.loads(slotlab.run("check", finding.scenario, "--json").stdout)["properties"]
+        (result,) = [each for each in results if each["name"] == finding.model_property]
+        assert result["finding"] == catalog.FINDINGS.index(finding) + 1, result["mechanism"]
+
+
+def test_releases_of_the_findings_are_those_of_the_page():
+    source = (ROOT / "tools/analysis/cause/findings.cc").read_text(encoding="utf-8")
+    table = {int(number): marks for number, marks in re.findall(r'\{(\d+),\s+"([+-]+)"', source)}
+    for number, finding in enumerate(catalog.FINDINGS, 1):
+        results = catalog.read_results()[finding.name]
+        marks = "".join("-+"[results.get(each, "no") != "no"] for each in catalog.RELEASES)
+        assert table[number] + table[number][-1] == marks  # Valkey has one column there.
+
+
+def test_finding_is_not_named_for_a_similar_failure(slotlab):
+    """Redis never replicates the importing state, so that is not finding 11."""
+    (finding,) = slotlab.json("check", "--crash", "B", "--between", "3,4", status=1)["findings"]
+    assert "without the importing state" in finding["cause"] and "finding" not in finding["cause"]
+
+
+def look_up(ranges, slot):
+    return next((node for first, last, node in ranges if first <= slot <= last), None)
+
+
+def describe_state(node):
+    """Returns the part of a node's card that each effect changes."""
+    claims = [each[:2] for each in node["owners"] if each[2] == node["name"]]
+    parts = {
+        "take-slot give-up-slot": claims,
+        "list-owner": node["owners"],
+        "start-import end-import": node["importing"],
+        "start-migration end-migration": node["migrating"],
+        "new-epoch": node["epoch"],
+        "remove-key": node["keys"],
+        "promote follow detach": node["master"],
+        "suspect mark-failed clear-failure": (node["suspects"], node["failed"]),
+        "start-serving stop-serving": node["ok"],
+    }
+    return {effect: value for effects, value in parts.items() for effect in effects.split()}
+
+
+def assert_narration_is_true(before, frame):
+    """Returns the number of changes that the frame reports."""
+    count = 0
+    for sentence in frame["narration"]:
+        name = sentence["text"].split("**")[1]
+        was, now = (
+            next(node for node in cluster["nodes"] if node["name"] == name)
+            for cluster in (before, frame["cluster"])
+        )
+        for effect in {reason.split("/")[0] for reason in sentence["reasons"]}:
+            if effect in describe_state(now):
+                assert describe_state(was)[effect] != describe_state(now)[effect], sentence
+                count += 1
+        for slot in re.findall(r"(?:takes|inherits) slots? (\d+)", sentence["text"]):
+            assert look_up(now["owners"], int(slot)) == name, sentence
+        for slot in re.findall(r"(?:gives(?: up)?|drops) slots? (\d+)", sentence["text"]):
+            assert look_up(now["owners"], int(slot)) != name, sentence
+    return count
+
+
+def count_true_changes(entries):
+    count, before = 0, entries[0]["cluster"]
+    for entry in entries[1:]:
+        for frame in entry["frames"][:99]:  # After that many, frames are omitted.
+            count += assert_narration_is_true(before, frame)
+            before = frame["cluster"]
+        before = entry.get("cluster", before)
+    return count
+
+
+@pytest.fixture(scope="module")
+def server(slotlab):
+    with serve_page(slotlab) as client:
+        yield client
+
+
+@pytest.mark.parametrize("number", range(1, len(LEVELS)))
+def test_narration_of_a_level(server, number):
+    level = server.call("open", level=LEVELS[number])["info"]["level"]
+    lines = level["solution"] or [line for _, line in level["steps"]]
+    count_true_changes(server.call("open", level=LEVELS[number], lines=lines)["entries"])
+
+
+def make_session_line(rng, nodes):
+    node, peer = rng.sample(nodes, 2)
+    action = rng.choice([f"IMPORTING {peer}", f"MIGRATING {peer}", f"NODE {peer}", f"NODE {node}"])
+    commands = [f"CLUSTER SETSLOT 749 {action}"] * 5 + [
+        "CLUSTER SETSLOT 749 STABLE", "CLUSTER BUMPEPOCH", "CLUSTER FAILOVER", "SET alice 1",
+        "CLUSTER FAILOVER TAKEOVER", "DEL alice", f"MIGRATE {peer} alice 0 1000",
+    ]  # fmt: skip
+    faults = [f"{fault} {node}" for fault in ("crash", "restart", "pause", "resume")]
+    return rng.choice([*(f"{node}> {each}" for each in commands), *faults, *["next", "settle"] * 2])
+
+
+@pytest.mark.parametrize("dialect", ["redis-8", "valkey-9", "handover"])
+def test_narration_of_random_sessions(server, pytestconfig, dialect):
+    rng, count = random.Random(SEED), 0
+    session = {"level": LEVELS[0], "dialect": dialect}
+    start = server.call("open", **session)["entries"][0]
+    nodes = [node["name"] for node in start["cluster"]["nodes"]]
+    for _ in range(pytestconfig.getoption("scenarios") or 5):
+        lines, entries = [], [start]
+        for _ in range(20):
+            entry = server.call("run", lines=lines, input=make_session_line(rng, nodes), **session)
+            if "line" in entry:
+                lines.append(entry["line"])
+                entries.append(entry)
+        count += count_true_changes(entries)
+    assert count > 0
+
+
+def test_scripts_of_the_page_import_only_earlier_ones():
+    cmake = (ROOT / "tools/cli/web/embed_page.cmake").read_text(encoding="utf-8")
+    order = re.search(r"set\(scripts ([^)]*)\)", re.sub("#.*", "", cmake))[1].split()
+    for position, name in enumerate(order):
+        text = (ROOT / f"tools/cli/web/assets/{name}.js").read_text(encoding="utf-8")
+        assert set(re.findall(r'from "\./(\w+)\.js"', text)) <= set(order[:position]), name

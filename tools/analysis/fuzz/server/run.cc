@@ -51,6 +51,13 @@ class ScriptedExecution {
       : context_(context), execution_(context, model, max_actor_pause), script_(context) {}
 
   void run() {
+    run_and_check();
+    context_.outcome = judge_script(scenario::script_steps(context_.scenario), script_.history(),
+                                    std::move(context_.outcome));
+  }
+
+ private:
+  void run_and_check() {
     execution_.start();
     script_.start();
     execution_.finish_work([&] { return script_.is_idle(); });
@@ -65,14 +72,13 @@ class ScriptedExecution {
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {  // recover() erases
       if (fault.kind != sim::FaultKind::crash && !is_permanent(fault)) context_.recover(fault);
     }
-    script_.effects().await();  // atomic migrations and manual failovers outlast their steps
+    script_.await_effects();
     if (context_.must_stop()) return;
     execution_.judge();
-    script_.effects().check();  // fails a step whose accepted command never took effect
+    script_.check_effects();
     record_operator_results(context_, execution_.actors());
   }
 
- private:
   ServerContext& context_;
   Execution execution_;
   ScriptRunner script_;

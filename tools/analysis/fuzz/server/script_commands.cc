@@ -1,7 +1,7 @@
 // Executes the steps of a script that send a command or search a log, and tests their assertions.
 // For example, a step sends CLUSTER INFO to A every 50 ms, until the reply contains "state:ok". If
 // the step's time limit (`within`) passes first, it reports a violation. A step has one part for
-// each of its nodes. Step::succeed() and fail() end one part; a failure alone is no violation.
+// each of its nodes, and its result joins theirs.
 #include <fmt/format.h>
 
 #include "sim/base/text.h"
@@ -84,11 +84,30 @@ oper::Condition use_node_names(const Step& step, oper::Condition condition) {
   return condition;
 }
 
-void fail_assertion(Step& step, const std::string& assertion, const std::string& outcome) {
-  step.context.add_violation({{.property = properties::kScriptAssertion,
-                               .kind = properties::Violation::Kind::failed_assertion,
-                               .values = {step.name, assertion, outcome}}});
-  step.fail("its assertion failed");
+StepResult fail_assertion(const Step& step, const std::string& assertion,
+                          const std::string& outcome) {
+  return {.error = "its assertion failed",
+          .violation = {{.property = properties::kScriptAssertion,
+                         .kind = properties::Violation::Kind::failed_assertion,
+                         .values = {step.name, assertion, outcome}}}};
+}
+
+// Returns a handler for the results of `count` parts. After the last, it calls `end` with the first
+// error, the first violation, and all goals.
+ResultHandler join_results(std::size_t count, ResultHandler end) {
+  const auto parts = std::make_shared<std::vector<StepResult>>();
+  return [=](const StepResult& result) {
+    parts->push_back(result);
+    if (parts->size() < count) return;
+    const StepResult* const failed =
+        find_first_if(*parts, [](auto& p) { return !p.error.empty(); });
+    StepResult joined = failed ? *failed : StepResult{};
+    for (StepResult& part : *parts) {
+      if (!joined.violation) joined.violation = part.violation;
+      joined.achieved.merge(part.achieved);
+    }
+    end(joined);
+  };
 }
 
 // A node's reply, or the lack of one.
@@ -132,25 +151,33 @@ AssertionResult test_assertion(const Step& step, const oper::Condition& assertio
 
 // The part of a `send` step for one node. Callbacks hold a copy of it.
 struct CommandPart {
-  Step& step;
+  const Step& step;
+  ResultHandler end;
   const scenario::SendAction& action;
   std::string node;
   ServerContext& context = step.context;
+  bool was_accepted = false;  // by the node, at least once
 
-  void send() const {
+  void send() {
     protocol::Args args = context.binding.resolve(action.command.args);
     for (std::string& arg : args) {
       const bool has_old_id_placeholder = contains_any(arg, {".old.id>"});  // such as <A.old.id>
       if (has_old_id_placeholder && lacks_old_id(context, arg))
-        return step.trace_and_fail(kNoOldId);
+        return end(step.trace_failure(kNoOldId));
       arg = step.expand_placeholders(arg);
     }
-    context.call(step.name, node, args, step.connection, [*this, args](const auto& reply) {
+    context.call(step.name, node, args, step.connection, [*this, args](const auto& reply) mutable {
       if (reply && !reply->is_error()) {
         step.script.effects.expect_effect_of(step, node, args);
-        context.outcome.achieved.insert({Goal::any_step_completed});  // even if other parts fail
+        was_accepted = true;
       }
-      on_answer(read_answer(context, reply));
+      const Answer answer = read_answer(context, reply);
+      // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
+      oper::record_reported_epoch(answer.result.text, step.script.epochs);
+      std::optional<StepResult> result = judge(answer);
+      if (!result) return context.loop.schedule(kAssertionInterval, [*this]() mutable { send(); });
+      if (was_accepted) result->achieved.insert({Goal::any_step_completed});
+      end(*result);
     });
   }
 
@@ -158,32 +185,28 @@ struct CommandPart {
     return node + (answer.is_missing() ? " did not reply" : " replied " + answer.result.text);
   }
 
-  void on_answer(const Answer& answer) const {
-    // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
-    oper::record_reported_epoch(answer.result.text, step.script.epochs);
-    if (action.assertion) return check_assertion(*action.assertion, answer);
-    if (answer.is_missing() || answer.is_error()) return step.fail(describe(answer), answer.raw);
-    step.succeed();
-  }
-
-  void check_assertion(const oper::Condition& assertion, const Answer& answer) const {
+  // Returns nullopt if the assertion does not hold yet, but has time left.
+  std::optional<StepResult> judge(const Answer& answer) const {
+    const StepResult refusal{describe(answer), answer.raw};
+    if (!action.assertion) return answer.is_missing() || answer.is_error() ? refusal : StepResult{};
+    const oper::Condition& assertion = *action.assertion;
     const AssertionResult result = test_assertion(step, assertion, answer);
-    if (result == AssertionResult::holds) return step.succeed();
-    if (result == AssertionResult::no_old_id) return step.trace_and_fail(kNoOldId);
-    if (context.cluster.now() < step.start + action.within)
-      return context.loop.schedule(kAssertionInterval, [*this] { send(); });
-    if (result == AssertionResult::vacuous) return step.fail(describe(answer), answer.raw);
+    if (result == AssertionResult::holds) return StepResult{};
+    if (result == AssertionResult::no_old_id) return step.trace_failure(kNoOldId);
+    if (context.cluster.now() < step.start + action.within) return std::nullopt;
+    if (result == AssertionResult::vacuous) return refusal;
     const auto excerpt = find_excerpt(answer.result.text, use_node_names(step, assertion));
-    fail_assertion(step,
-                   action.command.command_text.value + ": " + oper::format_condition(assertion),
-                   context.summarize(excerpt ? node + " replied " + *excerpt : describe(answer)));
+    return fail_assertion(
+        step, action.command.command_text.value + ": " + oper::format_condition(assertion),
+        context.summarize(excerpt ? node + " replied " + *excerpt : describe(answer)));
   }
 };
 
 // The part of a `log` step for one node. Callbacks hold a copy of it. With `since: 3`, the search
 // covers what was logged since step 3 began or, if step 3 found a log line, since that line.
 struct LogPart {
-  Step& step;
+  const Step& step;
+  ResultHandler end;
   const scenario::LogAction& action;
   std::string node;
   ServerContext& context = step.context;
@@ -202,43 +225,43 @@ struct LogPart {
 
   void search() {
     if (context.servers.log(node).size() >= kMaxLogBytes)
-      return step.trace_and_fail("the log of " + node + " exceeds 4 MiB");
+      return end(step.trace_failure("the log of " + node + " exceeds 4 MiB"));
     const std::optional<std::string> match = read_until_match();
     const std::string assertion = "log: " + oper::format_condition(action.assertion);
     if (action.assertion.test == Test::lacks) {  // it cannot have `within`
-      if (!match) return step.succeed();
-      return fail_assertion(step, assertion, node + " logged " + context.summarize(*match));
+      if (!match) return end({});
+      return end(fail_assertion(step, assertion, node + " logged " + context.summarize(*match)));
     }
     if (match) {
       step.script.log_positions[step.number()].at(node) = log;  // for a later `since`
       step.trace(fmt::format("finds in the log of {}: {}", node, context.summarize(*match)));
-      return step.succeed();
+      return end({});
     }
     if (context.cluster.now() < step.start + action.within)
       return context.loop.schedule(kLogPollInterval, [*this]() mutable { search(); });
     const std::string searched = context.binding.replace_ids_with_names(start.unread());
     const auto similar = find_excerpt(searched, use_node_names(step, action.assertion));
     const std::string hint = similar ? "; the most similar is " + context.summarize(*similar) : "";
-    fail_assertion(step, assertion, node + " logged no such line" + hint);
+    end(fail_assertion(step, assertion, node + " logged no such line" + hint));
   }
 };
 
 }  // namespace
 
-void execute(Step& step, const scenario::SendAction& send) {
+void execute(const Step& step, const scenario::SendAction& send, const ResultHandler& end) {
   step.count_operation(classify_command(send.command));
-  step.unfinished_parts = send.nodes.size();
-  for (const std::string& node : send.nodes) CommandPart{step, send, node}.send();
+  const ResultHandler end_part = join_results(send.nodes.size(), end);
+  for (const std::string& node : send.nodes) CommandPart{step, end_part, send, node}.send();
 }
 
-void execute(Step& step, const scenario::LogAction& log) {
-  if (lacks_old_id(step.context, log.assertion.text)) return step.trace_and_fail(kNoOldId);
+void execute(const Step& step, const scenario::LogAction& log, const ResultHandler& end) {
+  if (lacks_old_id(step.context, log.assertion.text)) return end(step.trace_failure(kNoOldId));
   for (const std::string& node : log.nodes) {
     if (log.assertion.test == Test::lacks && step.context.monitor.has_incomplete_log(node))
-      return step.trace_and_fail(fmt::format("the log level of {} may hide the line", node));
+      return end(step.trace_failure(fmt::format("the log level of {} may hide the line", node)));
   }
-  step.unfinished_parts = log.nodes.size();
-  for (const std::string& node : log.nodes) LogPart{step, log, node}.search();
+  const ResultHandler end_part = join_results(log.nodes.size(), end);
+  for (const std::string& node : log.nodes) LogPart{step, end_part, log, node}.search();
 }
 
 }  // namespace slotlab::fuzz::server

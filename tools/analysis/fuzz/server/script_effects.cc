@@ -60,13 +60,11 @@ std::string describe_logged_error(const Step& step) {
   return "";
 }
 
-void check_migration(const Step& step, protocol::Slot slot) {
-  if (has_moved_since(step, slot)) {
-    step.context.outcome.achieved.insert({Goal::migration_completed, kAtomicMigration});
-    return;
-  }
-  for (const char* state : {"cancelled", "canceled"}) {         // Valkey's spelling, and Redis's
-    if (!list_jobs(step.context, slot, state).empty()) return;  // a cancellation is no failure
+StepResult check_migration(const Step& step, protocol::Slot slot) {
+  if (has_moved_since(step, slot))
+    return {.achieved = {{Goal::migration_completed, kAtomicMigration}}};
+  for (const char* state : {"cancelled", "canceled"}) {            // Valkey's spelling, and Redis's
+    if (!list_jobs(step.context, slot, state).empty()) return {};  // a cancellation is no failure
   }
   std::string error = "the migration was accepted, but did not complete";
   for (const auto& [node, job] : list_jobs(step.context, slot, "failed")) {
@@ -75,22 +73,31 @@ void check_migration(const Step& step, protocol::Slot slot) {
       if (!text.empty()) error += "; " + node + " reports: " + step.context.summarize(text);
     }
   }
-  step.report_failure(error + describe_logged_error(step));
+  return {error + describe_logged_error(step)};
 }
 
 // The step has assigned the slot to `shard`. It fails if the old owner has kept the slot.
-void check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
+StepResult check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
   const bool has_moved_to_other_shard = has_moved_since(step, slot, /*except_to_shard=*/shard);
-  if (has_moved_to_other_shard) return;  // That later move has overruled the assignment.
+  if (has_moved_to_other_shard) return {};  // That later move has overruled the assignment.
   std::string owner;
   for (const Timeline::Node* node : step.context.timeline.list_running()) {
     if (!is_claimed(node->view, slot)) continue;
-    if (node->shard == shard) return;
+    if (node->shard == shard) return {};
     owner = node->name;
   }
-  if (owner.empty()) return;  // slot-has-owner reports that
-  step.report_failure(
-      fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot));
+  if (owner.empty()) return {};  // slot-has-owner reports that
+  return {fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot)};
+}
+
+StepResult check_meeting(const Step& step, const std::string& node, const protocol::Args& meet) {
+  if (step.context.timeline.has_met(node, meet, step.start)) return {};
+  return {"MEET was accepted, but joined no node to " + node};
+}
+
+StepResult check_failover(const Step& step, const std::optional<std::string>& node) {
+  if (was_promoted_since(step, node)) return {};
+  return {"the failover was accepted, but did not happen" + describe_logged_error(step)};
 }
 
 // Returns the slot that follows the words of `command` in `args`, if `args` begins with them.
@@ -131,30 +138,26 @@ bool ScriptEffects::has_pending_effect() const {
   return false;
 }
 
-void ScriptEffects::await() {
+bool ScriptEffects::await() {
   const sim::Instant deadline = context_.cluster.now() + kOperationTimeout;
   while (!context_.must_stop() && has_pending_effect()) {
-    if (context_.cluster.now() >= deadline) {
-      context_.outcome.achieved.erase({Goal::script_completed});
-      context_.outcome.has_failed_step = true;
-      return;
-    }
+    if (context_.cluster.now() >= deadline) return false;
     context_.advance(kMigrationPollInterval);
   }
+  return true;
 }
 
-void ScriptEffects::check() const {
-  for (const auto& [slot, last] : assignments_) check_assignment(*last.step, slot, last.shard);
-  for (const auto& [step, node, args] : meetings_) {
-    if (!context_.timeline.has_met(node, args, step->start))
-      step->report_failure("MEET was accepted, but joined no node to " + node);
-  }
-  for (const auto& [step, node] : failovers_) {
-    if (was_promoted_since(*step, node)) continue;
-    step->report_failure("the failover was accepted, but did not happen" +
-                         describe_logged_error(*step));
-  }
-  for (const auto& [step, slot] : migrations_) check_migration(*step, slot);
+std::vector<std::pair<const Step*, StepResult>> ScriptEffects::check() const {
+  std::vector<std::pair<const Step*, StepResult>> results;
+  for (const auto& [slot, last] : assignments_)
+    results.emplace_back(last.step, check_assignment(*last.step, slot, last.shard));
+  for (const auto& [step, node, args] : meetings_)
+    results.emplace_back(step, check_meeting(*step, node, args));
+  for (const auto& [step, node] : failovers_)
+    results.emplace_back(step, check_failover(*step, node));
+  for (const auto& [step, slot] : migrations_)
+    results.emplace_back(step, check_migration(*step, slot));
+  return results;
 }
 
 }  // namespace slotlab::fuzz::server

@@ -7,6 +7,7 @@
 //   CLUSTER SETSLOT slot NODE id                        the shard of that node owns the slot
 #pragma once
 
+#include "tools/analysis/fuzz/server/script_history.h"
 #include "tools/analysis/fuzz/server/server_context.h"
 
 namespace slotlab::fuzz::server {
@@ -26,10 +27,11 @@ class ScriptEffects {
   }
   void forget_assignments() { assignments_.clear(); }  // those of SETSLOT NODE
 
-  // Advances time until the atomic migrations and manual failovers have ended. If one still runs
-  // after 70 s, the script does not count as completed, so this run cannot make the search pass.
-  void await();
-  void check() const;  // reports a failure of each step whose effect is missing
+  // Advances time until the atomic migrations and manual failovers have ended. Returns false if one
+  // still runs after 70 s. The script then does not count as completed.
+  bool await();
+  // Returns a result for each expected effect, which is an error if the effect is missing.
+  std::vector<std::pair<const Step*, StepResult>> check() const;
 
  private:
   struct Assignment {

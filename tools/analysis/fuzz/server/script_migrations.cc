@@ -82,46 +82,40 @@ oper::ToolPlan plan_migration(ServerContext& context, const scenario::MigrateAct
   return {std::move(plan), {}};
 }
 
-void end_migration(Step& step, const scenario::MigrateAction& migrate,
-                   const oper::Operator& actor) {
-  const std::string error = actor.format_error();  // a server's reply, or ""
-  if (actor.is_aborted()) {
-    step.fail("a node did not reply");
-  } else if (!error.empty()) {
-    step.fail(error, /*output=*/error);
-  } else {
-    step.succeed();
-  }
-  const bool has_succeeded = step.error.empty();
+StepResult end_migration(const Step& step, const scenario::MigrateAction& migrate,
+                         const oper::Operator& actor) {
+  const std::string reply = actor.is_aborted() ? "" : actor.format_error();
+  StepResult result{.error = actor.is_aborted() ? "a node did not reply" : reply, .output = reply};
+  const bool has_succeeded = result.error.empty();
   if (migrate.atomic) {  // it continues on the servers
     if (has_succeeded) step.script.effects.expect_migration(step, migrate.slots.first);
-    return;
+    return result;
   }
   step.script.manual_migrations.erase(migrate.slots.first);
   constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
   const bool has_closed_slot = has_succeeded && migrate.last_step >= kClosingStep;
   if (!has_closed_slot) step.context.open_slots.excused.push_back(migrate.slots);
-  if (has_succeeded)
-    step.context.outcome.achieved.insert({Goal::migration_completed, kManualMigration});
+  if (has_succeeded) result.achieved.insert({Goal::migration_completed, kManualMigration});
+  return result;
 }
 
 }  // namespace
 
-void execute(Step& step, const scenario::MigrateAction& migrate) {
+void execute(const Step& step, const scenario::MigrateAction& migrate, const ResultHandler& end) {
   const protocol::Slot slot = migrate.slots.first;
   // Two tools that move the same slot key by key would lose it through no fault of the servers.
   std::map<protocol::Slot, std::string>& running = step.script.manual_migrations;
   if (!migrate.atomic && running.contains(slot))
-    return step.trace_and_fail(running.at(slot) + " is migrating the slot");
+    return end(step.trace_failure(running.at(slot) + " is migrating the slot"));
   oper::ToolPlan plan = plan_migration(step.context, migrate);
-  if (!plan.error.empty()) return step.trace_and_fail(plan.error);
+  if (!plan.error.empty()) return end(step.trace_failure(plan.error));
   if (!migrate.atomic) running[slot] = step.name;
   step.count_operation(migrate.atomic ? kAtomicMigration : kManualMigration);
   oper::OperatorConfig config;
   config.binding = step.context.binding;
   auto owned = std::make_unique<oper::Operator>(std::move(plan.steps), std::move(config));
-  const auto after_reply = [&step, &migrate, actor = owned.get()] {
-    if (!actor->is_running()) end_migration(step, migrate, *actor);
+  const auto after_reply = [&step, &migrate, end, actor = owned.get()] {
+    if (!actor->is_running()) end(end_migration(step, migrate, *actor));
   };
   ActorGroup::Members members;
   members[sim::kNoActor] = {step.name, std::move(owned)};  // it is not one of the scenario's actors

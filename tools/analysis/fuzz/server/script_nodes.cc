@@ -54,7 +54,8 @@ void delete_files(ServerContext& context, const std::string& node, scenario::Del
 // A script can crash A with a duration, after which the same step restarts it. Or one step crashes
 // A, and a later step is the recovery. Other faults are alike. Callbacks hold a copy of FaultStep.
 struct FaultStep {
-  Step& step;
+  const Step& step;
+  ResultHandler end;
   const scenario::FaultAction& action;
   ServerContext& context = step.context;
   const sim::Fault& fault = action.fault;
@@ -70,13 +71,13 @@ struct FaultStep {
 
   void execute_recovery_step() const {
     if (is_crashed() && action.address == scenario::kNewAddress) move_node(context, node);
-    if (const auto error = prepare_restart()) return step.trace_and_fail(*error);
+    if (const auto error = prepare_restart()) return end(step.trace_failure(*error));
     if (!context.inject(fault)) return fail_as_impossible();  // Here, `fault` is the recovery.
     wait_for_new_id(last_known_id(), context.cluster.now());
   }
 
   void fail_as_impossible() const {
-    step.trace_and_fail(fmt::format("cannot {} {} in its current state", action.key(), node));
+    end(step.trace_failure(fmt::format("cannot {} {} in its current state", action.key(), node)));
   }
 
   bool is_crashed() const { return fault.kind == sim::FaultKind::crash && context.is_down(node); }
@@ -101,13 +102,13 @@ struct FaultStep {
   }
 
   void finish_or_schedule_recovery() const {
-    if (!action.duration) return step.succeed();
+    if (!action.duration) return end({});
     // A node that will return with a new address releases its old one now, like a Kubernetes pod.
     if (action.address == scenario::kNewAddress) move_node(context, node);
     context.loop.schedule(*action.duration, [*this, old_id = last_known_id()] {
       const std::optional<std::string> error = prepare_restart();
       context.recover(fault);  // even after an error, since the fault must not outlast its duration
-      if (error) return step.fail(*error);
+      if (error) return end({*error});
       wait_for_new_id(old_id, context.cluster.now());
     });
   }
@@ -116,10 +117,10 @@ struct FaultStep {
   void wait_for_new_id(const std::string& old_id, sim::Instant start) const {
     using enum scenario::DeletedFiles;
     const bool keeps_id = action.deleted_files == none || action.deleted_files == data;
-    if (keeps_id || context.is_down(node)) return step.succeed();
-    if (last_known_id() != old_id) return step.succeed();
+    if (keeps_id || context.is_down(node)) return end({});
+    if (last_known_id() != old_id) return end({});
     if (context.cluster.now() >= start + kNewIdTimeout)
-      return step.trace_and_fail(node + " has no new ID");
+      return end(step.trace_failure(node + " has no new ID"));
     context.loop.schedule(kNodePollInterval,
                           [*this, old_id, start] { wait_for_new_id(old_id, start); });
   }
@@ -145,19 +146,19 @@ struct FaultStep {
 
 }  // namespace
 
-void execute(Step& step, const scenario::FaultAction& action) {
-  if (action.fault.recovery) return FaultStep{step, action}.execute_recovery_step();
-  FaultStep{step, action}.start_fault();
+void execute(const Step& step, const scenario::FaultAction& action, const ResultHandler& end) {
+  if (action.fault.recovery) return FaultStep{step, end, action}.execute_recovery_step();
+  FaultStep{step, end, action}.start_fault();
 }
 
-void execute(Step& step, const scenario::EditAction& edit) {
-  if (!step.context.is_down(edit.node)) return step.trace_and_fail(edit.node + " is running");
+void execute(const Step& step, const scenario::EditAction& edit, const ResultHandler& end) {
+  if (!step.context.is_down(edit.node)) return end(step.trace_failure(edit.node + " is running"));
   cluster::ProcessCluster& servers = step.context.servers;
   std::string text = servers.read_nodes_conf(edit.node);
   const std::string old_text = step.expand_placeholders(edit.old_text);
   if (old_text.empty() || text.find(old_text) == std::string::npos) {
-    return step.trace_and_fail(
-        fmt::format("the nodes.conf of {} lacks '{}'", edit.node, edit.old_text));
+    return end(step.trace_failure(
+        fmt::format("the nodes.conf of {} lacks '{}'", edit.node, edit.old_text)));
   }
   replace_all(text, old_text, step.expand_placeholders(edit.new_text));
   servers.simulation().write_file(servers.host(edit.node), "nodes.conf", text);
@@ -165,7 +166,7 @@ void execute(Step& step, const scenario::EditAction& edit) {
   step.trace("edits nodes.conf of " + edit.node);
   step.context.timeline.record_edit(edit.node);
   step.context.update_timeline();  // copies the timeline's new changes to the trace
-  step.succeed();
+  end({});
 }
 
 }  // namespace slotlab::fuzz::server

@@ -10,12 +10,6 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-bool is_syntax_error(const std::string& output) {
-  return contains_any(to_lower(output),
-                      {"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
-                       "unrecognized option", "wrong number of arg", "invalid ", "not an integer"});
-}
-
 // A process takes time to start, so one node can be running before the next one is.
 sim::Duration sample_startup_time(const RunContext& context, const scenario::ScriptStep& step) {
   const auto* action = std::get_if<scenario::FaultAction>(&step.action);
@@ -27,14 +21,13 @@ sim::Duration sample_startup_time(const RunContext& context, const scenario::Scr
 }  // namespace
 
 void ScriptRunner::start() {
-  context_.outcome.ignored_errors.resize(specs_.size());
   save_log_positions(0);  // for `log` steps without `since`
   schedule_step(0);
 }
 
 void ScriptRunner::schedule_step(std::size_t index) {
   if (index == specs_.size()) {
-    context_.outcome.achieved.insert({Goal::script_completed});
+    history_.has_reached_end = true;
     return;
   }
   ++active_steps_;
@@ -45,10 +38,10 @@ void ScriptRunner::schedule_step(std::size_t index) {
 void ScriptRunner::start_step(std::size_t index) {
   const scenario::ScriptStep& spec = specs_[index];
   const auto connection = spec.background ? context_.loop.allocate_connection() : connection_;
-  const auto on_end = std::bind_front(&ScriptRunner::end_step, this);
-  steps_.push_back({context_, state_, spec, index, connection, on_end});
+  const Step& step = steps_.emplace_back(Step{context_, state_, spec, index, connection});
   save_log_positions(index + 1);
-  std::visit([&](const auto& action) { execute(steps_.back(), action); }, spec.action);
+  const ResultHandler end = [this, &step](const StepResult& result) { end_step(step, result); };
+  std::visit([&](const auto& action) { execute(step, action, end); }, spec.action);
   if (spec.background) schedule_step(index + 1);
 }
 
@@ -57,60 +50,36 @@ void ScriptRunner::save_log_positions(std::size_t step_number) {
     state_.log_positions[step_number].emplace(node.name, context_.servers.follow_log(node.name));
 }
 
-void ScriptRunner::end_step(const Step& step) {
+void ScriptRunner::end_step(const Step& step, const StepResult& result) {
   --active_steps_;
+  if (result.violation) context_.add_violation({*result.violation});
   context_.on_script_step();
-  std::set<Goal>& achieved = context_.outcome.achieved;  // a pass needs each goal in some run
-  // Even a step that may fail must be well-formed, so that a typo does not pass as its failure.
-  if (!step.has_syntax_error) achieved.insert({Goal::step_well_formed, step.name});
-  if (step.error.empty()) {
-    achieved.insert({Goal::step_completed, step.name});
-    if (!std::holds_alternative<scenario::SleepAction>(step.spec.action))
-      achieved.insert({Goal::any_step_completed});
-  } else if (step.spec.ignores_errors || step.spec.background) {
-    step.report_failure(context_.summarize(step.error));
-  } else {
-    has_stopped_ = true;
-    if (!step.was_hit()) context_.outcome.has_failed_step = true;
-    context_.open_slots.excused = protocol::kEverySlot;  // any slot may now stay open
-    context_.outcome.errors.insert(
-        fmt::format("the script stopped at {}: {}", step.name, context_.summarize(step.error)));
-    return;
-  }
-  if (!step.spec.background) schedule_step(step.index + 1);
+  history_.steps.push_back(make_record(step, result));
+  history_.steps.back().result.error = context_.summarize(result.error);
+  if (step.spec.background) return;
+  if (result.error.empty() || step.spec.ignores_errors) return schedule_step(step.index + 1);
+  has_stopped_ = true;
+  context_.open_slots.excused = protocol::kEverySlot;  // any slot may now stay open
 }
 
-void Step::succeed() {
-  if (--unfinished_parts == 0) on_end(*this);
+StepRecord ScriptRunner::make_record(const Step& step, StepResult result) const {
+  const auto* send = std::get_if<scenario::SendAction>(&step.spec.action);
+  const bool was_hit =
+      std::ranges::any_of(send ? send->nodes : context_.scenario.node_names(),
+                          [&](const auto& node) { return context_.was_faulty(node, step.start); });
+  return {step.index, std::move(result), was_hit};
 }
 
-void Step::fail(const std::string& reason, const std::string& output) {
-  if (error.empty()) {
-    error = reason;
-    has_syntax_error = is_syntax_error(output);
-  }
-  if (--unfinished_parts == 0) on_end(*this);
+void ScriptRunner::await_effects() { history_.has_pending_effect = !state_.effects.await(); }
+
+void ScriptRunner::check_effects() {
+  for (const auto& [step, result] : state_.effects.check())
+    history_.effects.push_back(make_record(*step, result));
 }
 
-void Step::trace_and_fail(const std::string& reason) {
+StepResult Step::trace_failure(const std::string& reason) const {
   trace("has no effect: " + reason);
-  fail(reason);
-}
-
-void Step::report_failure(const std::string& reason) const {
-  context.outcome.achieved.erase({Goal::step_completed, name});
-  if (spec.ignores_errors) {
-    context.outcome.ignored_errors[index] = reason;
-  } else {
-    context.outcome.errors.insert(name + ": " + reason);
-    if (!was_hit()) context.outcome.has_failed_step = true;
-  }
-}
-
-bool Step::was_hit() const {
-  const auto* send = std::get_if<scenario::SendAction>(&spec.action);
-  return std::ranges::any_of(send ? send->nodes : context.scenario.node_names(),
-                             [&](const auto& node) { return context.was_faulty(node, start); });
+  return {reason};
 }
 
 void Step::trace(const std::string& text) const {
@@ -126,7 +95,7 @@ std::string Step::expand_placeholders(std::string text) const {
   return text;
 }
 
-void execute(Step& step, const scenario::WorkloadAction& spec) {
+void execute(const Step& step, const scenario::WorkloadAction& spec, const ResultHandler& end) {
   step.count_operation("workload");
   const auto observer = std::bind_front(&ServerContext::observe_reply, &step.context);
   // The duration names the random stream: unlike a number, it survives the removal of other steps.
@@ -134,11 +103,10 @@ void execute(Step& step, const scenario::WorkloadAction& spec) {
       step.context.loop, spec, std::to_string(step.context.workloads.size() + 1),
       step.context.make_random(fmt::format("workload {}", spec.duration.us)), observer);
   step.trace("starts a workload");
-  workload.start([&step, &workload] {
+  workload.start([&step, &workload, end] {
     const std::size_t writes = workload.acknowledged_writes();
     step.trace(fmt::format("ends, acknowledged writes: {}", writes));
-    if (writes == 0) return step.fail("no write was acknowledged");
-    step.succeed();
+    end({.error = writes == 0 ? "no write was acknowledged" : ""});
   });
 }
 

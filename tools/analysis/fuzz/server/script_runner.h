@@ -7,6 +7,7 @@
 
 #include "tools/analysis/fuzz/server/actor_group.h"
 #include "tools/analysis/fuzz/server/script_effects.h"
+#include "tools/analysis/fuzz/server/script_history.h"
 
 namespace slotlab::fuzz::server {
 
@@ -24,44 +25,36 @@ struct ScriptState {
   std::set<std::string> overlapping_tools = {};  // have moved slots at the same time as another
 };
 
-// A step that has started. It ends when each of its parts has succeeded or failed. Most steps have
-// one part, but {to: [A, B], send: PING} has one for each node.
+// A step that has started.
 struct Step {
   ServerContext& context;
   ScriptState& script;
   const scenario::ScriptStep& spec;
   std::size_t index = 0;
   std::uint32_t connection = 0;
-  std::function<void(const Step&)> on_end;
   std::string name = name_step(index);  // "step 3"
   sim::Instant start = context.cluster.now();
-  std::size_t unfinished_parts = 1;
-  std::string error = {};         // of the first part that has failed
-  bool has_syntax_error = false;  // a server or tool has rejected the syntax of that part
 
-  // Each of these three ends one part. `output` is the error text of the server or tool, if any.
-  void succeed();
-  void fail(const std::string& reason, const std::string& output = {});
-  void trace_and_fail(const std::string& reason);  // traces "step 3 has no effect: REASON"
-
-  // Lists the step as failed in the run's outcome, even if it has ended successfully before.
-  void report_failure(const std::string& reason) const;
-  bool was_hit() const;                       // by a fault of a node that it uses
-  void trace(const std::string& text) const;  // adds the event "step 3 TEXT"
+  StepResult trace_failure(const std::string& reason) const;  // "step 3 has no effect: REASON"
+  void trace(const std::string& text) const;                  // adds the event "step 3 TEXT"
   std::size_t number() const { return index + 1; }
   void count_operation(std::string kind) const { context.outcome.operations.push_back(kind); }
   std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
 };
 
-// Each of these starts a step, which callbacks of the event loop continue until it ends.
-inline void execute(Step& step, const scenario::SleepAction&) { step.succeed(); }
-void execute(Step& step, const scenario::SendAction& send);
-void execute(Step& step, const scenario::LogAction& log);
-void execute(Step& step, const scenario::FaultAction& action);
-void execute(Step& step, const scenario::EditAction& edit);
-void execute(Step& step, const scenario::MigrateAction& migrate);
-void execute(Step& step, const scenario::CliAction& cli);
-void execute(Step& step, const scenario::WorkloadAction& spec);
+// Each of these starts a step, which callbacks of the event loop continue. The last of them calls
+// `end` with the result.
+using ResultHandler = std::function<void(const StepResult&)>;
+inline void execute(const Step&, const scenario::SleepAction&, const ResultHandler& end) {
+  end({});
+}
+void execute(const Step& step, const scenario::SendAction& send, const ResultHandler& end);
+void execute(const Step& step, const scenario::LogAction& log, const ResultHandler& end);
+void execute(const Step& step, const scenario::FaultAction& action, const ResultHandler& end);
+void execute(const Step& step, const scenario::EditAction& edit, const ResultHandler& end);
+void execute(const Step& step, const scenario::MigrateAction& migrate, const ResultHandler& end);
+void execute(const Step& step, const scenario::CliAction& cli, const ResultHandler& end);
+void execute(const Step& step, const scenario::WorkloadAction& spec, const ResultHandler& end);
 
 class ScriptRunner {
  public:
@@ -69,13 +62,16 @@ class ScriptRunner {
 
   void start();  // schedules the first step; the caller then advances the context's time
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
-  bool has_stopped() const { return has_stopped_; }    // at an error; see RunOutcome::errors
-  ScriptEffects& effects() { return state_.effects; }
+  bool has_stopped() const { return has_stopped_; }    // at an error
+  void await_effects();  // Atomic migrations and manual failovers outlast their steps.
+  void check_effects();  // An accepted command may never take effect.
+  const ScriptHistory& history() const { return history_; }
 
  private:
   void schedule_step(std::size_t index);  // starts it after its delay, or ends the script
   void start_step(std::size_t index);
-  void end_step(const Step& step);  // records its result, and continues or stops the script
+  void end_step(const Step& step, const StepResult& result);  // continues or stops the script
+  StepRecord make_record(const Step& step, StepResult result) const;
   void save_log_positions(std::size_t step_number);
 
   ServerContext& context_;
@@ -83,6 +79,7 @@ class ScriptRunner {
   std::uint32_t connection_ = context_.loop.allocate_connection();  // of all foreground steps
   ScriptState state_{ScriptEffects(context_)};
   std::list<Step> steps_;  // all that have started; a list, because callbacks refer to them
+  ScriptHistory history_;
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;
 };

@@ -32,7 +32,8 @@ std::vector<std::pair<std::string, protocol::Slot>> list_open_slots(cluster::Clu
 
 // One run of a tool. Callbacks hold a copy of it. The tool's process has the name of the step.
 struct ToolRun {
-  Step& step;
+  const Step& step;
+  ResultHandler end;
   std::string subcommand;
   ServerContext& context = step.context;
   bool is_fix = subcommand == "fix";
@@ -101,8 +102,8 @@ struct ToolRun {
     if (moves_slots) end_slot_moves(/*reports_success=*/code == 0, last_line);
     // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. That status still makes it
     // responsible for open slots, but the step has not done its work.
-    if (code == 0 && !contains_any(output, {"slot migration failed"})) return step.succeed();
-    step.fail(outcome, last_line);
+    if (code == 0 && !contains_any(output, {"slot migration failed"})) return end({});
+    end({outcome, last_line});
   }
 
   void record_membership(int code, const std::string& output) const {
@@ -160,6 +161,8 @@ struct ToolRun {
 
 }  // namespace
 
-void execute(Step& step, const scenario::CliAction& cli) { ToolRun{step, cli.args[0]}.start(cli); }
+void execute(const Step& step, const scenario::CliAction& cli, const ResultHandler& end) {
+  ToolRun{step, end, cli.args[0]}.start(cli);
+}
 
 }  // namespace slotlab::fuzz::server

@@ -100,12 +100,13 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(end_import, unknown, "stops importing {slots}"),
   ROW(end_import, command, "stops importing {slots} on {command}"),
   ROW(end_import, claim, "stops importing {slots}, because another shard has taken {it}"),
-  ROW(end_import, disk, "forgets the importing state of {slots}, which it has not synced to disk"),
+  ROW(end_import, disk, "forgets the importing state of {slots}, which nodes.conf on its disk "
+      "lacks"),
   ROW(end_migration, unknown, "stops migrating {slots}"),
   ROW(end_migration, command, "stops migrating {slots} on {command}"),
   ROW(end_migration, setslot, "stops migrating {slots} on SETSLOT NODE"),
-  ROW(end_migration, disk, "forgets the migrating state of {slots}, which it has not synced to "
-      "disk"),
+  ROW(end_migration, disk, "forgets the migrating state of {slots}, which nodes.conf on its disk "
+      "lacks"),
 
   ROW(new_epoch, unknown, "gets config epoch {epoch}"),
   ROW(new_epoch, import, "bumps its config epoch to {epoch} without a vote"),
@@ -145,6 +146,7 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(reject_key, sync, "fails a full sync from {peer}, because it cannot load the newer RDB "
       "version"),
   ROW(keep_keys, unknown, "keeps its keys of {slots}"),
+  ROW(keep_keys, stored_keys, "has {keys} in database {message}"),
   ROW(send_keys, unknown, "blocks in a MIGRATE of {keys} to {peer}"),
   ROW(fail_migrate, unknown, "ends its MIGRATE to {peer} with \"{message}\""),
 
@@ -157,7 +159,7 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(follow, unknown, "becomes a replica of {peer}"),
   ROW(follow, start, "is a replica of {peer} at the start"),
   ROW(follow, command, "becomes a replica of {peer} on REPLICATE"),
-  ROW(follow, last_slot, "becomes a replica of {peer}, which has its shard's last slot"),
+  ROW(follow, last_slot, "becomes a replica of {peer}, because its shard has no slots left"),
   ROW(follow, orphaned_master, "moves to {peer} by replica migration"),
   ROW(follow, sub_replica, "follows {peer}, because its own master does"),
   ROW(stay_master, unknown, "stays an empty master, because replica migration is off"),
@@ -227,9 +229,11 @@ constexpr ReasonText kReasonTexts[] = {
 
   ROW(lack_slot, unknown, ", but without {slots}"),
   ROW(lack_slot, late, ", but without {slots}: it has not heard that {peer} owns {it}"),
+  ROW(lack_slot, command, ", but not {slots}"),
   ROW(lack_key, unknown, ", but lacks {keys}"),
   ROW(lack_key, command, ", but lacks the last write of {keys}"),
   ROW(lack_key, lost_slot, ", which {peer} lacks"),
+  ROW(lack_key, late, ", whose last write {peer} lacks"),
   ROW(lack_import, unknown, ", but without the importing state of {slots}"),
   ROW(lack_migration, unknown, ", but without the migrating state of {slots}"),
   ROW(lack_migration, missing_key, ", and without the migrating state it does not reply ASK"),
@@ -239,6 +243,9 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(lack_claim, permanent, ", although {peer} is down"),
   ROW(lack_sync, unknown, ", because it has not synced with {peer}"),
   ROW(lack_demotion, unknown, ", unaware that {peer} has replaced it"),
+  ROW(lack_demotion, disk, ", unaware after its restart that {peer} has replaced it"),
+  ROW(lack_demotion, claim, ", as it has not heard that {peer} has taken the slot"),
+  ROW(lack_demotion, replica, ", but its own replica {peer} does not follow"),
   ROW(lack_reply, unknown, ", so that neither can answer the other"),
   ROW(lack_close, unknown, ", and nothing clears that state"),
 };
@@ -339,9 +346,13 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
     for (const std::string& key : reason.keys) append_if_absent(same->keys, key);
   }
   std::string text = wording.node(reasons.front().node);
+  const auto is_main = [](const Reason& clause) { return find_reason_text(clause)[0] != ','; };
   for (const Reason& clause : clauses) {
-    const bool continues_clause = find_reason_text(clause)[0] == ',';
-    if (!continues_clause) text += &clause == &clauses.front() ? " " : ", and ";
+    if (&clause == &clauses.front()) {
+      text += " ";
+    } else if (is_main(clause)) {
+      text += &clause == find_last_if(clauses, is_main) ? ", and " : ", ";
+    }
     text += describe_reason(clause, wording);
   }
   return text + ".";

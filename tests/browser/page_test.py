@@ -247,7 +247,7 @@ def test_the_sandbox_exports_a_run_that_a_server_confirms(page, slotlab, write_f
         page.click("#run-step")
     page.click("[data-node=B] .menu")
     enter(page, "crash B", "settle")
-    assert "B1 is elected in place of B, and inherits slots" in page.text("#narration")
+    assert "B1 is promoted in place of B, inherits slots" in page.text("#narration")
     assert "only the slots that it knew" in page.text("#narration")
     page.click("#open-export")
     script = "fetch(arguments[0].href).then((response) => response.text()).then(arguments[1])"
@@ -294,7 +294,7 @@ def test_messages_move(page):
     moving = "[...document.querySelectorAll('.message')].some((e) => e.getAnimations().length)"
     page.wait(lambda: not page.evaluate(moving))
     enter(page, "deliver B C")
-    page.wait_for_text("#narration", "C moves slot 749 from A to B in its view")
+    page.wait_for_text("#narration", "C lists B instead of A as the owner of slot 749")
     assert page.evaluate("window.hasMoved")
 
 
@@ -306,7 +306,7 @@ def test_the_log_and_the_task_do_not_run_ahead_of_the_picture(page):
             const has = (selector, text) =>
                 document.querySelector(selector).textContent.includes(text);
             const isPromoted = has('[data-node=B1]', 'master');
-            seen.add(isPromoted === has('#log', 'B1 is elected'));
+            seen.add(isPromoted === has('#log', 'B1 is promoted'));
             seen.add(isPromoted || !has('#kicker', 'solved'));
         }).observe(document.body, {childList: true, subtree: true})""")
     enter(page, "settle")

@@ -103,7 +103,7 @@ if(SLOTLAB_SIMULATES_PROCESSES)
     "affected and (8.8.0 and (deletes or old or two-resh or step-4 or first) or 9.1.0 and resync)"
     LABELS slow live)
   slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
-  slotlab_pytest(live_findings_all ${findings} "affected or workaround" --exhaustive
+  slotlab_pytest(live_findings_all ${findings} "affected or workaround or same_finding" --exhaustive
     LABELS slow live exhaustive)
   set_tests_properties(live_findings_all PROPERTIES TIMEOUT 7200)
 endif()

@@ -11,15 +11,15 @@ NONE = "NO FAILURE FOUND"
 @pytest.mark.parametrize(
     "name, release, status, answer, evidence",
     [
-        ("slot-left-out", VALKEY, 1, "FAIL Slot 5461 has no owner", "but slot 5461 is not"),
+        ("slot-left-out", VALKEY, 1, "FAIL Slot 5461 has no owner", "but not slot 5461"),
         ("restart-reopens-a-slot", REDIS, 0, NONE, "no-open-slots"),
-        ("replica-of-a-replica", REDIS, 1, "FAIL A2 replicates A", "A becomes a replica of A1"),
+        ("replica-of-a-replica", REDIS, 1, "FAIL A2 replicates A", "replica A2 does not follow"),
         ("replica-of-a-replica", VALKEY, 0, NONE, "replicas-have-master"),
         ("migration-fails-later", VALKEY, 3, "INCONCLUSIVE", "NOPERM"),
         ("new-master-not-ready", REDIS, 3, "INCONCLUSIVE", "stopped at step 3: ERR Target"),
         ("replica-too-stale", VALKEY, 1, "FAIL", "cluster-replica-validity-factor"),
-        ("wrong-database", VALKEY, 1, "FAIL", "during the snapshot of the atomic migration to B"),
-        ("wrong-database", VALKEY, 1, "FAIL", "'new' is now in database 1"),
+        ("wrong-database", VALKEY, 1, "FAIL", "whose last write B lacks"),
+        ("wrong-database", VALKEY, 1, "FAIL", "B has the key {b}zero in database 1"),
         ("add-node-after-pod-loss", REDIS, 0, NONE, "membership (1)"),
     ],
 )

@@ -14,10 +14,8 @@ import catalog
 from harness import ROOT, install_server
 
 CURRENT = (catalog.REDIS[-1], catalog.VALKEY[-1])
-NAMED_ON_BINARIES = (  # the findings whose trigger fails a check of the slots or keys
-    "fix-deletes-keys", "fix-under-traffic", "two-reshards-at-once", "reshard-after-fix",
-    "two-new-masters-at-once",
-)  # fmt: skip
+# These need a MIGRATE that blocks a node, which a server does not log.
+UNNAMED_ON_BINARIES = ("reshard-during-atomic-migration", "moves-both-ways")
 MEASURED_DIALECTS = {}  # by release; the probes take longer than a check
 
 
@@ -47,9 +45,9 @@ def reproduces(slotlab, finding, release, repetition):
     outcomes = [each["outcome"] for each in failures]
     assert not outcomes or re.search(finding.symptom, "\n".join(outcomes)), outcomes
     entry = f"docs/findings.md, finding {catalog.FINDINGS.index(finding) + 1}"
-    # A failed assertion gets no chain of reasons, and so no finding. Others never get a wrong one.
     assert {each["entry"] for each in failures} <= {entry, None}, failures[0]["cause"]
-    if finding.name in NAMED_ON_BINARIES and failures and repetition == 0 and release in CURRENT:
+    is_named = finding.name not in UNNAMED_ON_BINARIES and release in CURRENT
+    if is_named and failures and repetition == 0:
         assert entry in [each["entry"] for each in failures], failures[0]["cause"]
     return bool(outcomes)
 
@@ -108,6 +106,26 @@ def test_affected(slotlab, pytestconfig, write_file, finding, release):
     if pytestconfig.getoption("accept"):
         catalog.save_result(finding, release, result)
     assert result == catalog.read_results()[finding.name][release]
+
+
+def list_modelled_findings():
+    """Pairs each with the newest release on which its trigger fails reliably."""
+    results = catalog.read_results()
+    for finding in catalog.FINDINGS:
+        releases = [each for each in finding.releases if results[finding.name][each] == "yes"]
+        if finding.model_property and finding.name not in UNNAMED_ON_BINARIES:
+            yield finding, releases[-1]
+
+
+@parametrize(list_modelled_findings())
+def test_model_and_binary_name_the_same_finding(slotlab, finding, release):
+    number = catalog.FINDINGS.index(finding) + 1
+    args = [finding.script("trigger"), *make_server_options(finding, release)]
+    failures = run_to_verdict(slotlab, "check", *args, "--runs", finding.runs)["findings"]
+    assert f"docs/findings.md, finding {number}" in [each["entry"] for each in failures], failures
+    report = run_to_verdict(slotlab, "check", finding.scenario, "--dialect", release)
+    (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
+    assert result["finding"] == number, result["mechanism"]
 
 
 @pytest.mark.parametrize("name", ["two-reshards-at-once", "moves-both-ways"])
@@ -178,6 +196,7 @@ def test_workaround_needs_the_final_poll(slotlab, write_file):
     report = run_to_verdict(slotlab, "check", write_file(text), *servers, "--runs", 1)
     (finding,) = report["findings"]
     assert "GET c returned" in finding["outcome"] and "expected 'new'" in finding["outcome"]
+    assert finding["entry"].endswith("finding 7")
     poll = "- {to: B1, send: CLUSTER NODES, assert: healthy B, within: 30s}"
     assert_harmless(slotlab, write_file(text.replace("# poll", poll)), servers, 1)
 
@@ -258,6 +277,7 @@ def test_campaign(slotlab, write_file, name, release):
     if release in ONLY_ON.get(name, CURRENT):
         report = run_to_verdict(slotlab, "check", write_file(text), *servers, "--runs", 1)
         assert any(re.search(symptom, each["outcome"]) for each in report["findings"])
+        assert all(each["cause"] for each in report["findings"])
         text = re.sub(*replacement, text)
     has_moved = re.search("restart: .*address:", text)
     expected = ["own address"] if has_moved else []
@@ -285,7 +305,8 @@ def test_campaign_cause_of_a_long_fix(slotlab, write_file, seed):
     """A long nodes.conf is read at intervals. A gives up slot 0 before its new owner is read."""
     args = ["--server", install_server(CURRENT[0]), "--runs", 1, "--seed", seed]
     report = run_to_verdict(slotlab, "check", write_file(FIX_WITH_LONG_CONFIG), *args)
-    assert "is serving slot 0 when fix reassigns it" in report["findings"][0]["cause"]
+    order = r"(\w) takes slot 0, .* on BUMPEPOCH\. A gives up slot 0 to \1"
+    assert re.search(order, report["findings"][0]["cause"])
 
 
 def run_standalone(name, *args):

@@ -5,7 +5,7 @@ A mutant replaces a condition by true or false, shifts a comparison by one, or d
 statement. Mutants are numbered from 1 and listed in OUTPUT/mutants.json; mutation.h selects one.
 The copy also records its branches: the entry of a function, a case label, and each value of each
 operand of a condition. They are numbered from 1 and listed in OUTPUT/branches.json.
-Trace notes, the FORMATTERS, assertions and the headers of for loops are not mutated.
+Notes, reasons, the FORMATTERS, assertions and the headers of for loops are not mutated.
 Needs Debian's python3-clang-19. Usage: mutate.py ROOT OUTPUT SOURCE...
 """
 
@@ -40,8 +40,8 @@ FORMATTERS = re.compile(
     r"format_(\w+_step|\w+_info|nodes|nodes_conf|ranges|setslot_timeout|unknown_node)"
 )
 EXEMPT = re.compile(
-    r"[\w.>()-]*\bnote\(|SIM_ASSERT\(|static_assert\(|"
-    r"return [\w.]*note\(|return fmt::format\("
+    r"[\w.>()-]*\b(note|record)\(|SIM_ASSERT\(|static_assert\(|"
+    r"return [\w.]*(note|record)\(|return fmt::format\("
 )
 
 

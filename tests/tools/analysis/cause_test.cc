@@ -46,7 +46,7 @@ TEST(Chain, FollowsTheEpochThatWinsAndNoOther) {
   });
   const Chain chain = find_chain(history, kUnowned);
   EXPECT_EQ(list_events(chain), (std::vector<std::size_t>{1, 2, 6}));
-  EXPECT_TRUE(chain.kinds.contains("lack-claim/dropped"));
+  EXPECT_TRUE(chain.kinds.contains("lack-claim/late"));
 }
 
 TEST(Chain, HasOnlyTheLastChangesIfNoReasonIsKnown) {
@@ -59,7 +59,7 @@ TEST(Chain, HasOnlyTheLastChangesIfNoReasonIsKnown) {
 }
 
 TEST(Reason, EachEffectHasAText) {
-  for (int effect = 0; effect <= static_cast<int>(Effect::lack_sync); ++effect)
+  for (int effect = 0; effect <= static_cast<int>(Effect::lack_close); ++effect)
     EXPECT_NE(protocol::describe_reason({static_cast<Effect>(effect)}), "");
 }
 

@@ -48,7 +48,8 @@ cluster:
 operator: {migrate: 7, to: B}
 """)
     text = flatten(slotlab.output("check", path, *BETWEEN, status=1))
-    assert "B1 lists A as the owner again" in text and "deletes the key when it is promoted" in text
+    assert "B1 lists A instead of B as the owner" in text
+    assert "B1 is promoted in place of B, but without slot 7, and deletes the key" in text
 
 
 def test_pass_does_not_deny_a_documented_loss(slotlab):
@@ -303,29 +304,29 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
         ("left-out/without-step-4", "step 4 (SETSLOT NODE on B) is left out"),
         ("left-out/without-step-1-destination-older", "step 1 (SETSLOT IMPORTING on B) is left"),
         ("hazards/h03-stale-migrating-state", "left out"),
-        ("hazards/h01-import-aborted", "STABLE (step 'cancel-import') has aborted the import"),
+        ("hazards/h01-import-aborted", "B stops importing slot 7 on SETSLOT STABLE"),
         ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
         ("demo/unannounced-claim", "B crashes permanently after step 5"),
         ("demo/undone-failover", "without a vote"),
-        ("lessons/08-failover-does-not-help", "B1 inherits only what B owned"),
-        ("atomic/stale-reads", "acknowledges a write while A still claims it"),
-        ("findings/fix-under-traffic", "STABLE clears the migrating state of S"),
-        ("findings/moves-both-ways", "A and B each block in a MIGRATE"),
-        ("findings/partial-resync-misses-importing", "B1 has missed SETSLOT IMPORTING"),
-        ("reports/source-fails-over-mid-move", "S1 is promoted without the migrating state"),
-        ("reports/lost-migrate-reply", "MIGRATE times out, but D stores a copy"),
-        ("findings/three-manual-failovers", "reuses the result of its earlier election"),
-        ("findings/new-masters-epoch-goes-back", "its old master B lowers its epoch to 4"),
-        ("findings/unsynced-replica-is-promoted", "migration moves A's replica A1 to C"),
+        ("lessons/08-failover-does-not-help", "on FAILOVER TAKEOVER, but without slot 7"),
+        ("atomic/stale-reads", "it has not heard that B has taken the slot"),
+        ("findings/fix-under-traffic", "S stops migrating slot 12182 on SETSLOT STABLE"),
+        ("findings/moves-both-ways", "neither can answer the other"),
+        ("findings/partial-resync-misses-importing", "but without the importing state"),
+        ("reports/source-fails-over-mid-move", "in place of S, but without the migrating state"),
+        ("reports/lost-migrate-reply", "D receives the key {b}1 by MIGRATE"),
+        ("findings/three-manual-failovers", "with the votes of an earlier election"),
+        ("findings/new-masters-epoch-goes-back", "its own config epoch from 6 to 4"),
+        ("findings/unsynced-replica-is-promoted", "A1 moves to C by replica migration"),
         ("atomic/third-node-and-an-import", "third master C runs CLUSTER SETSLOT 3300 NODE C"),
-        ("reports/late-rumour-reverts-a-finished-move", "O has missed the change and tells D"),
-        ("hazards/h16-restart-deletes-foreign-keys", "B has leftover keys of A's slot 7"),
-        ("tools/one-right-after-the-other", "(4 > 3, from importing slot 7)"),
+        ("reports/late-rumour-reverts-a-finished-move", "third master O reports that S owns it"),
+        ("hazards/h16-restart-deletes-foreign-keys", "it has keys there and A is the owner"),
+        ("tools/one-right-after-the-other", "takes slot 7 on SETSLOT NODE, and bumps its config"),
     ],
 )
 def test_cause(slotlab, name, cause):
     text = slotlab.output("check", name)
-    assert cause in flatten(" ".join(text.splitlines()[:4])), text
+    assert cause in flatten(text.split("\n\n")[0]), text
     assert_readable(text, 36)
 
 
@@ -333,9 +334,9 @@ def test_cause(slotlab, name, cause):
     "options, cause",
     [
         # The manual's reason for the order of steps 4 and 5.
-        ("--order 1,2,3,5,4,6 --crash B --between 5,4 --delays 0", "but B has not taken it"),
+        ("--order 1,2,3,5,4,6 --crash B --between 5,4 --delays 0", "although B has not taken it"),
         # B1 has imported the slot, and has even applied SETSLOT NODE.
-        ("--dialect valkey-9 --crash B --between 3,4", "B1 lists A as the owner again"),
+        ("--dialect valkey-9 --crash B --between 3,4", "B1 lists A instead of B as the owner"),
     ],
 )
 def test_importing_state_is_not_blamed(slotlab, options, cause):
@@ -345,7 +346,7 @@ def test_importing_state_is_not_blamed(slotlab, options, cause):
 
 def test_modified_server_is_explained(slotlab):
     text = flatten(slotlab.output("check", "rules/vote-persisted", "--dialect", MODIFIED))
-    assert "modified Redis 7.0" in text and "A forgets its vote in the crash" in text
+    assert "modified Redis 7.0" in text and "A crashes, and forgets its vote" in text
     assert 'Modified: without vote-persisted: "A vote is written to disk' in text
 
 
@@ -439,7 +440,7 @@ servers: {failure-detection: false}
 check: {always: [no-key-loss]}
 """
     (finding,) = slotlab.json("check", write_file(text), status=1)["findings"]
-    assert "B crashes" in finding["cause"] and "not synced" not in finding["cause"]
+    assert "B crashes" in finding["cause"] and not re.search("synced|power", finding["cause"])
 
 
 def test_cause_names_the_migration_of_a_slot_inside_a_range(slotlab, write_file):
@@ -454,7 +455,7 @@ def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file)
     text = text.replace("[7,", "[6, 7,").replace("  B1:", "  C: {slots: [anchor]}\n  B1:")
     step = "    - {step: other, to: A, send: CLUSTER SETSLOT 6 MIGRATING C}\n"
     report = slotlab.output("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
-    assert "MIGRATE moves the key to B1." in flatten(report)
+    assert "B1 receives the key k1{41432} by MIGRATE." in flatten(report)
 
 
 def test_table_does_not_describe_replication_as_gossip(slotlab):

@@ -58,7 +58,7 @@ def test_known_finding_is_rediscovered(slotlab, tmp_path):
     report = slotlab.json(*TWO_MIGRATIONS, "--out", tmp_path, status=1)
     (finding,) = report["findings"]
     assert finding["property"] == "no-key-loss"
-    assert "still claims slot 3300 with a higher config epoch" in finding["cause"]
+    assert re.search("gives up slot 3300, because .* with a greater config epoch", finding["cause"])
     assert finding["found_in"] == [{"seed": 2, "operations": "reshard + migration"}]
     assert finding["reproduce"] == f"slotlab check {tmp_path}/violation-1.yaml"
     (again,) = slotlab.json(*finding["reproduce"].split()[1:], status=1)["findings"]

@@ -86,6 +86,20 @@ def test_finding_is_not_named_for_a_similar_failure(slotlab):
     assert "without the importing state" in finding["cause"] and "finding" not in finding["cause"]
 
 
+# SOURCE: redis/redis#11312 and valkey-io/valkey#495.
+def test_stale_read_is_told_from_a_missing_redirection(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3, replicas: 1, keys: {3300: ["{b}1"]}}
+operator: {migrate: 3300, from: A, to: B}
+clients: {sessions: {reader: {program: ["GET {b}1"], reads-from: A1}}}
+""")
+    slotlab.output("check", path, "--dialect", "valkey-9", "--delays", 1)
+    for dialect, delays in ("redis-8", 1), ("valkey-9", 2):
+        report = slotlab.json("check", path, "--dialect", dialect, "--delays", delays, status=1)
+        (finding,) = report["findings"]
+        assert "returns nil" in finding["outcome"] and "does not reply ASK" in finding["cause"]
+
+
 def look_up(ranges, slot):
     return next((node for first, last, node in ranges if first <= slot <= last), None)
 

@@ -75,7 +75,8 @@ def test_cluster_is_formed_again_from_its_data(run, last, status):
 def test_cause_is_the_deletion_and_not_the_later_reset(run):
     steps = ["{to: A, send: DEL b}", "{to: A, send: CLUSTER RESET}"]
     cluster = CLUSTER + "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
-    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A receives DEL."
+    (finding,) = run(*steps, cluster=cluster, status=1)["findings"]
+    assert finding["cause"] == "A deletes the key b on DEL."
 
 
 def test_two_nodes_swap_addresses(run):
@@ -128,7 +129,7 @@ def test_cluster_formed_by_commands_is_checked(run):
     assert unchecked.startswith("X, which belongs to another cluster, in 1 run")
     lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
     (finding,) = run(*steps, lose_slot, cluster=EMPTY, status=1)["findings"]
-    assert finding["cause"].startswith("SETSLOT NODE makes A give slot 7 to B, but B has not taken")
+    assert finding["cause"] == "A gives slot 7 to B on SETSLOT NODE, although B has not taken it."
 
 
 def test_largest_cluster_is_checked(run):
@@ -164,9 +165,9 @@ def test_cause_of_keys_that_the_source_no_longer_redirects_to(run, step, cause):
 @pytest.mark.parametrize(
     "step, owner, cause",
     [
-        ("{to: A1, send: CONFIG SET cluster-replica-no-failover yes}", "A1", "no-failover is set"),
-        ("{crash: B}", "A1", "A1 does not replace it: no majority"),
-        (SYNCED, "B", "A1 replaces A as the master of slots 0-5460"),
+        ("{to: A1, send: CONFIG SET cluster-replica-no-failover yes}", "A1", "A crashes"),
+        ("{crash: B}", "A1", "A crashes"),
+        (SYNCED, "B", "A1 is promoted in place of A, inherits slots 0-5460"),
     ],
 )
 def test_cause_of_a_failed_assertion(run, step, owner, cause):
@@ -177,7 +178,7 @@ def test_cause_of_a_failed_assertion(run, step, owner, cause):
 
 def test_assertion_in_an_undisturbed_cluster_blames_no_change(run):
     (finding,) = run("{to: A, send: GET b, assert: is 7}", status=1)["findings"]
-    assert finding["cause"].startswith("No role, config epoch or slot owner has changed")
+    assert not finding["cause"]
 
 
 def test_edit(run):
@@ -224,17 +225,17 @@ def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
     steps = ["{after: 2s, partition: A}", "{workload: hash, tags: f, for: 10ms}", "{sleep: 6s}"]
     options = ["--fail-on", "documented", "--trace", tmp_path / "run.trace"]
     (finding,) = run(*steps, status=1, options=options)["findings"]
-    assert finding["cause"].startswith(
-        "A1 replaces A before it has received the write of the key {f}hash1."
-    )
+    assert "A1 is promoted in place of A" in finding["cause"]
+    assert "A acknowledges a write of the key {f}hash1" in finding["cause"]
     text = slotlab.output("show", tmp_path / "run.trace")
     for event in (
         "B logs: Failover auth granted to A1",
-        "A1 replaces A as the master of slots 0-5460, with config epoch 5",
+        "A1 inherits slots 0-5460",
+        "A1 gets config epoch 5",
         "A gives up slots 0-5460 to A1",
-        "A no longer stores {f}hash1",
+        "A discards the key {f}hash1",
         "which A acknowledged at",
-        "Cause:      A1 replaces A",
+        "Cause:      A acknowledges a write",
     ):
         assert event in text
 
@@ -330,7 +331,7 @@ def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: ASKING, after: 1s}"]
     steps.append("{to: B, send: DEL b}")
     report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
-    assert report["findings"][0]["cause"] == "B receives DEL."
+    assert report["findings"][0]["cause"].endswith("B deletes the key b on DEL.")
 
 
 @pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
@@ -519,7 +520,7 @@ def test_open_slot_has_a_cause(run):
     cluster = CLUSTER + "check: {eventually-always: [no-open-slots]}\n"
     options = ["--fail-on", "documented"]
     report = run("{migrate: 3300, to: B, last-step: 2}", cluster=cluster, options=options, status=1)
-    assert "until it gets SETSLOT NODE or STABLE" in report["findings"][0]["cause"]
+    assert "to B, and nothing clears that state" in report["findings"][0]["cause"]
 
 
 def test_master_without_a_replica_may_be_lost(run):
@@ -534,9 +535,9 @@ NO_AOF = ["{to: B, send: CONFIG SET appendonly no}", "{to: B, send: SET c 1}"]
 @pytest.mark.parametrize(
     "steps, cause",
     [
-        ([*FORGET, "{to: [A, C, A1], send: CLUSTER FORGET B}"], "has forgotten or never met"),
-        ([*NO_AOF, "{terminate: B, for: 100ms}"], "B restarts without the key c"),
-        ([NO_AOF[1], "{terminate: B, for: 100ms, delete: nodes.conf}"], "with a new ID"),
+        ([*FORGET, "{to: [A, C, A1], send: CLUSTER FORGET B}"], "A forgets B"),
+        ([*NO_AOF, "{terminate: B, for: 100ms}"], "B restarts, and loses the key c"),
+        ([NO_AOF[1], "{terminate: B, for: 100ms, delete: nodes.conf}"], "B has a new ID"),
     ],
 )
 def test_mistake_of_an_operator_has_a_cause(run, steps, cause):
@@ -578,12 +579,13 @@ def test_tool_can_send_meet(run):
 def test_merge_is_not_the_cause_of_damage_to_other_slots(run):
     steps = ["{to: X, send: CLUSTER ADDSLOTS 16000}", "{to: A, send: CLUSTER MEET X}"]
     steps += ["{sleep: 5s}", *STEAL, "{to: B, send: GET b, assert: is not nil, after: 3s}"]
-    assert "B claims slot 3300" in run(*steps, cluster=SECOND, status=1)["findings"][0]["cause"]
+    cause = run(*steps, cluster=SECOND, status=1)["findings"][0]["cause"]
+    assert "B takes slot 3300" in cause and "X" not in cause
 
 
 def test_key_can_have_the_name_of_a_word(run):
     steps = ["{to: C, send: SET key 1}", *STEAL]
-    assert "B claims slot 3300" in run(*steps, status=1)["findings"][0]["cause"]
+    assert "B takes slot 3300" in run(*steps, status=1)["findings"][0]["cause"]
 
 
 @pytest.mark.parametrize("read", ["GET", "MGET"])

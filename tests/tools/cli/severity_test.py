@@ -65,7 +65,7 @@ def test_undone_failover_is_permanent_although_the_invariant_recovers(slotlab, t
     report = check(slotlab, DEMO / "undone-failover.yaml", "--trace", trace)
     assert report["severity"] == "permanent"
     assert "the failover from B to B1 is undone" in report["outcome"]
-    assert "B completes the import and bumps its config epoch" in report["cause"]
+    assert "on SETSLOT NODE, and bumps its config epoch" in report["cause"]
     assert report["delays"]
     replayed = slotlab.json("show", trace, status=1)["properties"][0]
     assert (replayed["severity"], replayed["holds_at_end"]) == ("permanent", True)

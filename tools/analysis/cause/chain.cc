@@ -68,14 +68,13 @@ class ChainSearch {
       const bool is_open = index_.is_importing(node, end()) || index_.is_migrating(node, end());
       if (!is_open || index_.is_down(node, end())) continue;
       add(opening, Weight::essential);
+      compare(opening, lack_close);
       add_if_later(index_.find_last(node, {follow}, end()), opening, Weight::useful);
       add_if_later(index_.find_last(opening->peer, {follow}, end()), opening, Weight::useful);
       // A replica that has copied the state has not seen its master close the slot.
       const Entry role = index_.find_last(node, {follow}, opening->event);
-      if (role == nullptr) continue;
-      const Entry closing = index_.find_last(role->peer, {end_import, end_migration}, end());
-      add(closing, Weight::essential);
-      if (closing && links_.contains(opening)) compare(opening, lack_close);
+      if (role)
+        add(index_.find_last(role->peer, {end_import, end_migration}, end()), Weight::essential);
     }
     add(last_of_any({refuse}), Weight::essential);
   }
@@ -91,6 +90,8 @@ class ChainSearch {
     if (!has_essential() && !(has_read && read->trigger == Trigger::replica))
       explain_unserved_value(server);
     if (has_read) explain_read(read);
+    const Entry elsewhere = last_of_any({keep_keys});  // in another database
+    if (has_trigger(elsewhere, {Trigger::stored_keys})) add(elsewhere, Weight::essential);
     if (!has_essential()) return explain_slot();
     if (write_->trigger == Trigger::command) add(write_, Weight::useful);
   }
@@ -146,7 +147,10 @@ class ChainSearch {
     const Entry role = index_.find_last(replica, {follow}, end());
     if (role == nullptr) return;
     add(keep_if_change(role), Weight::useful);
-    add(index_.find_last(role->peer, {crash, follow, new_id}, end()), Weight::essential);
+    const Entry change = index_.find_last(role->peer, {crash, follow, new_id}, end());
+    add(change, Weight::essential);
+    if (change && change->effect == follow)
+      compare(change, lack_demotion, Trigger::replica, replica);
     add(index_.find_last(replica, {restart}, end()), Weight::useful);
     const Entry denial = find_last_if(history_, [&](const RecordedReason& each) {
       return each.effect == deny_vote && each.peer == replica && !has_role(each.node, follow);
@@ -248,7 +252,8 @@ class ChainSearch {
       return add(index_.find_beside(entry, {promote}), weight);
     if (links_.contains(entry) && links_[entry].weight <= weight) return;
     links_[entry].weight = weight;
-    if (entry->trigger == Trigger::disk) return add(index_.find_beside(entry, {crash}), weight);
+    if (entry->trigger == Trigger::disk)
+      return add(index_.find_beside(entry, {crash, restart}), weight);
     if (entry->trigger == Trigger::stored_keys) {
       const Entry forgotten =
           index_.find_last(entry->node, {end_import, give_up_slot}, entry->event);
@@ -271,6 +276,8 @@ class ChainSearch {
         return add_facts_of_key(entry, weight);
       case follow:
         return add(index_.find_beside(entry, {give_up_slot}), weight);
+      case resume_writes:
+        return add(index_.find_beside(entry, {abort_job}), lower(weight));
       default:
         return;
     }
@@ -312,8 +319,11 @@ class ChainSearch {
     if (entry->trigger != Trigger::command) add(index_.find_beside(entry, {take_slot}), weight);
     const Entry replacement = find_replacement(entry->node, entry->event);
     if (entry->trigger == Trigger::import && replacement &&
-        index_.find_last(entry->node, {follow, detach}, entry->event) < replacement)
-      compare(entry, lack_demotion, {}, replacement->node);
+        index_.find_last(entry->node, {follow, detach}, entry->event) < replacement) {
+      const bool has_restarted = index_.find_last(entry->node, {restart}, entry->event) != nullptr;
+      compare(entry, lack_demotion, has_restarted ? Trigger::disk : Trigger::unknown,
+              replacement->node);
+    }
     if (entry->trigger != Trigger::collision) return;
     add_epoch_origin(entry->node, entry->rival_epoch, entry, weight);
     add_epoch_origin(entry->peer, entry->rival_epoch, entry, lower(weight));
@@ -334,7 +344,11 @@ class ChainSearch {
   }
 
   void add_facts_of_loss(Entry loss, Weight weight) {
-    if (loss->peer.empty()) return;
+    if (loss->peer.empty()) {
+      add(index_.find_beside(loss, {new_id}), weight);
+      return add_if_later(last_of_any({refuse}), loss,
+                          lower(weight));  // It may have ended a repair.
+    }
     const Entry peers_gain = index_.find_last(loss->peer, {take_slot}, loss->event);
     if (index_.is_down(loss->peer, loss->event)) {
       compare(loss, lack_claim, Trigger::permanent);
@@ -352,13 +366,15 @@ class ChainSearch {
     if (has_trigger(loss, {Trigger::setslot, Trigger::unknown})) {
       const Entry abort = index_.find_last(loss->peer, {end_import}, end());
       if (peers_gain) return;
-      add(abort, weight);
       const Entry replacement = find_replacement(loss->peer, end());
+      if (replacement == nullptr || abort < replacement) add(abort, weight);
       if (replacement == nullptr || index_.claims(replacement->node, replacement->event)) return;
       add(replacement, lower(weight));
       return compare(replacement, lack_slot);
     }
     add_facts_of_claim(loss, weight);
+    const Entry role = index_.find_last(loss->peer, {follow, promote, detach}, loss->event);
+    if (role && role->effect == follow) add(keep_if_change(role), Weight::detail);
     const Entry own_gain = keep_if_change(index_.find_last(loss->node, {take_slot}, loss->event));
     add_with_epoch(own_gain, weight);
     add_epoch_origin(loss->node, loss->rival_epoch, loss, own_gain ? weight : Weight::detail);
@@ -446,7 +462,13 @@ class ChainSearch {
       has_replica = true;
       explain_missing_failover(node);
     }
-    if (!has_replica) compare(fault, crash, Trigger::no_replica);
+    if (has_replica) return;
+    compare(fault, crash, Trigger::no_replica);
+    const Entry repair = find_last_if(history_, [&](const RecordedReason& each) {
+      return &each > fault && each.effect == take_slot && each.trigger == Trigger::command;
+    });
+    add(repair, Weight::useful);
+    if (repair) compare(repair, lack_slot, Trigger::command);
   }
 
   void add_promotion_without_slot(Entry promotion) {
@@ -533,6 +555,11 @@ class ChainSearch {
     if (change->effect == remove_key && change->trigger == Trigger::migrate) return;
     if (change->effect == store_key && change->value.empty()) return;
     if (!holds(change->node, change->event - 1) || holds(change->node, change->event)) return;
+    // That a binary's replica has followed its master in deleting a key shows only at its
+    // promotion.
+    const Entry promotion = index_.find_beside(change, {promote});
+    if (change->trigger == Trigger::unknown && promotion && !holds(promotion->peer, change->event))
+      return;
     const auto keeps_it = [&](const std::string& node) {
       return holds(node, change->event) && !find_replacement(node, change->event) &&
              !index_.is_down(node, change->event) &&
@@ -547,9 +574,13 @@ class ChainSearch {
     add(change, change->trigger == Trigger::sync ? Weight::useful : Weight::essential);
     const Entry loss = index_.find_beside(change, {give_up_slot});
     if (loss == nullptr) add_arrival(change->node, change->event - 1);
-    if (loss && !loss->peer.empty() && !index_.find_key(loss->peer, loss->event) &&
-        change->effect == remove_key)
+    if (loss == nullptr || loss->peer.empty() || change->effect != remove_key) return;
+    if (!index_.find_key(loss->peer, loss->event)) {
       compare(change, lack_key, Trigger::lost_slot, loss->peer);
+    } else if (write_->trigger == Trigger::command && !holds(loss->peer, loss->event)) {
+      compare(change, lack_key, Trigger::late, loss->peer);
+      add(index_.find_last(change->node, {resume_writes}, write_->event), Weight::essential);
+    }
   }
 
   // Adds the MIGRATE that has brought the key to a node.
@@ -590,6 +621,8 @@ class ChainSearch {
                    index_.find_last(master, {start_import}, event), Weight::essential);
     } else if (index_.is_migrating(master, event) && !index_.is_migrating(replica, event)) {
       if (!index_.claims(replica, event) || holds(replica, end())) return;
+      const Entry opening = index_.find_last(master, {start_migration}, event);
+      if (write_ < promotion && !holds(opening->peer, event)) return;  // An ASK would not help.
       add(promotion, Weight::essential);
       compare(promotion, lack_migration);
     }
@@ -616,7 +649,9 @@ class ChainSearch {
       if (index_.claims(node, end()) && has_role(server, follow)) continue;  // see explain_read()
       const Entry stored = index_.find_key(node, end());
       const Entry loss = index_.find_last(node, {give_up_slot}, end());
-      add(loss ? loss : index_.find_last(node, {end_import}, end()), Weight::essential);
+      add(loss, Weight::essential);
+      if (!loss && !index_.is_importing(node, end()))
+        add(index_.find_last(node, {end_import}, end()), Weight::essential);
       if (index_.is_down(node, end()))
         add(index_.find_last(node, {crash}, end()), Weight::essential);
       add(stored, loss ? Weight::useful : Weight::essential);
@@ -634,13 +669,31 @@ class ChainSearch {
   void explain_read(Entry read) {
     add(read, has_essential() ? Weight::useful : Weight::essential);
     if (holds(read->node, end())) return;
-    if (write_->effect == store_key) add_lack_of_key(read);
+    if (write_->effect == store_key) {
+      add_lack_of_key(read);
+    } else {
+      add_arrival(read->node, read->event);
+    }
+    // The writer may have taken the slot from a node that still serves it.
+    const Entry gain = index_.find_owner(write_->node, write_->event);
+    if (gain && gain->effect == take_slot && gain->former == read->node &&
+        gain > index_.find_owner(read->node, read->event)) {
+      add(gain, Weight::useful);
+      compare(read, lack_demotion, Trigger::claim, gain->node);
+    }
     const bool replies_nil =
         !index_.is_migrating(read->node, end()) && !index_.find_key(read->node, end());
     if (read->trigger != Trigger::replica) {
       const Entry closing = index_.find_last(read->node, {end_migration}, end());
-      if (replies_nil && links_.contains(closing))
-        compare(read, lack_migration, Trigger::missing_key);
+      const Link* const promotion =
+          find_or_null(links_, index_.find_last(read->node, {promote}, end()));
+      const bool has_lost_state =
+          links_.contains(closing) || (promotion && contains(promotion->comparisons, lack_migration,
+                                                             &protocol::Reason::effect));
+      const Entry ask = last_of_any({redirect});
+      if (read->trigger == Trigger::importing && has_trigger(ask, {Trigger::missing_key}))
+        add(ask, Weight::useful);
+      if (replies_nil && has_lost_state) compare(read, lack_migration, Trigger::missing_key);
       return;
     }
     const std::string& master = index_.find_last(read->node, {follow}, end())->peer;
@@ -695,10 +748,6 @@ Chain find_chain(const History& history, const properties::Violation& violation,
   explain_damage(search, violation, wrong_read, HistoryIndex(history, slot, {}).nodes());
   if (!search.has_essential()) search.add_last_changes(violation.nodes, has_slot);
   return search.make_chain();
-}
-
-std::string name_chain(const Chain& chain) {
-  return join({chain.kinds.begin(), chain.kinds.end()}, ", ");
 }
 
 }  // namespace slotlab::cause

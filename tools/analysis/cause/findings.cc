@@ -57,7 +57,8 @@ bool is_common_kind(std::string_view kind) {
       "take-slot take-slot/setslot take-slot/atomic give-up-slot give-up-slot/setslot end-import "
       "keep-epoch keep-epoch/greatest keep-epoch/election new-epoch/collision new-epoch/election "
       "new-epoch/takeover remove-key remove-key/lost-slot remove-key/stored-keys follow/last-slot "
-      "lack-key lack-key/command lack-key/lost-slot lack-claim lack-claim/dropped lack-claim/late");
+      "lack-key lack-key/command lack-key/lost-slot lack-key/late lack-claim lack-claim/dropped "
+      "lack-claim/late");
   return contains(kKinds, kind);
 }
 
@@ -75,6 +76,17 @@ bool is_same_chain(const Chain& chain, const FindingChain& finding) {
 }
 
 }  // namespace
+
+std::string name_chain(const Chain& chain) {
+  std::set<std::string> kinds;
+  for (const std::string& kind : chain.kinds) {
+    // It is the same rule whether the claim comes from the claimant or from a third node.
+    const bool is_outranked = kind == "give-up-slot/claim" || kind == "give-up-slot/update";
+    if (!is_common_kind(kind)) kinds.insert(is_outranked ? "give-up-slot/greater-epoch" : kind);
+  }
+  if (kinds.empty()) kinds = chain.kinds;
+  return join({kinds.begin(), kinds.end()}, ", ");
+}
 
 std::optional<int> identify_finding(const Chain& chain, const std::string& dialect) {
   const std::string release = protocol::strip_switches(dialect);

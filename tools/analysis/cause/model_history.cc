@@ -110,8 +110,7 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   };
   for (Chain::Sentence& sentence : chain.sentences) {
     for (protocol::Reason& reason : sentence.reasons) {
-      if (reason.effect == Effect::give_up_slot && std::ranges::any_of(reason.slots, is_anchor))
-        reason.slots.clear();
+      if (std::ranges::any_of(reason.slots, is_anchor)) reason.slots.clear();
     }
   }
   return chain;

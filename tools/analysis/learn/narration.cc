@@ -47,7 +47,8 @@ Rank rank_reason(const protocol::Reason& reason, bool shows_epochs) {
     case keep_owner:
       return is({Trigger::command, Trigger::setslot, Trigger::record}) ? Rank::outcome
                                                                        : Rank::routine;
-    case serve:
+    case serve:  // What a MIGRATE does has reasons of its own.
+      return reason.command == "MIGRATE" ? Rank::none : Rank::outcome;
     case redirect:
     case abort_job:
     case resume_writes:

@@ -22,7 +22,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::ptrdiff_t kMaxBannerLines = 4;
 constexpr const char* kDocumentedRisk = "documented risk";
 
 enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violation, goal, pass };
@@ -126,10 +125,7 @@ std::string join_headline_and_cause(const std::string& headline, const std::stri
                               comparison.effect,
                               cause.empty() ? "" : "The failure of both: " + cause});
   }
-  // The cause has a paragraph of its own, unless that makes the banner too long.
-  const std::string apart = join_answer_parts({headline, cause});
-  const bool fits = std::ranges::count(format_banner(red("FAIL"), apart), '\n') <= kMaxBannerLines;
-  return join_answer_parts({fits ? apart : headline + " " + cause, comparison.effect});
+  return join_answer_parts({headline, cause, comparison.effect});
 }
 
 std::string describe_shown_violation(const CheckTarget& target, const CheckResult& result,

@@ -15,11 +15,27 @@
 namespace slotlab::fuzz::server {
 namespace {
 
+// Removes the nodes that have never belonged to the checked cluster, and may own the same slots.
+cause::History remove_foreign_nodes(ServerContext& context, cause::History history) {
+  for (const scenario::NodeSpec& spec : context.scenario.nodes) {
+    const std::string& node = spec.name.value;
+    const auto has_left = [&](const cause::RecordedReason& each) {
+      return each.node == node &&
+             contains(std::array{Effect::forget, Effect::new_id, Effect::crash}, each.effect);
+    };
+    if (spec.joined || std::ranges::any_of(history, has_left)) continue;
+    if (cluster::is_member(node, context.monitor.take_members(/*key_slots=*/{}))) continue;
+    std::erase_if(history, [&](const auto& each) { return each.node == node; });
+  }
+  return history;
+}
+
 // Returns the chain of a violation, and the words that introduce it. An assertion can test
 // anything, so its chain is that of any damage that the run has had by then, which is stated as a
 // fact.
-std::pair<cause::Chain, std::string> find_server_chain(Timeline& timeline,
+std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
                                                        const properties::Violation& violation) {
+  Timeline& timeline = context.timeline;
   const bool is_assertion = violation.kind == properties::Violation::Kind::failed_assertion;
   if (const auto damage = is_assertion ? timeline.find_damage() : std::nullopt) {
     const properties::Violation& found = damage->violation;
@@ -29,12 +45,14 @@ std::pair<cause::Chain, std::string> find_server_chain(Timeline& timeline,
                                                : "no running owner has the key " + found.key;
     if (!chain.kinds.empty()) return {chain, "In this run, " + fact + ". "};
   }
-  const cause::Chain chain = cause::find_chain(timeline.make_history(violation), violation);
+  cause::History history = timeline.make_history(violation);
+  if (violation.slots) history = remove_foreign_nodes(context, std::move(history));
+  const cause::Chain chain = cause::find_chain(history, violation);
   return {chain, chain.kinds.empty() && !chain.sentences.empty() ? "The last changes: " : ""};
 }
 
 Cause find_server_cause(ServerContext& context, const properties::Violation& violation) {
-  const auto [chain, introduction] = find_server_chain(context.timeline, violation);
+  const auto [chain, introduction] = find_server_chain(context, violation);
   std::vector<std::string> sentences;
   for (const auto& sentence : chain.sentences)
     append_if_absent(sentences, describe_reasons(sentence.reasons));
@@ -60,6 +78,7 @@ void explain_violations(ServerContext& context) {
   context.update_timeline();
   Timeline& timeline = context.timeline;
   for (RunViolation& violation : context.outcome.violations) {
+    if (!violation.key.empty()) timeline.record_other_databases(violation.key);
     violation.cause = find_server_cause(context, violation);
     if (violation.kind != RunViolation::Kind::lost_element) continue;
     const std::string& element = violation.values[0];  // a workload's write, which no event shows

@@ -31,6 +31,18 @@ std::uint64_t read_logged_number(std::string_view line, std::string_view prefix)
       .value_or(0);
 }
 
+// Returns the numbers of the databases other than 0 in which the node has keys.
+std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node) {
+  const std::optional<protocol::Reply> reply = cluster.query(node, {"INFO", "keyspace"});
+  if (!reply) return {};
+  std::vector<std::string> databases;
+  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
+    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
+    databases.emplace_back(line.substr(2, line.find(':') - 2));
+  }
+  return databases;
+}
+
 }  // namespace
 
 std::string describe_change(const Change& change) {
@@ -137,8 +149,11 @@ cause::History Timeline::make_history(const properties::Violation& violation) co
 bool Timeline::has_lost(const std::string& key) const {
   const protocol::Slot slot = protocol::key_slot(key);
   const auto serves_key = [&](const Node* node) {
-    const bool is_importing = contains_slot(node->view->myself().importing, slot);
-    return node->keys.contains(key) && (is_claimed(node->view, slot) || is_importing);
+    const protocol::NodeLine& self = node->view->myself();
+    if (!is_claimed(node->view, slot) && !(self.master && contains_slot(self.importing, slot)))
+      return false;
+    const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node->name, {key});
+    return !stored || stored->contains(key);
   };
   const auto is_deletion = [&](const Change& change) {
     return change.effect == Effect::remove_key && change.trigger == Trigger::command &&
@@ -166,12 +181,13 @@ std::optional<RecordedDamage> Timeline::find_damage() {
     std::erase_if(damage.history, [&](const auto& each) { return each.event > 2 * change.event; });
     return damage;
   }
-  ++event_;
-  for (const Node* node : list_running()) {
-    if (node->view->myself().master) observe_keys(get_node(node->name), protocol::kEverySlot);
-  }
   const std::string* const key = find_first_if(keys_, [&](auto& each) { return has_lost(each); });
   if (key == nullptr) return {};
+  const protocol::Slot slot = protocol::key_slot(*key);
+  ++event_;
+  for (const Node* node : list_running()) {  // A master may have deleted its copy unnoticed.
+    if (node->view->myself().master) observe_keys(get_node(node->name), {{slot, slot}});
+  }
   const properties::Violation loss{.property = properties::kNoKeyLoss, .key = *key};
   return RecordedDamage{loss, make_history(loss)};
 }
@@ -284,6 +300,23 @@ void Timeline::record_write(const std::string& name, const std::string& key,
   writes_[{key, element}] = {name, now(), changes_.size()};
 }
 
+void Timeline::record_other_databases(const std::string& key) {
+  ++event_;
+  for (const Node& node : nodes_) {
+    if (!node.view || !node.view->myself().master) continue;
+    for (const std::string& database : list_other_databases(cluster_, node.name)) {
+      cluster_.query(node.name, {"SELECT", database});
+      const auto value = cluster_.query(node.name, {"GET", key});
+      cluster_.query(node.name, {"SELECT", "0"});
+      if (!value || value->type != protocol::Reply::Type::bulk) continue;
+      add(node, {.effect = Effect::keep_keys,
+                 .trigger = Trigger::stored_keys,
+                 .keys = {key},
+                 .message = database});
+    }
+  }
+}
+
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   Node& node = get_node(name);
   ++event_;
@@ -375,9 +408,15 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     server.failover.record_request_timeout();
     add_line(Effect::abort_failover);
   } else if (has("Currently unable to failover: Disconnected")) {
-    add(node, {.effect = Effect::skip_election, .message = "its data is too old"});
+    add(node,
+        {.effect = Effect::skip_election,
+         .message =
+             "it has been disconnected for longer than cluster-replica-validity-factor allows"});
   } else if (has("Starting a failover election")) {
     server.failover.record_election_start();
+    // Its keys are read now, so that a deletion at its promotion shows.
+    observe_keys(node, protocol::kEverySlot, {.trigger = Trigger::replication});
+    ++event_;
     add(node, {.effect = Effect::request_votes,
                .peer = node.view ? find_name(node.view->myself().master_id) : "",
                .message = std::string(line)});

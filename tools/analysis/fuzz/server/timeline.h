@@ -72,6 +72,8 @@ class Timeline {
   const AcknowledgedWrite* find_write(
       const properties::Violation& violation) const;  // the lost one
 
+  void record_other_databases(const std::string& key);  // those in which a master has the key
+
   // Returns the changes, between the first and the last state of the slot that is damaged. The
   // files are only sampled, so a change that is undone at once can be missing.
   cause::History make_history(const properties::Violation& violation) const;

@@ -448,6 +448,14 @@ bool is_same_dialect(std::string_view a, std::string_view b) {
   return first && second && find_family_name(*first) == find_family_name(*second);
 }
 
+std::string find_stand_in(std::string_view name) {
+  const ParsedName parsed = parse_name(name);
+  if (parsed.row == nullptr) return {};
+  const std::string modelled(parsed.row->modelled);
+  if ((modelled + ".").starts_with(std::string(parsed.number) + ".")) return {};
+  return (parsed.product == "redis-" ? "Redis " : "Valkey ") + modelled;
+}
+
 std::string describe_approximation(std::string_view name) {
   const ParsedName parsed = parse_name(name);
   if (parsed.row == nullptr) return {};
@@ -460,7 +468,7 @@ std::string describe_approximation(std::string_view name) {
   if (next != std::end(kVersions) && next->family.empty() && next->name.starts_with(given + ".")) {
     caveat = std::string(next->name) + " behaves differently";
   }
-  if (caveat.empty() && (modelled + ".").starts_with(number + ".")) return {};
+  if (caveat.empty() && find_stand_in(name).empty()) return {};
   if (number == modelled) return given + " " + caveat;
   return given + " modelled as " + (parsed.product == "redis-" ? "Redis " : "Valkey ") + modelled +
          (caveat.empty() ? "" : " (" + caveat + ")");

@@ -81,8 +81,11 @@ inline constexpr const char* kHandoverDialect = "handover";
 std::optional<Dialect> find_dialect(std::string_view name);
 std::string strip_switches(std::string_view name);  // "redis-7.0" for "redis-7.0-bump-on-import"
 bool is_same_dialect(std::string_view a, std::string_view b);  // compares canonical names
+// Returns the release whose rules stand in for a version that the model does not have, such as
+// "Redis 8.8.0" for "redis-8.12"; otherwise an empty string.
+std::string find_stand_in(std::string_view name);
 // Returns a short clause if the model only approximates the named version, such as
-// "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.
+// "redis-8.12 modelled as Redis 8.8.0"; otherwise an empty string.
 std::string describe_approximation(std::string_view name);
 // Returns the RDB version of a release of "redis" or "valkey". `release` is 100 * major + minor.
 // SOURCE: RDB_VERSION in src/rdb.h, and the files that Redis 6.2 to 8.8 and Valkey 9 write.

@@ -95,3 +95,28 @@ def test_unlisted_dialect(slotlab, write_file, dialect, expected, status, messag
 def test_unlisted_release_may_lack_the_violation(slotlab):
     args = ("check", "tests/data/ownership/no-broadcast.yaml", "--dialect", "redis-6.2", "--quiet")
     slotlab.expect(0, "(unlike in redis-6.0)", *args)
+
+
+@pytest.mark.parametrize(
+    "dialect, stand_in",
+    [("redis-8.12", "Redis 8.8.0"), ("valkey-9.2", "Valkey 9.1.0"), ("redis-8.8", None)],
+)
+def test_failure_names_the_release_that_stands_in(slotlab, write_file, dialect, stand_in):
+    """A gives the slot to a node that never takes it, so every release fails without a fault."""
+    path = write_file("""
+title: Only the source is involved
+cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}}
+operator:
+  steps:
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+""")
+    for command, dialects in [
+        ("check", dialect),
+        ("check", f"{dialect},redis-8"),
+        ("crash-points", dialect),
+    ]:
+        text = slotlab.output(command, path, "--delays", 0, "--dialect", dialects, status=1)
+        answer = " ".join(text.split("\n\n")[0].split())
+        assert answer.startswith("FAIL")
+        assert re.findall(r"modelled as (\w+ [\d.]*\d)", answer) == [stand_in] * bool(stand_in)

@@ -261,6 +261,11 @@ std::string describe_modified_rules(const CheckTarget& target) {
   return join_answer_parts(list_modified_rules(target.dialect, target.scenario->rules));
 }
 
+std::string format_stand_in(const std::string& dialect) {
+  const std::string release = protocol::find_stand_in(dialect);
+  return release.empty() ? release : " modelled as " + release;
+}
+
 std::string format_dialect(const std::string& dialect) {
   std::string text = protocol::strip_switches(dialect);
   if (text == protocol::kHandoverDialect) {
@@ -271,6 +276,7 @@ std::string format_dialect(const std::string& dialect) {
   if (!is_known || dash == std::string::npos) return dialect;
   text[0] = static_cast<char>(text[0] - 'a' + 'A');
   text[dash] = ' ';
+  text += format_stand_in(dialect);
   return list_modified_rules(dialect).empty() ? text : "modified " + text;
 }
 

@@ -43,7 +43,10 @@ std::string format_banner(const std::string& word, const std::string& text);
 
 // Returns a line for each rule in which the checked server differs from its release.
 std::string describe_modified_rules(const CheckTarget& target);
+// Returns " modelled as Redis 8.8.0" for "redis-8.12", and "" for a release that the model has.
+std::string format_stand_in(const std::string& dialect);
 // Returns "Redis 7.0" for "redis-7.0", and "modified Redis 7.0" if a rule is added or removed.
+// Includes the stand-in, because a report with a failure lists no assumptions.
 std::string format_dialect(const std::string& dialect);
 
 // Explains in a sentence which runs a delay-bounded search with this bound explores.

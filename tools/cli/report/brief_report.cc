@@ -72,7 +72,8 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
     if (!each.frequency.empty()) text += "; " + each.frequency;
-    lines.push_back({colour_answer(brief, answer_name(brief.answer)), each.dialect, text});
+    lines.push_back({colour_answer(brief, answer_name(brief.answer)),
+                     each.dialect + format_stand_in(each.dialect), text});
   }
   const std::size_t worst = find_worst_answer(answers);
   const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);

@@ -18,16 +18,32 @@ theme:
       scheme: slate
       toggle: {icon: material/weather-sunny, name: Switch to light mode}
 
-# pages.py expands each directory to the pages in it.
 nav:
   - Home: index.md
-  - Tutorial: tutorial
-  - How-to guides: howto
-  - Reference: reference
-  - Internals: internals
+  - Tutorial: tutorial/README.md
+  - Guides:
+      - howto/explore-a-failure.md
+      - howto/own-procedure.md
+      - howto/test-a-server-build.md
+      - howto/test-a-tool.md
+      - howto/clients/README.md
+      - howto/migrate-under-failover.md
   - Findings: findings.md
-  - Further failures: campaign.md
   - Handover: handover.md
+  - Reference:
+      - reference/cli.md
+      - reference/scenario-format.md
+      - reference/results.md
+      - reference/limits.md
+      - reference/protocol.md
+      - reference/formats.md
+      - reference/api.md
+      - reference/glossary.md
+  - Internals:
+      - internals/architecture.md
+      - internals/search.md
+      - internals/conformance.md
+      - internals/decisions.md
 
 plugins: [search]
 hooks: [docs/mkdocs/pages.py, docs/mkdocs/learn.py]

@@ -1,4 +1,4 @@
-# Runs at install time. Installs the engine's entry points (docs/howto/own-model.md) and the headers
+# Runs at install time. Installs the engine's entry points (docs/reference/api.md) and the headers
 # that they include, from SLOTLAB_SOURCE_DIR to SLOTLAB_INCLUDES.
 cmake_policy(VERSION 3.25)
 set(pending sim/explorer.h sim/search/model_space.h sim/statespace/system_space.h sim/drive/timed.h)

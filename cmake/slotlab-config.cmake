@@ -1,5 +1,5 @@
 # The CMake package. Its public targets are slotlab::slotlab (docs/reference/api.md) and
-# slotlab::sim (docs/howto/own-model.md). The other targets are internal and have no headers.
+# slotlab::sim (docs/reference/api.md). The other targets are internal and have no headers.
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(Boost 1.81)

@@ -1,7 +1,7 @@
 """MkDocs hook that lets the same Markdown work on GitHub and on the site.
 
-It derives the navigation from the directories, uses GitHub's heading anchors, and publishes the
-files and directories of the repository that pages link to under source/.
+It uses GitHub's heading anchors, and publishes the files and directories of the repository that
+pages link to under source/.
 """
 
 import pathlib
@@ -20,24 +20,11 @@ uris = {}  # path in the repository -> its source URI in MkDocs
 origins = {}  # source URI of a page -> the directory that its links are relative to
 
 
-def list_pages(path):
-    if not path.is_dir():
-        return path.relative_to(DOCS).as_posix()
-    pages = sorted(path.glob("*.md"), key=lambda page: (page.stem not in ("README", "index"), page))
-    sections = sorted({page.parent for page in path.glob("*/*.md")})
-    return [list_pages(page) for page in pages] + [
-        {section.name.capitalize(): list_pages(section)} for section in sections
-    ]
-
-
 def slugify(heading, separator):
     return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", separator)
 
 
 def on_config(config):
-    config["nav"] = [
-        {title: list_pages(DOCS / path) for title, path in entry.items()} for entry in config["nav"]
-    ]
     config["mdx_configs"]["toc"]["slugify"] = slugify
 
 
@@ -88,4 +75,4 @@ def on_page_markdown(markdown, page, **_):
 
     page.title = page.title.replace("`", "")
     markdown = markdown.replace("<details>", '<details markdown="1">')
-    return RELATIVE_LINK.sub(rewrite, markdown.replace("$ build/release/slotlab", "$ slotlab"))
+    return RELATIVE_LINK.sub(rewrite, markdown)

@@ -64,8 +64,7 @@ def test_links_resolve_and_resources_are_local():
 def test_navigation_lists_every_page(browser, site):
     browser.get(site)
     tabs = [tab.text for tab in browser.find_all(".md-tabs__link")]
-    sections = ["Home", "Tutorial", "How-to guides", "Reference", "Internals"]
-    assert tabs == [*sections, "Findings", "Further failures", "Handover"]
+    assert tabs == ["Home", "Tutorial", "Guides", "Findings", "Handover", "Reference", "Internals"]
     links = browser.find_all(".md-nav--primary a[href$='.html'].md-nav__link")
     assert len(links) == len(list(ROOT.glob("docs/**/*.md")))
 
@@ -75,10 +74,10 @@ def test_search_finds_a_reference_page(browser, site):
     browser.click("input[name=query]")
     browser.wait_for_text(".md-search-result__meta", "Type to start searching")
     browser.find("input[name=query]").send_keys("Mermaid")
-    result = ".md-search-result__link[href*='reference/learn.html']"
+    result = ".md-search-result__link[href*='reference/cli.html']"
     browser.wait(lambda: browser.find(result).is_displayed())
     browser.find(result).click()
-    browser.wait_for_text(".md-content h1", "learn, step and show")
+    browser.wait_for_text(".md-content h1", "Commands")
 
 
 def test_the_tutorial_and_the_findings_lead_to_the_page(browser, site):

@@ -96,7 +96,7 @@ def test_consumer_finds_the_package(tmp_path, build_dir):
     )
     call("cmake", "--build", tmp_path / "build")
     check_api_example(tmp_path, tmp_path / "build/migration_test")
-    page = (ROOT / "docs/howto/own-model.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/api.md").read_text(encoding="utf-8")
     shown = re.search(r"^```text\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[1]
     assert call(tmp_path / "build/lost_update") == shown
 

@@ -19,7 +19,7 @@ DATA = ("tests/data/", "scenarios/suite/", "scenarios/transcripts/")
 PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
-MAX_PAGES = 35
+MAX_PAGES = 24  # 25 with the README
 MAX_FUNCTION_LINES = 70
 
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")

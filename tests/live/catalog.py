@@ -199,8 +199,10 @@ def format_evidence(finding):
     links = ",\n".join(f"[{label}](../{path})" for label, path in files.items() if path)
     servers = "--server $SERVER" + " --server old=$OLD_SERVER" * finding.is_mixed
     return (
-        format_table(list_columns(), [list_cells(finding)])
+        "**Command.** In a checkout of Slotlab, with `SERVER` set to the path of the binary:\n"
         + f"\n```sh\nslotlab check {files['trigger']} \\\n  {servers} --runs {finding.runs}\n```\n"
+        + "\n"
+        + format_table(list_columns(), [list_cells(finding)])
         + f"\nFiles: {links}.\n"
     )
 

@@ -233,7 +233,7 @@ script:
         slotlab.expect(1, "'DBSIZE: is 1', but D replied 0", *args)
 
 
-# The scripts of docs/campaign.md: the symptom, and a replacement that yields a control.
+# The scripts of the rarer failures: the symptom, and a replacement that yields a control.
 CAMPAIGN = {
     "address-reuse-merges-clusters": ("no command joined", "address: B1", "address: new"),
     "foreign-epoch": (catalog.LOST_SLOT, "address: A}", "address: new}"),

@@ -1,6 +1,6 @@
 """Confirms on a binary that each precondition of the ownership property is needed.
 
-tests/data/ownership has a counterexample for each; see docs/internals/property-tests.md.
+tests/data/ownership has a counterexample for each; see docs/internals/conformance.md.
 """
 
 import pytest

@@ -7,6 +7,6 @@ find_package(GTest REQUIRED)
 add_executable(migration_test migration_test.cc)
 target_link_libraries(migration_test PRIVATE slotlab::slotlab GTest::gtest_main)
 
-# The model of docs/howto/own-model.md needs only the engine.
+# The model of docs/reference/api.md needs only the engine.
 add_executable(lost_update lost_update.cc)
 target_link_libraries(lost_update PRIVATE slotlab::sim)

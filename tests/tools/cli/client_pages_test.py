@@ -12,18 +12,14 @@ from harness import ROOT
 PAGES = ROOT / "docs/howto/clients"
 
 
-def run_example(slotlab, library, language, *interpreter):
-    page = (PAGES / "README.md").read_text(encoding="utf-8")
-    text = page.split(f"\n## {library}\n")[1].split("\n## ")[0]
-    (code,) = re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
-    code = code.replace("./slotlab-serve.cjs", str(PAGES / "slotlab-serve.cjs"))
+def run_example(slotlab, *command):
     environment = os.environ | {
         "SLOTLAB": slotlab.path,
         "PYTHONPATH": str(PAGES),
         "PYTHONDONTWRITEBYTECODE": "1",
     }
     result = subprocess.run(
-        [*interpreter, code],
+        command,
         cwd=ROOT,
         env=environment,
         text=True,
@@ -35,12 +31,14 @@ def run_example(slotlab, library, language, *interpreter):
 
 
 def test_redis_py(slotlab):
-    run_example(slotlab, "redis-py", "python", sys.executable, "-c")
+    page = (PAGES / "README.md").read_text(encoding="utf-8")
+    (code,) = re.findall(r"^```python\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
+    run_example(slotlab, sys.executable, "-c", code)
 
 
 @pytest.mark.parametrize("library", ["ioredis", "node-redis", "valkey-glide"])
 def test_node_client(slotlab, library):
-    run_example(slotlab, library, "js", "node", "-e")
+    run_example(slotlab, "node", PAGES / f"{library}-example.cjs")
 
 
 def test_node_helper_works_without_a_client_library(slotlab):

@@ -1,74 +1,107 @@
-"""Checks the documentation against the program.
+"""Checks the documentation against the program. Select a page with -k, such as `-k reference/cli`.
 
-Runs each ```console block that invokes build/release/slotlab and compares the output, with times,
-rates and memory masked. A line "..." matches any number of lines. --accept updates the outputs that
-differ and contain no "...". Select a page with -k, for example `-k reference/cli`.
+The commands of a page run in order, in one directory. A ```yaml block that starts with `# NAME`
+is a file in it. In a ```console block, the output is compared, with times, rates and memory
+masked; a line "..." matches any number of lines. Any other command must reach a verdict.
 
-Also checks inline commands, scenario snippets and the completeness of the reference pages.
+--accept updates those outputs, and the tables that are generated from --help and from the schema.
 """
 
+import dataclasses
+import difflib
 import json
+import os
 import re
-import shlex
 import subprocess
 
 import pytest
 
+from catalog import format_table, replace_block
 from harness import ROOT, make_workspace, mask_text
 
-PROMPT = "$ build/release/slotlab "
+# These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
+NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
+# The whole table takes minutes.
+SHORTER = {"slotlab crash-points": "slotlab crash-points --delays 0 --no-frequency"}
 
 
 def list_documents():
     return [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 
 
-class Example:
-    """A command in a document, with the output that the document shows for it."""
+def find_code_blocks(document, language):
+    """Returns the contents of the code blocks in the given language."""
+    text = document.read_text(encoding="utf-8")
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", text)
 
-    def __init__(self, document, line, command):
-        self.document, self.line, self.command = document, line, command
-        self.output = []
+
+@dataclasses.dataclass
+class Example:
+    """A command in a ```console block. `start` is the index of the first line of its output."""
+
+    command: str
+    start: int
+    output: list = dataclasses.field(default_factory=list)
 
 
 def find_examples(document):
-    """Returns the examples in a document, grouped by code block."""
-    blocks, block = [], None
+    examples, is_console = [], False
     for number, line in enumerate(document.read_text(encoding="utf-8").splitlines(), 1):
-        if line == "```console":
-            block = []
-        elif line == "```" and block is not None:
-            blocks.append(block)
-            block = None
-        elif block is not None and line.startswith("$ "):
-            block.append(Example(document, number, line))
-        elif block:
-            block[-1].output.append(line)
-    return [b for b in blocks if any(example.command.startswith(PROMPT) for example in b)]
+        if line.startswith("```"):
+            is_console = line == "```console"
+        elif is_console and line.startswith("$ "):
+            examples.append(Example(line[2:], number))
+        elif is_console and examples[-1].command.endswith("\\"):
+            examples[-1] = Example(examples[-1].command[:-1] + line, number)
+        elif is_console:
+            examples[-1].output.append(line)
+    return examples
 
 
-def find_code_blocks(document, language):
-    """Returns the contents of the code blocks in the given language."""
-    return re.findall(
-        rf"^```{language}\n(.*?)^```$",
-        document.read_text(encoding="utf-8"),
-        re.DOTALL | re.MULTILINE,
-    )
+def find_other_commands(document):
+    """Returns the Slotlab commands in ```sh blocks and in the text."""
+    text = document.read_text(encoding="utf-8").replace("\\\n", " ")
+    commands = []
+    for language, block, inline in re.findall(r"(?ms)^```(\w*)\n(.*?)^```$|`([^`]+)`", text):
+        lines = block.splitlines() if language == "sh" else [" ".join(inline.split())]
+        commands += [line.strip() for line in lines if line.strip().startswith("slotlab ")]
+    return [command for command in dict.fromkeys(commands) if not NOT_RUN.search(command)]
 
 
-def run_example(slotlab, example, directory):
-    """Runs an example and returns its output lines."""
-    command = example.command[2:].replace("build/release/slotlab", shlex.quote(slotlab.path))
-    result = subprocess.run(
+def select_backend(command):
+    """The pages show Redis 7.0.15 and its redis-cli, so commands that use them are live tests."""
+    return "on_server" if re.search("redis-(server|cli)", command) else "on_model"
+
+
+def for_each_page(find_commands):
+    cases = [
+        pytest.param(path, backend, id=f"{path.relative_to(ROOT)}-{backend}")
+        for path in list_documents()
+        for backend in sorted(set(map(select_backend, find_commands(path))))
+    ]
+    return pytest.mark.parametrize("document, backend", cases)
+
+
+@pytest.fixture
+def start_shell(slotlab, tmp_path, document):
+    """Starts a command in the directory of the page, with the program on PATH and no browser."""
+    directory = make_workspace(tmp_path)
+    for block in find_code_blocks(document, "yaml"):
+        if name := re.match(r"# ([\w.-]+)\n", block):
+            (directory / name[1]).write_text(block, encoding="utf-8")
+    (directory / "bin").mkdir()
+    (directory / "bin/slotlab").symlink_to(slotlab.path)
+    (directory / "bin/xdg-open").symlink_to("/bin/true")
+    path = f"{directory / 'bin'}{os.pathsep}{os.environ['PATH']}"
+    return lambda command: subprocess.Popen(
         ["bash", "-c", command],
         cwd=directory,
+        env=os.environ | {"PATH": path, "TMPDIR": str(directory)},
         text=True,
-        timeout=600,
-        check=False,
+        stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
     )
-    return result.stdout.rstrip("\n").split("\n") if result.stdout else []
 
 
 def matches(example, actual):
@@ -80,67 +113,89 @@ def matches(example, actual):
     return re.fullmatch(pattern, "".join(mask_text(l.rstrip()) + "\n" for l in actual)) is not None
 
 
+def update_output(example, actual):
+    """Returns the actual lines, except where the example has "..." in their place."""
+    lines = []
+    matcher = difflib.SequenceMatcher(None, example, actual, autojunk=False)
+    for _, start, end, actual_start, actual_end in matcher.get_opcodes():
+        is_omitted = "..." in example[start:end]
+        lines += example[start:end] if is_omitted else actual[actual_start:actual_end]
+    return lines
+
+
 def test_output_matching():
     assert matches(["took 1.5 s"], ["took 0.003 s"])
     assert matches(["took 1.5 s"], ["took 2 min 1 s"])
     assert matches(["a", "...", "z"], ["a", "b", "c", "z"])
     assert not matches(["309 states"], ["310 states"])
     assert not matches(["a"], ["a", "b"])
+    assert update_output(["a", "b", "c", "...", "z"], list("axycdez")) == [*"axyc", "...", "z"]
 
 
-def find_blocks(document, backend):
-    """The output of the examples on a server is that of Redis 7.0.15, so they are live tests."""
-    return [
-        block
-        for block in find_examples(document)
-        if any("--server" in example.command for example in block) == (backend == "on_server")
-    ]
-
-
-@pytest.mark.parametrize(
-    "document, backend",
-    [
-        pytest.param(path, backend, id=f"{path.relative_to(ROOT)}-{backend}")
-        for path in list_documents()
-        for backend in ("on_model", "on_server")
-        if find_blocks(path, backend)
-    ],
-)
-def test_example_output(slotlab, tmp_path_factory, pytestconfig, document, backend):
+@for_each_page(lambda path: [example.command for example in find_examples(path)])
+def test_example_output(start_shell, pytestconfig, document, backend):
     mismatches = []
-    for block in find_blocks(document, backend):
-        directory = make_workspace(tmp_path_factory.mktemp("example"))
-        for example in block:
-            actual = run_example(slotlab, example, directory)
+    for example in find_examples(document):
+        if select_backend(example.command) == backend:
+            output = start_shell(example.command).communicate(timeout=600)[0]
+            actual = [line.rstrip() for line in output.rstrip("\n").splitlines()]
             if not matches(example.output, actual):
                 mismatches.append((example, actual))
     failures = []
     for example, actual in reversed(mismatches):  # updates must not shift later line numbers
-        if pytestconfig.getoption("accept") and "..." not in map(str.strip, example.output):
+        updated = update_output(example.output, actual)
+        if pytestconfig.getoption("accept") and matches(updated, actual):
             lines = document.read_text(encoding="utf-8").splitlines()
-            lines[example.line : example.line + len(example.output)] = map(str.rstrip, actual)
+            lines[example.start : example.start + len(example.output)] = updated
             document.write_text("\n".join(lines) + "\n", encoding="utf-8")
         else:
-            failures += [f"{document}:{example.line}: {example.command}"]
+            failures += [f"{document}:{example.start}: {example.command}"]
             failures += ["expected:", *example.output, "actual:", *actual]
     assert not failures, "\n".join(failures)
 
 
-def test_examples_are_found():
-    assert sum(len(block) for path in list_documents() for block in find_examples(path)) >= 3
+@for_each_page(find_other_commands)
+def test_other_commands(start_shell, document, backend):
+    for command in find_other_commands(document):
+        if select_backend(command) != backend:
+            continue
+        # A fixed port may be in use, and `serve` ends only at the end of a pipe.
+        adapted = re.sub(r" --port \d+| <.*", "", SHORTER.get(command, command))
+        process = start_shell(f"exec {adapted}")
+        if command.startswith("slotlab learn"):
+            assert "http://127.0.0.1" in process.stdout.readline(), command
+            process.terminate()
+        output = process.communicate(timeout=600)[0]
+        assert process.returncode in (0, 1), f"{command}\n{output}"
+
+
+def test_commands_are_found():
+    assert sum(len(find_examples(path)) for path in list_documents()) >= 20
+    assert sum(len(find_other_commands(path)) for path in list_documents()) >= 30
+
+
+def remove_generated_blocks(text):
+    return re.sub(r"(?s)<!-- begin .*?<!-- end -->", "", text)
+
+
+def test_documents_stay_short():
+    """tests/lint/lint.py limits the number of pages."""
+    pages = [*list_documents(), ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
+    texts = [page.read_text(encoding="utf-8") for page in pages]
+    assert len(texts[0].splitlines()) <= 120
+    assert sum(len(remove_generated_blocks(text).split()) for text in texts) <= 40000
+    for row in re.findall(r"(?m)^\|.*", "\n".join(texts)):
+        for cell in row.split(" | "):
+            assert len(re.findall(r"[.?] +[A-Z`\[]", cell)) < 2, f"three sentences: {cell}"
 
 
 def test_every_manual_statement_names_a_test():
-    page = (ROOT / "docs/internals/conformance.md").read_text(encoding="utf-8")
-    rows = [
-        l
-        for l in page.split("\n## The SETSLOT documentation\n")[1].splitlines()
-        if l.startswith("| ") and not l.startswith(("| Statement", "|---"))
-    ]
-    assert len(rows) >= 38
-    for row in rows:
-        paths = re.findall(r"`([^`]*/[^`]*)`", row.split(" | ")[1])
-        assert paths, row
+    text = (ROOT / "tests/data/setslot-statements.txt").read_text(encoding="utf-8")
+    statements = text.split("\n\n")[1:]
+    assert len(statements) >= 38
+    for statement in statements:
+        paths = [line.strip() for line in statement.splitlines()[1:]]
+        assert paths, statement
         for path in paths:
             assert (ROOT / path).is_file(), path
             assert path.startswith(("tests/", "scenarios/")), path
@@ -159,7 +214,7 @@ def test_inline_commands_and_options_exist(slotlab):
             flags=re.DOTALL | re.MULTILINE,
         ).replace("\\\n", " ")
         # Matches in backticks, at the start of a line, or after the program's directory.
-        pattern = r"(?:`|^|release/)slotlab ([a-z][a-z-]*)\b([^`\n|;]*)"
+        pattern = r"(?:`|^|^\$ |release/)slotlab ([a-z][a-z-]*)\b([^`\n|;]*)"
         for command, rest in re.findall(pattern, text, re.MULTILINE):
             count += 1
             assert command in known, page
@@ -183,16 +238,90 @@ def test_dev_commands_and_presets_exist():
             assert name in names, page.name
 
 
-def test_every_command_is_documented(slotlab):
-    page = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
+def update_page(pytestconfig, name, blocks):
+    """Requires that the generated blocks of a page are up to date."""
+    page = ROOT / name
+    text = page.read_text(encoding="utf-8")
+    for block, table in blocks.items():
+        text = replace_block(text, block, table)
+    if pytestconfig.getoption("accept"):
+        page.write_text(text, encoding="utf-8")
+    assert page.read_text(encoding="utf-8") == text, "rerun with --accept"
+
+
+def format_code(text):
+    return "`" + text.replace("|", "or") + "`"
+
+
+def format_options(help_text):
+    """Returns a table of the arguments and options in the help of a command."""
+    rows = []
+    for entry in re.findall(r"(?m)^  \S.*(?:\n {23}.*)*", help_text.split("\nExamples:")[0]):
+        name, text = entry[:23].strip(), " ".join(entry[23:].split())
+        assert entry[22] == " ", entry  # The descriptions start in one column.
+        code = r"(?<!\w)'([^']+)'|(\{\S*\})"
+        text = re.sub(code, lambda match: format_code(match[1] or match[2]), text)
+        if name != "-h,--help":
+            rows.append([format_code(name.replace(",", ", ")), text])
+    return format_table(["Option", "Description"], rows)
+
+
+def test_reference_of_the_commands(slotlab, pytestconfig):
+    helps = {name: slotlab.output(name, "--help") for name in slotlab.list_commands()}
+    blocks = {f"options {name}": format_options(text) for name, text in helps.items()}
+    rows = [[f"[`{name}`](#{name})", text.splitlines()[0]] for name, text in helps.items()]
+    blocks["commands"] = format_table(["Command", "Purpose"], rows)
+    with slotlab.serve("serve/three-nodes") as cluster:
+        lines = [line.split(": ", 1) for line in cluster.help()["help"].splitlines()]
+    rows = [[format_code(syntax), effect] for syntax, effect in lines]
+    blocks["control-commands"] = format_table(["Command", "Effect"], rows)
+    update_page(pytestconfig, "docs/reference/cli.md", blocks)
     manual = (ROOT / "tools/cli/man/slotlab.1.in").read_text(encoding="utf-8")
-    for command in slotlab.list_commands():
-        assert re.search(rf"(?m)^\| \[`{command} ?[^`]*`", page)
-        assert re.search(rf"(?m)^\.SS {command}$", manual)
+    assert set(re.findall(r"(?m)^\.SS (\S+)$", manual)) >= set(helps)
 
 
-def test_documented_exit_statuses(slotlab, tmp_path):
-    page = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
+def find_maps(schema):
+    """Returns the keys of each map that a value of the schema can be or directly contain."""
+    parts = [*schema.get("anyOf", []), schema.get("items"), schema.get("additionalProperties")]
+    inner = [keys for part in parts if isinstance(part, dict) for keys in find_maps(part)]
+    return [schema["properties"]] if "properties" in schema else inner
+
+
+def describe_value(schema):
+    kinds = schema.get("anyOf", [schema])
+    is_free_text = any(isinstance(kind.get("type"), list) for kind in kinds)
+    names = []
+    for kind in kinds:
+        if "enum" in kind:  # With free text, the choices are only suggestions.
+            names += [] if is_free_text else [f"`{choice}`" for choice in kind["enum"]]
+        elif kind["type"] == "integer":
+            names.append(f"{kind['minimum']} to {kind['maximum']}")
+        else:
+            words = {"boolean": "boolean", "array": "list", "object": "map"}
+            names.append(words.get(str(kind["type"]), "text"))
+    return ", ".join(dict.fromkeys(names))
+
+
+def test_reference_of_the_scenario_keys(pytestconfig):
+    schema = json.loads((ROOT / "docs/reference/scenario.schema.json").read_text(encoding="utf-8"))
+    top = schema["properties"]
+    maps = {name: keys for name, value in top.items() for keys in find_maps(value)}
+    del maps["cluster"]
+    maps["node"], maps["size"] = find_maps(top["cluster"])
+    maps["scenario"] = top
+    for name, parent in [("steps", "operator"), ("sessions", "clients"), ("policy", "sessions")]:
+        (maps[name],) = find_maps(maps[parent][name])
+    blocks = {
+        f"keys {name}": format_table(
+            ["Key", "Value", "Description"],
+            [[f"`{key}`", describe_value(each), each["description"]] for key, each in keys.items()],
+        )
+        for name, keys in maps.items()
+    }
+    update_page(pytestconfig, "docs/reference/scenario-format.md", blocks)
+
+
+def test_exit_statuses(slotlab, tmp_path):
     wrong = "scenarios/manual/wrong-order.yaml"
     trace = tmp_path / "a.trace"
     for args, status in [
@@ -208,29 +337,13 @@ def test_documented_exit_statuses(slotlab, tmp_path):
         (("list",), 0),
     ]:
         assert slotlab.run(*args).returncode == status
-        row = re.search(rf"^\| \[`{args[0]}.*$", page, re.MULTILINE)[0]
-        assert str(status) in row.split("|")[3]
-
-
-def test_documented_properties_and_faults_match_the_program(slotlab):
-    page = (ROOT / "docs/reference/scenario-format.md").read_text(encoding="utf-8")
-    listed = json.loads(slotlab.run("list", "--json").stdout)
-    tables = {"properties": ("property", "reachability goal"), "faults": ("fault",)}
-    for kind, heads in tables.items():
-        documented = []
-        for head in heads:
-            rows = page.split(f"\n| {head} |")[1].split("\n\n")[0].splitlines()[2:]
-            documented += [re.match(r"\| `([^`]+)`", row)[1] for row in rows]
-        names = {item["name"] for item in listed[kind]}
-        # `slotlab list` is the reference for properties, so the page need not have a new one.
-        assert set(documented) <= names if kind == "properties" else set(documented) == names
 
 
 def test_scenario_snippets_load(slotlab, tmp_path):
     """Each snippet replaces the same keys in the long example at the top of the page."""
     page = ROOT / "docs/reference/scenario-format.md"
     short, complete, *snippets = find_code_blocks(page, "yaml")
-    snippets += [short] + find_code_blocks(ROOT / "docs/howto/own-rule.md", "yaml")
+    snippets += [short]
     assert len(snippets) >= 6
     for snippet in [complete, *snippets]:
         sections = dict(
@@ -247,9 +360,3 @@ def test_scenario_snippets_load(slotlab, tmp_path):
             assert "runs only on server binaries" in result.stderr
             continue
         assert result.returncode in ((0,) if snippet is complete else (0, 1, 3)), result.stderr
-
-
-def test_howto_model_matches_its_source():
-    """tests/install/install_test.py builds and runs the model."""
-    (code,) = find_code_blocks(ROOT / "docs/howto/own-model.md", "cpp")
-    assert code == (ROOT / "tests/install/consumer/lost_update.cc").read_text()

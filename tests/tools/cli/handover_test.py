@@ -53,12 +53,11 @@ def play(slotlab, write_scenario):
     return run
 
 
-def test_the_claim_has_the_same_words_everywhere():
+def test_the_claim_has_the_same_words_on_its_page():
     source = (ROOT / "tests/properties/handover_test.cc").read_text()
     claim = " ".join(re.search(r'kClaim = R"\((.*?)\)"', source, re.S)[1].split())
     assert claim.count(".") == 3
-    for page in ("README.md", "docs/handover.md"):
-        assert claim in " ".join((ROOT / page).read_text().split()), page
+    assert claim in " ".join((ROOT / "docs/handover.md").read_text().split())
 
 
 @pytest.mark.parametrize(

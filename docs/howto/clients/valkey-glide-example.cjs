@@ -1,0 +1,16 @@
+// Tests that valkey-glide follows ASK. README.md explains the same test in Python.
+const assert = require('node:assert');
+const { GlideClusterClient } = require('@valkey/valkey-glide');
+const { serve } = require('./slotlab-serve.cjs');
+
+(async () => {
+  const cluster = await serve('serve/six-nodes');
+  const client = await GlideClusterClient.createClient({ addresses: cluster.seeds });
+  await client.set('{b}1', 'old');
+  await cluster.control('step', 'until', 3); // stop in the middle of migrating slot 3300
+  assert.equal(await client.get('{b}1'), 'old');
+  const log = await cluster.control('log', 'B');
+  assert.deepEqual(log.slice(-2).map((entry) => entry.command), ['ASKING', 'GET']);
+  client.close();
+  await cluster.close();
+})();

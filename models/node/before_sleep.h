@@ -1,6 +1,6 @@
 // Deferred work that runs at the end of every node event, in the server's order. Handlers request
 // it by setting flags. An event and its deferred work form one atomic step
-// (docs/internals/abstractions.md).
+// (docs/internals/search.md).
 #pragma once
 
 #include "models/node/context.h"

@@ -15,7 +15,7 @@
 
 namespace slotlab::node {
 
-// The heartbeat abstraction (docs/internals/abstractions.md).
+// The heartbeat abstraction (docs/internals/search.md).
 enum class Heartbeats : std::uint8_t {
   merged,     // PING, PONG and broadcasts are one message, enabled whenever the link has capacity
   ping_pong,  // a timer sends PING and the peer replies with PONG, as on a server

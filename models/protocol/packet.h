@@ -3,7 +3,7 @@
 //
 // Exhaustive search can abstract PING, PONG and broadcast PONG into `heartbeat`, which has the same
 // header, may be sent at any time on any bus stream, and gets no reply. See
-// docs/internals/abstractions.md.
+// docs/internals/search.md.
 #pragma once
 
 #include <cstdint>

@@ -107,7 +107,7 @@ bool can_promote_unsynchronized_replica(const Scenario& scenario,
           sends_command(scenario, {"CLUSTER", "REPLICATE"}));
 }
 
-// docs/reference/results.md describes each of these.
+// docs/reference/limits.md describes these.
 std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;

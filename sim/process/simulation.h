@@ -1,7 +1,7 @@
 // Runs unmodified programs deterministically, with a virtual clock, seeded randomness, and a
 // simulated network and file system. One process runs at a time, until all its threads block, and
 // computing takes no virtual time. No real socket or file is created.
-// See docs/internals/process-simulation.md.
+// See docs/internals/architecture.md.
 //
 // A Simulation must be used and destroyed by the thread that created it; the kernel kills its
 // processes when that thread ends. Simulations are independent of each other, and are much faster

@@ -1,7 +1,7 @@
 // Decides whether a state is stuck only because a step budget is exhausted. A real system retries
 // without limit, so the run is continued with the budgets lifted and without further faults. If it
 // recovers, the state is not a liveness counterexample. See "Exhausted budgets" in
-// docs/internals/abstractions.md.
+// docs/internals/search.md.
 #include <optional>
 #include <shared_mutex>
 

@@ -1,4 +1,4 @@
-// The one-line serialization of an EventId, specified in docs/reference/formats.md:
+// The one-line serialization of an EventId, as in docs/reference/formats.md:
 //
 //   KIND[/VARIANT][ ACTOR][ -> PEER][: ARG...]
 //   step operator -> B: CLUSTER SETSLOT 7 NODE B

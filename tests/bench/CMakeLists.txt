@@ -1,4 +1,4 @@
-# Benchmarks are run manually. docs/internals/performance.md has the commands and results.
+# Benchmarks are run manually. `./dev bench` runs all but timed_bench.
 add_executable(timed_bench EXCLUDE_FROM_ALL timed_bench.cc)
 target_link_libraries(timed_bench PRIVATE slotlab_settings slotlab_scenario)
 find_package(benchmark QUIET)

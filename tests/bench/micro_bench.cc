@@ -1,5 +1,5 @@
 // Microbenchmarks of the visited set, interning, and state expansion in MigrateCore with a warm
-// transition cache. docs/internals/performance.md has the results.
+// transition cache.
 #include <benchmark/benchmark.h>
 
 #include <set>

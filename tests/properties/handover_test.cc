@@ -18,7 +18,7 @@ namespace handover_test {
 
 using Verdict = HandoverOutcome::Verdict;
 
-// README.md and docs/handover.md have the same words, which a test of the program requires.
+// docs/handover.md has the same words, which a test of the program requires.
 constexpr const char* kClaim = R"(
 Under `handover`, every slot ends with one owner on which all nodes agree, no migration loses a
 stored key, and the six steps complete any open migration once every node is reachable or forgotten.

@@ -1,5 +1,5 @@
 // Compares `check` with the unreduced search and with random walks on generated clusters with
-// replicas and automatic failover. See docs/internals/property-tests.md.
+// replicas and automatic failover. See docs/internals/conformance.md.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 

@@ -1,6 +1,6 @@
 // States the preconditions under which no slot is left without an owner, and tests the claim on
 // generated cases. Each precondition has a control: without it alone, the claim must be refuted.
-// See docs/internals/property-tests.md.
+// See docs/internals/conformance.md.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -1,5 +1,5 @@
-// Generates the JSON Schema from the loader and the descriptions in
-// docs/reference/scenario-format.md, and compares it with docs/reference/scenario.schema.json.
+// Generates the JSON Schema from the loader, and compares it with
+// docs/reference/scenario.schema.json. Only the descriptions in that file are written by hand.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -19,26 +19,20 @@ using Json = nlohmann::ordered_json;
 
 const std::filesystem::path kRoot = ".";
 
-// Returns the key descriptions from the tables of the reference, by section and key.
-std::map<std::pair<std::string, std::string>, std::string> read_descriptions() {
-  std::map<std::pair<std::string, std::string>, std::string> out;
-  const std::string text = read_file((kRoot / "docs/reference/scenario-format.md").string());
-  std::string section;
-  for (const std::string_view line : split(text, '\n')) {
-    if (line.starts_with("## ")) {
-      const auto parts = split(line, '`');
-      section = parts.size() > 1 ? std::string(parts[1]) : "";
-    }
-    const auto cells = split(line, '|');
-    if (cells.size() < 4 || !line.starts_with("| `")) continue;
-    const std::string_view description = cells[cells.size() - 2];
-    const auto keys = split(cells[1], '`');
-    for (std::size_t i = 1; i < keys.size(); i += 2) {
-      out.try_emplace({section, std::string(keys[i])},
-                      description.substr(1, description.size() - 2));
+// Adds the descriptions of `from` to the same places of `to`, as far as those exist.
+void copy_descriptions(const Json& from, Json& to) {
+  if (from.is_array() && to.is_array()) {
+    for (std::size_t i = 0; i < std::min(from.size(), to.size()); ++i)
+      copy_descriptions(from[i], to[i]);
+  }
+  if (!from.is_object() || !to.is_object()) return;
+  for (const auto& [key, value] : from.items()) {
+    if (key == "description" && value.is_string()) {  // A scenario also has a key of this name.
+      to[key] = value;
+    } else if (to.contains(key)) {
+      copy_descriptions(value, to[key]);
     }
   }
-  return out;
 }
 
 // Extends `to` to accept everything that `from` accepts.
@@ -106,16 +100,11 @@ class SchemaWriter {
       const std::string child_section =
           section.empty() ? (key == "operators" ? "operator" : key) : section;
       SCOPED_TRACE(key);
-      Json& json = map["properties"][key] = convert(value, child_section);
-      const auto description = descriptions_.find({section, key});
-      if (description != descriptions_.end()) json["description"] = description->second;
+      map["properties"][key] = convert(value, child_section);
     }
     if (section.empty()) map["required"] = schema_node.required;
     return map;
   }
-
-  const std::map<std::pair<std::string, std::string>, std::string> descriptions_ =
-      read_descriptions();
 };
 
 // The schema only suggests the names of properties, so a new one does not outdate it.
@@ -147,11 +136,11 @@ TEST(ScenarioSchema, MatchesLoader) {
   schema.update(SchemaWriter().convert(schema_node, ""));
   schema["properties"]["operators"] = {
       {"type", "object"}, {"additionalProperties", {{"$ref", "#/properties/operator"}}}};
-  const std::string generated = schema.dump(1) + "\n";
   const auto committed = kRoot / "docs/reference/scenario.schema.json";
   const Json known = Json::parse(read_file(committed.string()));
+  copy_descriptions(known, schema);
   if (remove_property_names(known) == remove_property_names(schema)) return;
-  std::ofstream("build/scenario.schema.json") << generated;
+  std::ofstream("build/scenario.schema.json") << schema.dump(1) << "\n";
   FAIL() << "the schema is out of date; copy "
          << std::filesystem::absolute("build/scenario.schema.json") << " to docs/reference/";
 }

@@ -1,7 +1,7 @@
 // Compares the behaviour of two sides. A side is a server binary, a dialect of the model, or
 // recordings of real servers. The result does not depend on the number of threads or MPI ranks.
 // A rule is a known behaviour that only some releases have, and a dialect is a set of rules. The
-// probe of a rule is a short run that tells whether a binary has it. See docs/reference/compare.md.
+// probe of a rule is a short run that tells whether a binary has it. See docs/reference/cli.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A transcript holds the commands sent to real servers, their replies and the nodes' local views.
-// docs/internals/conformance.md describes the JSON format.
+// docs/internals/conformance.md outlines the JSON format.
 //
 // The parser is strict: an unknown field, wait condition or setting is an error with a source
 // location, because ignoring part of a transcript would invalidate the comparison.

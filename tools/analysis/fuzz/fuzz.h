@@ -1,7 +1,7 @@
 // Randomized testing on the model: runs the guided walks of `check` on generated scenarios.
 // A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
 // time limit or an interrupt stops the search, results do not depend on the number of threads or
-// MPI ranks. See docs/reference/fuzz.md.
+// MPI ranks. See docs/reference/cli.md.
 #pragma once
 
 #include <cstdint>

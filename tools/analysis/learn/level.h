@@ -1,5 +1,5 @@
 // The levels of `slotlab learn`: their file format, the progress of an attempt, and hints. See
-// docs/reference/learn.md.
+// tools/cli/web/levels for the files.
 #pragma once
 
 #include <cstdint>

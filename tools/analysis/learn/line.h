@@ -1,5 +1,5 @@
 // The command language of a session: Redis commands, the control commands of `slotlab serve`, and
-// commands for single messages and events. See docs/reference/learn.md.
+// commands for single messages and events. See docs/reference/cli.md.
 #pragma once
 
 #include <cstdint>

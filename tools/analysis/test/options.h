@@ -1,4 +1,4 @@
-// The input of a tool test. See docs/reference/test.md.
+// The input of a tool test. See docs/reference/cli.md.
 #pragma once
 
 #include <atomic>

@@ -12,7 +12,7 @@ namespace slotlab::cli {
 std::string format_routes(const route::RoutingResult& result);
 // One line per serving node, or per slot, with its keys in the order of the queries.
 std::string format_key_groups(const route::RoutingResult& result, bool by_slot);
-// docs/reference/formats.md describes the object.
+// docs/reference/formats.md lists its main keys.
 Json routes_to_json(const route::RoutingResult& result);
 
 }  // namespace slotlab::cli

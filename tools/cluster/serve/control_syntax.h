@@ -1,4 +1,4 @@
-// Parses and formats the control language of a served cluster. See docs/reference/serve.md.
+// Parses and formats the control language of a served cluster. See docs/reference/cli.md.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Fuzzes server binaries: executes random runs, then groups, shrinks and records the failures.
 // Unless a time limit or an interrupt stops it, the result does not depend on the number of threads
-// or MPI ranks. See docs/reference/fuzz.md.
+// or MPI ranks. See docs/reference/cli.md.
 #pragma once
 
 #include <map>

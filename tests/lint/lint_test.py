@@ -131,7 +131,7 @@ def test_limits_the_number_of_pages(check):
     pages[lint.ARCHITECTURE] = "# A\n"
     assert check(pages) == []
     [error] = check({**pages, "docs/a/b.md": "# B\n"})
-    assert "36 pages" in error
+    assert f"{lint.MAX_PAGES + 1} pages" in error
 
 
 def test_accepts_conforming_files(check):

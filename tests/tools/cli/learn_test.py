@@ -212,6 +212,13 @@ def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file,
     assert [probe["hops"][-1]["reply"]["text"] for probe in end["probes"]] != ['"v0"'] * 2
 
 
+@pytest.mark.no_sanitize
+def test_a_migration_that_never_starts_does_no_damage(server):
+    text = "\n".join(line for _, line in describe(server, 8)["steps"])
+    cell = server.call("crashes", level=LEVELS[8], text=text, process="operator", cell=0)
+    assert cell["label"] == "none"
+
+
 def test_the_crash_map_does_not_call_a_bounded_search_a_pass(server):
     request = {"level": LEVELS[14], "text": "A> PING", "process": "operator"}
     cell = server.call("crashes", **request, cell=0)

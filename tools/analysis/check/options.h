@@ -30,6 +30,7 @@ struct SearchOptions {
   // The mildest violation that is a failure. By default, that is a permanent one for the default
   // properties, and any for those that the scenario names.
   std::optional<sim::Severity> fail_on;
+  bool adds_clients = true;  // Whether the default properties also try single client commands.
 };
 
 }  // namespace slotlab

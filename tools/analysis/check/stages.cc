@@ -158,7 +158,7 @@ CheckResult run_stages(OrderSearch& search) {
   const bool needs_probes = has_default_checks(search.target()) && !search.has_failure();
   const std::uint32_t delays = std::min(search.progress().required_level, kRequiredDelays);
   std::vector<Probe> probes;
-  if (needs_probes)
+  if (needs_probes && search.options().adds_clients)
     probes = plan_probes(scenario, delays, earlier.budget, search.progress().work());
   if (const auto failed = search_probes(search, probes)) return *failed;
   CheckResult result = conclude_search(search);

@@ -120,6 +120,7 @@ Json answer_crashes(const Json& request) {
   const crash_points::CrashKind kind = grid.row_of(cell).kind;
   SearchOptions options;  // A low bound keeps the page responsive.
   options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
+  options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
   CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
   const CheckResult result = check_pruned_target(target, options);
 

@@ -237,6 +237,7 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(lack_import, unknown, ", but without the importing state of {slots}"),
   ROW(lack_migration, unknown, ", but without the migrating state of {slots}"),
   ROW(lack_migration, missing_key, ", and without the migrating state it does not reply ASK"),
+  ROW(lack_migration, owner, ", and does not redirect, because it is migrating the slot to itself"),
   ROW(lack_claim, unknown, ", although {peer} has not taken {it}"),
   ROW(lack_claim, dropped, ", although {peer} has already given {it} up"),
   ROW(lack_claim, late, ", in a late message from before {peer} gave {it} up"),

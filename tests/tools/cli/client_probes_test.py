@@ -46,7 +46,7 @@ def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file,
 )
 def test_atomic_migration_loses_a_write_after_a_fault(slotlab, question):
     args = ("check", "--atomic", *question.split(), "--delays", 1)
-    slotlab.expect(1, "lacks the last write", *args)
+    slotlab.expect(1, "ends the write pause of its atomic migration", *args)
 
 
 def test_documented_steps_pass_and_state_the_assumption(slotlab, write_file):

@@ -66,7 +66,7 @@ def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
     for last, status in [(5459, 1), (5460, 0)]:
         text = operator(*steps, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
         path = write_file(text + "faults: [{crash: A, restart: never, before-step: 1}]\n")
-        slotlab.expect(status, "slot 5460 is not" * status, "check", path, "--delays", 0)
+        slotlab.expect(status, "but not slot 5460" * status, "check", path, "--delays", 0)
 
 
 def test_new_cluster_needs_every_slot(answer):

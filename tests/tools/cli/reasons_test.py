@@ -87,7 +87,7 @@ def test_finding_is_not_named_for_a_similar_failure(slotlab):
 
 
 # SOURCE: redis/redis#11312 and valkey-io/valkey#495.
-def test_stale_read_is_reported_from_a_missing_redirection(slotlab, write_file):
+def test_nil_read_is_blamed_on_a_missing_redirection(slotlab, write_file):
     path = write_file("""title: t
 cluster: {masters: 3, replicas: 1, keys: {3300: ["{b}1"]}}
 operator: {migrate: 3300, from: A, to: B}

@@ -378,7 +378,7 @@ TEST(RedisLogs, TimelineMissesNoLineWhenTheLogShrinks) {
     timeline.update();
   }
   EXPECT_LT(cluster.log("A").size(), 300 * line.size());
-  EXPECT_EQ(std::ranges::count(timeline.changes(), line, &cause::Change::log_line), 300);
+  EXPECT_EQ(std::ranges::count(timeline.changes(), line, &fuzz::server::Change::message), 300);
 }
 
 TEST(Binaries, WorkloadReportsADuplicatedElementOnceAndAnExpiry) {

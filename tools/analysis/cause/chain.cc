@@ -467,8 +467,11 @@ class ChainSearch {
     const Entry repair = find_last_if(history_, [&](const RecordedReason& each) {
       return &each > fault && each.effect == take_slot && each.trigger == Trigger::command;
     });
-    add(repair, Weight::useful);
-    if (repair) compare(repair, lack_slot, Trigger::command);
+    if (repair == nullptr) return;
+    for (const RecordedReason& each : history_) {
+      if (each.effect == take_slot && each.event == repair->event) add(&each, Weight::useful);
+    }
+    compare(repair, lack_slot, Trigger::command);
   }
 
   void add_promotion_without_slot(Entry promotion) {
@@ -579,8 +582,9 @@ class ChainSearch {
       compare(change, lack_key, Trigger::lost_slot, loss->peer);
     } else if (write_->trigger == Trigger::command && !holds(loss->peer, loss->event)) {
       compare(change, lack_key, Trigger::late, loss->peer);
-      add(index_.find_last(change->node, {resume_writes}, write_->event), Weight::essential);
     }
+    if (write_->trigger == Trigger::command && write_->node == change->node)
+      add(index_.find_last(change->node, {resume_writes}, write_->event), Weight::essential);
   }
 
   // Adds the MIGRATE that has brought the key to a node.
@@ -693,6 +697,9 @@ class ChainSearch {
       const Entry ask = last_of_any({redirect});
       if (read->trigger == Trigger::importing && has_trigger(ask, {Trigger::missing_key}))
         add(ask, Weight::useful);
+      const Entry opening = index_.find_last(read->node, {start_migration}, end());
+      if (index_.is_migrating(read->node, end()) && opening->peer == read->node)
+        compare(read, lack_migration, Trigger::owner);
       if (replies_nil && has_lost_state) compare(read, lack_migration, Trigger::missing_key);
       return;
     }

@@ -174,3 +174,20 @@ def test_the_frequency_on_a_binary_is_its_own(slotlab):
     args = ("--crash", "B", "--between", "3,4", "--runs", 5, "--dialect", "valkey-9")
     result = estimate(slotlab, *args, "--server", "redis-server")
     assert result["server"].startswith("redis") and count(result, "KEYS") == 5
+
+
+def test_failure_that_needs_a_client_is_not_called_rare(slotlab, write_file):
+    """Without the migrating state, A accepts a new key, and then deletes it with the slot."""
+    path = write_file("""title: t
+cluster: {masters: 3}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: stable, to: A, send: CLUSTER SETSLOT 7 STABLE}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+""")
+    text = slotlab.expect(1, "needs a client", "check", path, "--delays", 0, "--runs", 5)
+    assert "unusual timing" not in text

@@ -34,6 +34,7 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
     brief.violation = result.violations[*reported]->violation;
     brief.delays = result.origins.at(*reported).delays;
     brief.may_need_more = !result.origins[*reported].has_exact_delays;
+    brief.has_client = !result.origins[*reported].target->scenario->clients.sessions.empty();
     return brief;
   }
   for (const properties::Violation& each : result.tolerated) {  // too mild to fail the check

@@ -20,6 +20,7 @@ struct BriefAnswer {
   std::optional<std::uint32_t> delays = {};
   bool may_need_more = false;  // For a failure, `delays` is only a lower bound.
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
+  bool has_client = false;     // The failure was found in a scenario with a client.
 };
 
 // Calls check_target() as `slotlab check` does: without the uninvolved masters.

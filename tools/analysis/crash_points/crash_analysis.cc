@@ -161,6 +161,7 @@ std::vector<CellLabel> label_cell(const Cell& cell) {
   const auto damage =
       brief.violation ? frequency::classify_damage(*brief.violation) : frequency::Damage::none;
   const bool is_measured = estimate.runs > 0 && damage != frequency::Damage::none &&
+                           !estimate.lacks_client_of(brief) &&
                            std::string_view(label_answer(brief).word) == label_damage(damage).word;
   if (!is_measured) return {label_answer(brief)};
   add(damage);

@@ -40,6 +40,10 @@ struct Estimate {
 
   std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
   std::uint64_t count_permanent() const;  // without `unavailable`
+  // Whether the search has added a client to find its failure, which these runs then cannot have.
+  bool lacks_client_of(const BriefAnswer& searched) const {
+    return searched.has_client && scenario.clients.sessions.empty();
+  }
   // Returns the share of `count` in the runs. REQUIRES: runs > 0.
   double share(std::uint64_t count) const;
   // Returns the time per slot during which the fault does a damage that has this probability.

@@ -46,7 +46,9 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
       searched.violation ? frequency::classify_damage(*searched.violation) : Damage::none;
   // A run counts only for its worst damage, which may hide the one found. And the search calls the
   // slots of an unavailable shard ownerless.
-  if (estimate.worst.damage < found && estimate.count(Damage::unavailable) == 0) {
+  if (estimate.lacks_client_of(searched)) {
+    lines.push_back("the failure above needs a client, which these runs lack; see 'clients'");
+  } else if (estimate.worst.damage < found && estimate.count(Damage::unavailable) == 0) {
     const bool is_rare = frequency::compute_interval(0, estimate.runs).high < kMaxRareShare;
     add(describe_damage(found).clause, 0,
         is_rare ? "; it needs unusual timing" : "; it may need unusual timing (raise --runs)");
@@ -191,6 +193,7 @@ CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const Bri
   Report& result = *report.result;
   result.details["timed_runs"] = estimate_to_json(estimate);
   report.frequency = summarize_estimate(estimate);
+  if (estimate.lacks_client_of(answer)) report.frequency = "without a client, " + report.frequency;
   if (answer.answer == report.brief.answer && answer.status == report.brief.status) return report;
 
   const bool is_missed = answer.violation && answer.violation != report.brief.violation;

@@ -26,6 +26,7 @@ constexpr UnsupportedOptions kUnsupportedOptions[] = {
     {"port bind cluster-port cluster-announce-ip cluster-announce-port cluster-announce-bus-port",
      "Slotlab assigns the addresses"},
     {"cluster-enabled replicaof slaveof", "'cluster' defines the topology"},
+    {"cluster-replica-no-failover cluster-slave-no-failover", "a node's 'no-failover' sets it"},
     {"requirepass user rename-command", "Slotlab must be able to run every command"},
     {"tls- rdma- unixsocket", "only plain TCP is simulated"},
     {"daemonize supervised watchdog-period", "Slotlab supervises the process"},

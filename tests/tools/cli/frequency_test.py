@@ -96,7 +96,8 @@ def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
 def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
     assert slotlab.output(*args, "--no-frequency", status=3).startswith("INCONCLUSIVE")
-    assert slotlab.expect(1, "The search has missed this", *args).startswith("FAIL")
+    text = slotlab.expect(1, "The search has missed this", *args)
+    assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
     report = slotlab.json(*args, status=1)
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
 
@@ -191,3 +192,34 @@ operator:
 """)
     text = slotlab.expect(1, "needs a client", "check", path, "--delays", 0, "--runs", 5)
     assert "unusual timing" not in text
+
+
+def test_documented_loss_in_a_timed_run_violates_a_named_property(slotlab, write_file):
+    path = write_file("""title: t
+dialect: valkey-9
+cluster: {masters: 3, replicas: 1}
+operator: {migrate: 7, from: A, to: B}
+faults: [{crash: B, restart: never, between-steps: [2, 3]}]
+check: {always: [no-key-loss]}
+""")
+    args = ("check", path, "--keys", 100, "--max-depth", 2, "--runs", 100)
+    assert slotlab.expect(1, "(documented)", *args).startswith("FAIL")
+
+
+def test_a_tool_uses_the_batch_of_the_timed_runs(slotlab, write_file):
+    text = """title: t
+cluster: {masters: 3, replicas: 1}
+operator: {tool: reshard 7.0, slot: 7, from: A, to: B}
+faults: [{crash: B, restart: never}]
+timed-runs: {keys: 100, batch: BATCH}
+"""
+    small, large = (
+        estimate(slotlab, write_file(text.replace("BATCH", batch)), "--runs", 5)["window_us"]
+        for batch in ("2", "100")
+    )
+    assert small > 1.5 * large
+
+
+def test_failure_names_an_option_that_the_model_ignores(slotlab, write_file):
+    path = write_file(QUARTER + "servers: {options: {hz: 100}}\n")
+    slotlab.expect(1, "ignores the scenario's option hz", "check", path, "--runs", 2)

@@ -296,11 +296,12 @@ OwnRuns load_own_runs(const std::string& path) {
                 file.entries, [&](const auto& each) { return make_timed_transcript(each, path); })};
   }
   const scenario::Scenario scenario = scenario::load_for_serving(text, path);
-  if (const Words ignored = scenario::list_unmodelled(scenario); !ignored.empty()) {
-    throw InputError(
-        path, {},
-        fmt::format("runs of the model would ignore the scenario's {}; use a script instead",
-                    fmt::join(ignored, ", ")));
+  const Words ignored = scenario.script ? Words{"'script'"} : scenario::list_unmodelled(scenario);
+  if (!ignored.empty()) {
+    throw InputError(path, {},
+                     fmt::format("runs of the model would ignore the scenario's {}; use a script "
+                                 "in the notation of scenarios/suite/timed.runs instead",
+                                 fmt::join(ignored, ", ")));
   }
   return {.scenario = scenario};
 }

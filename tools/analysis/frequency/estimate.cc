@@ -7,6 +7,7 @@
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/check/stop_text.h"
+#include "tools/analysis/fuzz/server/run_request.h"
 
 namespace slotlab::frequency {
 namespace {
@@ -112,7 +113,8 @@ BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
                             std::optional<sim::Severity> fail_on) {
   if (searched.answer == Answer::fail || searched.status == Status::failed) return searched;
   const std::optional<properties::Violation>& violation = estimate.worst.violation;
-  if (violation && violation->severity >= fail_on.value_or(sim::Severity::permanent))
+  if (violation && violation->severity >= fuzz::server::select_fail_on(
+                                              estimate.scenario, violation->property, fail_on))
     return {Answer::fail, Status::failed, violation};
   if (violation && !searched.violation) {
     searched.answer = Answer::documented_loss;

@@ -70,6 +70,7 @@ TimedScenario::TimedScenario(const CheckTarget& target)
   std::optional<std::uint16_t>& batch = scenario_.timing.batch;
   if (scenario_.timing.keys && !batch) batch = oper::kDefaultBatch;
   for (scenario::OperatorSpec& op : scenario_.operators) {
+    if (op.tool && batch) op.tool->batch = *batch;
     for (oper::Step& step : op.steps) {
       if (step.move && batch) step.move->batch = *batch;
     }

@@ -140,7 +140,9 @@ std::string describe_shown_violation(const CheckTarget& target, const CheckResul
   const bool is_documented = property.severity == sim::Severity::documented;
   const std::string severity = is_documented ? kDocumentedRisk : severity_name(*property.severity);
   const auto headline = make_sentence(violation.headline + format_version(target, {severity}));
-  const std::string text = join_headline_and_cause(headline, violation.cause, parts.comparison);
+  std::string text = join_headline_and_cause(headline, violation.cause, parts.comparison);
+  if (!result.ignored_input.empty() && !parts.is_confirmed_failure)
+    text += "\n" + make_sentence(result.ignored_input);
   const bool is_always_stuck = result.stop && result.stop->is_in_every_run;
   return is_always_stuck ? text + "\n" + make_sentence(format_procedure_stop(*result.stop)) : text;
 }

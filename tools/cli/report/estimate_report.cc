@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
 #include "sim/base/quantities.h"
@@ -53,7 +54,10 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
     add(describe_damage(found).clause, 0,
         is_rare ? "; it needs unusual timing" : "; it may need unusual timing (raise --runs)");
   }
-  if (found < Damage::other && estimate.count_permanent() == 0) add("permanent damage", 0);
+  if (found < Damage::other && estimate.count_permanent() == 0) {
+    const bool checks_all = scenario::has_default_checks(estimate.scenario);
+    add(checks_all ? "permanent damage" : "a permanent violation of the named properties", 0);
+  }
   for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
     if (each->first != Damage::none) add(describe_damage(each->first).clause, each->second);
   }
@@ -117,6 +121,7 @@ std::string describe_conditions(const Estimate& estimate) {
   if (keys != estimate.searched_keys)
     parts.back() += fmt::format(" (the search has {})", estimate.searched_keys);
   for (const scenario::OperatorSpec& op : scenario.operators) {
+    if (op.tool) append_if_absent(parts, fmt::format("{} per MIGRATE", op.tool->batch));
     for (const oper::Step& step : op.steps) {
       if (step.move) append_if_absent(parts, fmt::format("{} per MIGRATE", step.move->batch));
     }
@@ -199,8 +204,9 @@ CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const Bri
   const bool is_missed = answer.violation && answer.violation != report.brief.violation;
   BriefAnswer shown = answer;
   if (!is_missed) shown = {.unchecked = answer.unchecked};
-  // The report of the search follows, since it still says what was checked.
-  result.text = format_timed_answer(estimate, shown) + "\n" + result.text;
+  result.text = format_timed_answer(estimate, shown) + "\n" +
+                format_answer_line("Search:", describe_answer(report.brief)) +
+                format_answer_line("Assumes:", join_assumptions(result.assumptions));
   result.status = answer.status;
   result.details["answer"] = answer_name(answer.answer);
   if (!answer.unchecked.empty()) append_if_absent(result.unchecked, answer.unchecked);

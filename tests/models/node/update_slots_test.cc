@@ -149,7 +149,7 @@ TEST(UpdateSlots, EmptiedMasterBecomesReplicaOfNewOwner) {
   EXPECT_TRUE(a.myself().replica);
   EXPECT_EQ(a.myself().master, B);
   EXPECT_FALSE(a.state.keys[kSlot7].empty());  // kept until the full sync from B
-  EXPECT_TRUE(a.has_reason("follow"));
+  EXPECT_TRUE(a.has_reason("follow/last-slot"));
 }
 
 TEST(UpdateSlots, DemotionWithoutReplicaMigrationDependsOnClaimAndDialect) {

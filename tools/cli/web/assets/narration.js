@@ -22,7 +22,7 @@ const REMARKS = {
   "start-migration/command": "It serves the keys that it still has, and redirects for all others.",
   "take-slot/setslot": "This changes only its own view.",
   "give-up-slot/setslot": "It does not check that the other node has taken the slot.",
-  "promote/election": "It inherits only the slots that it knew its master to own.",
+  "promote/election": "It gets only the slots that it knew its master to own.",
   "remove-key/migrate": "It has deleted its own copy only after the destination's OK.",
   "redirect/owner": "Send the command there instead.",
   "redirect/missing-key": "The client must try there, after `ASKING`.",

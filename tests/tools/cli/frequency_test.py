@@ -198,11 +198,13 @@ def test_documented_loss_in_a_timed_run_violates_a_named_property(slotlab, write
     path = write_file("""title: t
 dialect: valkey-9
 cluster: {masters: 3, replicas: 1}
+servers: {persist-keys: false}
 operator: {migrate: 7, from: A, to: B}
-faults: [{crash: B, restart: never, between-steps: [2, 3]}]
+faults: [{crash: B, after-step: 6}]
+timed-runs: {restart: 1s-2s}
 check: {always: [no-key-loss]}
 """)
-    args = ("check", path, "--keys", 100, "--max-depth", 2, "--runs", 100)
+    args = ("check", path, "--max-depth", 2, "--runs", 3)
     assert slotlab.expect(1, "(documented)", *args).startswith("FAIL")
 
 

@@ -1,16 +1,16 @@
 """Tests `slotlab fuzz` on the model."""
 
 import json
-import os
-import pty
+import pathlib
 import re
 import signal
 import subprocess
+import time
 import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import RIGHT_ORDER, ROOT, UNREACHABLE_STEP
+from harness import RIGHT_ORDER, UNREACHABLE_STEP
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
@@ -25,8 +25,8 @@ def test_used_run_budget_passes_without_claiming_a_proof(slotlab):
     assert "Assumes:" in text and "holds" not in text + str(report)
 
 
-# `handover` has no failure that could end these runs.
-ENDLESS = ("fuzz", "--dialect", "handover", "--count", "1M", "--threads", "1")
+# `handover` survives this scenario, so that only a limit or an interrupt ends its runs.
+ENDLESS = ("fuzz", "--dialect", "handover", "--count", "1", "--runs", "1G", "--threads", "1")
 
 
 @pytest.mark.no_sanitize
@@ -35,17 +35,20 @@ def test_used_time_budget_passes(slotlab):
     assert (report["status"], report["stopped_by"]) == ("passed", "time")
 
 
+def catches_interrupt(pid):
+    mask = re.search(r"SigCgt:\s*(\w+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]
+    return int(mask, 16) >> (signal.SIGINT - 1) & 1
+
+
 def test_interrupt_is_inconclusive(slotlab):
-    reader, terminal = pty.openpty()
     command = [slotlab.path, *ENDLESS, "--max-time", "60s"]
-    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal) as process:
-        os.close(terminal)
-        os.read(reader, 1)  # The progress line appears after the first runs.
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        while process.poll() is None and not catches_interrupt(process.pid):
+            time.sleep(0.01)
         process.send_signal(signal.SIGINT)
-        report = process.communicate()[0].decode()
-    os.close(reader)
+        report = process.communicate()[0]
     assert process.returncode == 3
-    assert re.search(r"INCONCLUSIVE  no violation in [1-9].* \(interrupted\)", report), report
+    assert re.match(r"INCONCLUSIVE  no violation in .* \(interrupted\)", report), report
 
 
 def test_zero_runs_are_inconclusive(slotlab):

@@ -148,7 +148,10 @@ def test_open_slot_excuses_no_other_damage(
 
 def test_excused_loss_hides_no_unreadable_key(check):
     script = """script:
-  - {to: A, send: ACL SETUSER default -get}
+  - {to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}
+  - {to: A, send: CLUSTER SETSLOT 3300 MIGRATING B}
+  - {to: A, send: MIGRATE B "" 0 5000 KEYS b}
+  - {to: B, send: CLUSTER SETSLOT 3300 STABLE}
   - {to: C, send: SET a 1}
   - {crash: C, for: 100ms, delete: data}
 """

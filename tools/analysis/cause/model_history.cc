@@ -106,7 +106,8 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   Chain chain = find_chain(collect_reasons(run, focus.end), focus.violation, focus.wrong_read);
   // An anchor slot stands for all other slots of a master, so its number would only confuse.
   const auto is_anchor = [&](protocol::SlotRange range) {
-    return run.roles().anchor_owner[*run.roles().slots.find_class(range.first)] != sim::kNoActor;
+    const std::optional<protocol::SlotClass> slot = run.roles().slots.find_class(range.first);
+    return slot && run.roles().anchor_owner[*slot] != sim::kNoActor;
   };
   for (Chain::Sentence& sentence : chain.sentences) {
     for (protocol::Reason& reason : sentence.reasons) {

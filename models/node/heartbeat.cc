@@ -138,7 +138,7 @@ bool has_link(const NodeState& state, NodeId to) {
 
 void send_packet(Context& context, NodeId to, Packet packet, std::uint8_t stream) {
   if (stream == protocol::kOutbound && !has_link(context.state, to)) {
-    context.effects.note("not sent: no link to the peer yet");
+    context.record(Effect::wait, Trigger::no_address);
     return;
   }
   context.effects.send(context.actor_of(to), stream,
@@ -201,7 +201,7 @@ void send_update(Context& context, NodeId to, NodeId subject) {
     packet.subject_slots.remove_all(context.memory().not_claiming);
   }
   send_packet(context, to, std::move(packet));
-  context.effects.note("UPDATE sent to a stale node");
+  context.record(Effect::send_update);
 }
 
 }  // namespace slotlab::node

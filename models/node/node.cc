@@ -109,15 +109,15 @@ void Node::take(sim::StepCode code, sim::Effects& effects) {
 
 void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                    sim::Effects& effects) {
-  if (handover::is_outdated(state_, message)) return effects.note("ignored: an earlier stream");
-  const sim::Message& body = handover::get_body(message);
   Context ctx = context(effects);
+  if (handover::is_outdated(state_, message)) return ctx.record(Effect::ignore, Trigger::late);
+  const sim::Message& body = handover::get_body(message);
   find_handler(body).receive(ctx, {from, stream}, body);
   finish_event(ctx);
 }
 
 void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  effects.note("no reply; the full sync will be retried");
+  context(effects).record(Effect::retry, Trigger::sync);
 }
 
 void Node::crash(sim::CrashKind kind, sim::Effects& effects) {

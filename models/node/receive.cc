@@ -95,7 +95,7 @@ bool apply_identity(const IncomingPacket& in) {
     sender_record->handshake = false;
     sender_record->replica = in.header().replica;
     context.todo.save = true;
-    context.effects.note("handshake completed");
+    context.record(Effect::end_handshake);
     return false;  // role and slots are learned from the next packet
   }
   for (auto& [id, record] : context.config().nodes) {
@@ -108,7 +108,7 @@ bool apply_identity(const IncomingPacket& in) {
     context.record(Effect::lose_address, {}, {.peer = id});
   }
   if (sender_record != nullptr) return true;
-  context.effects.note("heartbeat ignored: the sender is not known");
+  context.record(Effect::ignore, Trigger::unknown_node);
   return false;
 }
 
@@ -128,7 +128,7 @@ void apply_liveness(const IncomingPacket& in) {
 void start_following(Context& context, NodeId sender, NodeId master) {
   NodeRecord& record = *context.find(sender);
   if (!is_known_node(context.state, master)) {
-    context.effects.note("the sender's master is not known");
+    context.record(Effect::ignore_role, Trigger::unknown_node);
     return;
   }
   if (record.master == master) return;
@@ -175,7 +175,6 @@ void learn_successor(const IncomingPacket& in, NodeId successor) {
     context.record(Effect::new_epoch, Trigger::successor,
                    {.peer = in.sender, .epoch = epoch, .rival_epoch = old_epoch});
   }
-  context.effects.note("learned the new master from the demoted master's header");
 }
 
 // Handles the first header in which a recorded master reports that it is a replica. Returns false
@@ -188,11 +187,10 @@ bool demote_sender(const IncomingPacket& in) {
                               same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender, Trigger::demotion);
-    context.effects.note("a demoted master lost its slots");
   } else if (!is_stale_role(in, master)) {
     learn_successor(in, master);
   } else {
-    context.effects.note("stale header of a demoted master");
+    context.record(Effect::ignore_role, Trigger::late);
     if (context.rule(Rule::stale_role_ignored)) return false;
   }
   in.record().replica = true;
@@ -276,7 +274,7 @@ void apply_heartbeat(const IncomingPacket& in) {
   handle_ping_or_meet(in);
   if (in.is_reply && !apply_identity(in)) return;
   if (in.sender == kNoNode) {
-    in.context.effects.note("heartbeat ignored: the sender is not known");
+    in.context.record(Effect::ignore, Trigger::unknown_node);
     return;
   }
   apply_liveness(in);
@@ -295,11 +293,11 @@ void apply_update(const IncomingPacket& in) {
   Context& context = in.context;
   NodeRecord* subject = context.find(in.packet.subject);
   if (subject == nullptr || subject->handshake) {
-    context.effects.note("UPDATE ignored: about an unknown node");
+    context.record(Effect::ignore, Trigger::unknown_node);
     return;
   }
   if (subject->config_epoch >= in.packet.subject_epoch) {
-    context.effects.note("UPDATE ignored: the epoch is not newer");
+    context.record(Effect::ignore, Trigger::late);
     return;
   }
   set_node_as_master(context, in.packet.subject);
@@ -311,7 +309,7 @@ void apply_update(const IncomingPacket& in) {
 
 void apply_other(const IncomingPacket& in) {
   if (in.sender == kNoNode) {
-    in.context.effects.note("packet ignored: the sender is not known");
+    in.context.record(Effect::ignore, Trigger::unknown_node);
     return;
   }
   switch (in.header().type) {
@@ -346,10 +344,10 @@ std::vector<MessageHandler> bus_messages() {
 
 void receive_packet(Context& context, Sender from, const Packet& packet) {
   if (context.state.jobs.debug_flags.drop_packets)
-    return context.effects.note("packet dropped by the DEBUG filter");
+    return context.record(Effect::ignore, Trigger::command);
   const bool known = is_known_node(context.state, packet.header.sender);
   if (packet.header.sender == context.me()) {
-    context.effects.note("packet ignored: the sender has this node's ID");
+    context.record(Effect::ignore, Trigger::myself);
     return;
   }
   const IncomingPacket in{.context = context,

@@ -190,7 +190,7 @@ void erase_replica(Context& context, NodeId replica) {
 
 void detach(Context& context, NodeId replica) {
   erase_replica(context, replica);
-  context.effects.note("a replica disconnected");
+  context.record(Effect::end_stream);
 }
 
 // A replica that is still alive must learn that its link is closed, or it would never reconnect.
@@ -231,16 +231,16 @@ bool try_partial_resync(Context& context, Sender from, const protocol::SyncReque
 // Replies if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
-    context.effects.note("blocked in MIGRATE: full sync refused");
+    context.record(Effect::refuse_sync, Trigger::migrate);
     return;
   }
   if (request.master != context.me() || context.my_record().replica) {
-    context.effects.note("full sync refused: not a master");
+    context.record(Effect::refuse_sync);
     return;
   }
   if (context.uses_handover() &&
       !handover::accept_sync(context, request.replica, *request.handover)) {
-    return context.effects.note("full sync refused: not the master of that shard");
+    return context.record(Effect::refuse_sync);
   }
   if (try_partial_resync(context, from, request)) return;
   attach(context, request);
@@ -285,7 +285,7 @@ void reject_snapshot(Context& context, const protocol::SyncData& data) {
 void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const NodeRecord& mine = context.my_record();
   if (!mine.replica || mine.master != data.master) {
-    context.effects.note("snapshot ignored: no longer a replica of the sender");
+    context.record(Effect::ignore, Trigger::sender_role);
     return;
   }
   if (!protocol::can_load_rdb(context.settings.dialect.rdb_version, data.rdb_version)) {
@@ -396,22 +396,22 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
                                 sim::MessagePtr message) {
   VolatileState& memory = context.memory();
   if (memory.replicating_from != master) {
-    context.effects.note("replicated command ignored: not from this node's master");
+    context.record(Effect::ignore, Trigger::sender_role);
     return false;
   }
   load_pending_snapshot(context);  // the snapshot precedes the stream
   if (memory.client_pause) {
     memory.unapplied.push_back({std::move(message)});
-    context.effects.note("clients are paused: replicated command postponed");
+    context.record(Effect::wait);
     return false;
   }
   if (offset <= memory.offset) {
-    context.effects.note("replicated command ignored: sent on an earlier connection");
+    context.record(Effect::ignore, Trigger::late);
     return false;
   }
   if (offset != memory.offset + 1) {
     detach_from_master(context);
-    context.effects.note("replication broken: a command is missing");
+    context.record(Effect::end_stream, Trigger::lost);
     return false;
   }
   memory.loading = false;

@@ -35,7 +35,12 @@
   X(crash) X(restart) X(stall) X(partition) X(miss_messages) X(edit_config) X(log) \
   /* Never recorded. A chain adds them to compare the reasons of two nodes. */ \
   X(lack_slot) X(lack_key) X(lack_import) X(lack_migration) X(lack_claim) X(lack_sync) \
-  X(lack_demotion) X(lack_reply) X(lack_close)
+  X(lack_demotion) X(lack_reply) X(lack_close) \
+  /* Why a handler has done nothing, and its bookkeeping. See is_detail(). */ \
+  X(ignore) X(ignore_gossip) X(ignore_role) X(keep_state) X(wait) X(retry) X(handshake) \
+  X(end_handshake) X(add_node) X(send_update) X(drop_report) X(schedule_election) X(end_election) \
+  X(continue_failover) X(refuse_sync) X(end_stream) X(end_setslot) X(grant_slots) X(create_record) \
+  X(fail_assertion)
 
 // The rule by which it happens. The table of reason_text.cc lists the combinations.
 #define SLOTLAB_TRIGGERS(X) \
@@ -53,6 +58,8 @@
   X(lost_slot) X(stored_keys) X(sync) X(expiry) X(last_slot) X(orphaned_master) X(sub_replica) \
   /* Routing. */ \
   X(owner) X(replica) X(missing_key) X(some_keys) X(no_asking) X(cluster_down) X(minority) \
+  /* Why a message is ignored. */ \
+  X(myself) X(unknown_node) X(no_address) X(sender_role) X(own_role) \
   /* Faults and time. */ \
   X(disk) X(power_loss) X(permanent) X(no_replica) X(timeout) X(gossip) X(quorum) X(lost) X(late)
 // clang-format on
@@ -63,6 +70,9 @@ namespace slotlab::protocol {
 enum class Effect : std::uint8_t { SLOTLAB_EFFECTS(SLOTLAB_ENUMERATOR) };
 enum class Trigger : std::uint8_t { SLOTLAB_TRIGGERS(SLOTLAB_ENUMERATOR) };
 #undef SLOTLAB_ENUMERATOR
+
+// A trace shows a detail if its event has no other effect. Causes and the narration omit it.
+inline bool is_detail(Effect effect) { return effect >= Effect::ignore; }
 
 // "B gives up slot 7, because A claims it with a greater config epoch (4 > 3)" is {give_up_slot,
 // claim, .node = "B", .peer = "A", .slots = {{7, 7}}, .epoch = 4, .rival_epoch = 3}.

@@ -228,7 +228,7 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   };
   if (pause && (!pause->writes_only || is_write())) {
     postpone(context, args);
-    context.effects.note("clients are paused: command postponed");
+    context.record(Effect::wait);
     return Reply::nil();
   }
   if (writes_are_paused(context.state) && is_write()) {
@@ -284,7 +284,7 @@ void run(Context& context, const Caller& caller, const Args& args) {
     return postpone(context, args);
   }
   if (has_postponed_command(context, caller)) {
-    context.effects.note("an earlier command is pending: command postponed");
+    context.record(Effect::wait, Trigger::command);
     return postpone(context, args);
   }
   Reply reply = serve(context, args);
@@ -334,10 +334,7 @@ void on_connection_closed(Context& context, Sender from, const protocol::Connect
 }  // namespace
 
 Reply serve(Context& context, const Args& args) {
-  if (args.empty()) {
-    context.effects.note("empty command: a real server sends no reply");
-    return err("empty command");
-  }
+  if (args.empty()) return err("empty command");  // A server sends no reply.
   Connection& connection = context.connection();
   const CommandSpec* spec = find_command(context, args[0]);
   const std::size_t waiting = context.memory().waiting.size();

@@ -121,7 +121,7 @@ Reply forget(Context& context, const Args& args) {
     const NodeId id = context.settings.directory.by_id(args[2]);
     const bool forgotten = id != kNoNode && context.memory().blacklist.count(id) != 0;
     if (context.rule(Rule::forget_gossiped) && forgotten) {
-      context.effects.note("FORGET: already blacklisted");
+      context.record(Effect::keep_state);
       return Reply::ok();
     }
     return unknown_node(args[2]);
@@ -158,7 +158,7 @@ Reply replicate(Context& context, const Args& args) {
     return err("To set a master the node must be empty and without assigned slots.");
   }
   if (context.rule(Rule::replicate_broadcasts) && me.replica && me.master == node) {
-    context.effects.note("REPLICATE: already a replica of that master");
+    context.record(Effect::keep_state);
     return Reply::ok();
   }
   replicate_master(context, node);
@@ -202,7 +202,7 @@ Reply meet(Context& context, const Args& args) {
   const NodeId node =
       find_identity(context.state, context.settings, args[2], static_cast<std::uint16_t>(*port));
   if (node == kNoNode) {
-    context.effects.note("MEET: no node has this address");
+    context.record(Effect::handshake, Trigger::no_address);
   } else {
     start_handshake(context, node, PacketType::meet);
   }

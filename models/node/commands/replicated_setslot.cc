@@ -29,7 +29,8 @@ void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& 
   const Reply reply = context.rule(Rule::setslot_replicated_first)
                           ? run_setslot_now(context, command.args)
                           : setslot(context, command.args);
-  if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
+  if (reply.is_error())
+    context.record(Effect::end_setslot, Trigger::replication, {.message = reply.text});
   if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);
 }
 
@@ -87,7 +88,7 @@ void on_setslot_timeout(Context& context, sim::StepCode code) {
   const PendingSetslot expired = *position;
   pending.erase(position);
   if (context.uses_handover()) return handover::fail_wait(context, expired);
-  context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
+  context.record(Effect::end_setslot, Trigger::timeout);
   send_reply(context, expired.caller,
              Reply::error("NOREPLICAS Not enough good replicas to write."));
 }
@@ -101,9 +102,9 @@ std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::S
 void finish_setslot(Context& context, const Caller& caller, const Args& args) {
   if (writes_are_paused(context.state)) {
     context.memory().waiting.push_back({.caller = caller, .args = args, .is_replicated = true});
-    return context.effects.note("writes are paused: SETSLOT postponed");
+    return context.record(Effect::wait);
   }
-  context.effects.note("SETSLOT resumed: the replicas acknowledged it");
+  context.record(Effect::end_setslot);
   Reply reply = resume_setslot(context, args);
   before_sleep(context);
   send_reply(context, caller, std::move(reply));

@@ -48,7 +48,7 @@ void update_state(Context& context) {
   }
   if (memory.state_ok) return;
   if (context.settings.timed_guards && master && memory.rejoin_delay != RejoinDelay::none) {
-    context.effects.note("cluster state stays fail: the rejoin delay has not elapsed");
+    context.record(Effect::wait, Trigger::minority);
     return;
   }
   memory.state_ok = true;

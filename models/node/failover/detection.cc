@@ -14,10 +14,6 @@ namespace slotlab::node {
 
 namespace {
 
-const std::string& node_name(const Context& context, NodeId node) {
-  return context.settings.directory[node].name;
-}
-
 // True if failure reports from `node` count towards the quorum.
 bool may_report(const Context& context, NodeId node) {
   const auto at = context.state.config.nodes.find(node);
@@ -46,11 +42,11 @@ void clear_failed(Context& context, NodeId node) {
 // Promotes PFAIL to FAIL if a quorum of masters has reported the node.
 void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   const NodeRecord& record = context.config().nodes.at(node);
-  if (record.fail) return context.effects.note("fail report: already failed");
-  if (!record.pfail) return context.effects.note("fail report: not flagged PFAIL locally");
+  if (record.fail) return context.record(Effect::keep_state);
+  if (!record.pfail) return context.record(Effect::wait, Trigger::timeout, {.peer = node});
   std::size_t reports = peer_state(context.state, node).fail_reports.size();
   if (may_report(context, context.me())) ++reports;
-  if (reports < quorum(context.state)) return context.effects.note("fail report: no majority yet");
+  if (reports < quorum(context.state)) return context.record(Effect::wait, Trigger::quorum);
   set_failed(context, node);
   context.record(Effect::mark_failed, Trigger::quorum, {.peer = node});
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
@@ -60,8 +56,7 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
 
 void drop_fail_report(Context& context, NodeId node, NodeId reporter) {
   update_peer_state(context, node, [&](PeerState& memory) { memory.fail_reports.erase(reporter); });
-  context.effects.note("{} no longer reports {}", node_name(context, reporter),
-                       node_name(context, node));
+  context.record(Effect::drop_report, {}, {.peer = node, .former = reporter});
 }
 
 void process_known_node_gossip(Context& context, NodeId sender,
@@ -72,9 +67,9 @@ void process_known_node_gossip(Context& context, NodeId sender,
         may_report(context, sender) || context.rule(Rule::any_report_checks_quorum);
     if (reported && may_withdraw) drop_fail_report(context, entry.node, sender);
   } else if (entry.node == context.me()) {
-    context.effects.note("fail report ignored: refers to this node");
+    context.record(Effect::ignore_gossip, Trigger::myself);
   } else if (!may_report(context, sender)) {
-    context.effects.note("fail report ignored: not from a voter");
+    context.record(Effect::ignore_gossip, Trigger::sender_role, {.peer = entry.node});
     if (context.rule(Rule::any_report_checks_quorum))
       mark_node_as_failing_if_needed(context, entry.node);
   } else {
@@ -119,7 +114,7 @@ void suspect(Context& context, NodeId node) {
 
 void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
   if (context.rule(Rule::failed_node_ignores_reports) && context.find(failing)->fail) {
-    return context.effects.note("fail report ignored: already failed");
+    return context.record(Effect::keep_state);
   }
   update_peer_state(context, failing,
                     [&](PeerState& memory) { memory.fail_reports.insert(reporter); });
@@ -129,10 +124,10 @@ void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
 }
 
 void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
-  if (failed == context.me()) return context.effects.note("FAIL ignored: refers to this node");
+  if (failed == context.me()) return context.record(Effect::ignore, Trigger::myself);
   if (!is_known_node(context.state, failed))
-    return context.effects.note("FAIL ignored: unknown node");
-  if (context.find(failed)->fail) return context.effects.note("FAIL ignored: already failed");
+    return context.record(Effect::ignore, Trigger::unknown_node);
+  if (context.find(failed)->fail) return context.record(Effect::keep_state);
   set_failed(context, failed);
   context.record(Effect::mark_failed, Trigger::gossip, {.peer = failed, .former = sender});
 }
@@ -153,7 +148,7 @@ void clear_failure_if_needed(Context& context, NodeId node) {
     context.record(Effect::clear_failure, {}, {.peer = node});
     return;
   }
-  context.effects.note("FAIL kept: the master owns slots and failed recently");
+  context.record(Effect::wait, Trigger::failover, {.peer = node});
 }
 
 void process_gossip(Context& context, NodeId sender, const protocol::Packet& packet) {

@@ -50,7 +50,7 @@ void schedule_election(Context& context) {
   } else if (context.settings.timed_guards) {
     election.rank = compute_delay_rank(context.state, context.settings);
   }
-  context.effects.note("election scheduled");
+  context.record(Effect::schedule_election);
   broadcast_pong_to_local_replicas(context);
 }
 
@@ -63,7 +63,7 @@ void recompute_rank(Context& context) {
   if (rank > election.rank || (may_shrink && rank < election.rank)) {
     election.rank = rank;
     context.effects.rearm(make_step(StepKind::election_due));
-    context.effects.note("election: rank changed to {}", rank);
+    context.record(Effect::schedule_election);
   }
 }
 
@@ -173,10 +173,10 @@ void election_step(Context& context) {
     if (!election.due || !context.rule(Rule::forced_failover_immediate)) return;
   }
   if (!election.sent && !context.memory().manual.running) recompute_rank(context);
-  if (!election.due) return context.effects.note("election: not yet due");
+  if (!election.due) return context.record(Effect::wait, Trigger::election);
   if (!election.sent) return request_votes(context);
   if (election.votes < quorum(context.state)) {
-    return context.effects.note("election: no majority of votes yet");
+    return context.record(Effect::wait, Trigger::quorum);
   }
   NodeRecord& me = context.my_record();
   const ManualFailover& manual = context.memory().manual;
@@ -202,12 +202,12 @@ void on_election_timeout(Context& context) {
   election = {.epoch = election.epoch};
   // Due but not scheduled represents the retry delay.
   election.due = context.settings.timed_guards;
-  context.effects.note("election expired");
+  context.record(Effect::end_election, Trigger::timeout);
 }
 
 void on_election_retry(Context& context) {
   context.memory().election = {.epoch = context.memory().election.epoch};
-  context.effects.note("a new election is possible");
+  context.record(Effect::end_election);
 }
 
 void on_config_epoch_raised(Context& context, Epoch epoch) {
@@ -215,7 +215,7 @@ void on_config_epoch_raised(Context& context, Epoch epoch) {
   if (!context.rule(Rule::stale_election_restarts) || !election.sent || epoch < election.epoch) {
     return;
   }
-  context.effects.note("election abandoned: a master has config epoch {}", epoch);
+  context.record(Effect::end_election, Trigger::greater_epoch, {.epoch = epoch});
   election = {.epoch = election.epoch};
   // An automatic election is scheduled by its timer, which the election budget limits.
   context.todo.handle_failover |= manual_has_started(context.state);
@@ -245,15 +245,15 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
   const protocol::Header& header = packet.header;
   Election& election = context.memory().election;
   if (!is_voter(context.state, header.sender)) {
-    return context.effects.note("vote ignored: not from a master with slots");
+    return context.record(Effect::ignore, Trigger::sender_role);
   }
   if (header.current_epoch < election.epoch) {
-    return context.effects.note("vote ignored: stale epoch");
+    return context.record(Effect::ignore, Trigger::late);
   }
   // Scheduling an election resets the count, so an earlier vote has no effect.
   // A replica that skips the delay schedules its election and requests votes at the same time.
   if (!election.scheduled || (!election.sent && is_best_replica(context.state, context.settings))) {
-    return context.effects.note("vote ignored: no election");
+    return context.record(Effect::ignore);
   }
   ++election.votes;
   context.record(Effect::count_vote, {}, {.peer = header.sender});
@@ -263,7 +263,7 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
 void take_over(Context& context, Trigger trigger) {
   const NodeId old_master = context.my_record().master;
   if (!context.my_record().replica || old_master == kNoNode) {
-    return context.effects.note("no takeover: not a replica of a known master");
+    return context.record(Effect::ignore, Trigger::own_role);
   }
   context.record(Effect::promote, trigger, {.peer = old_master});
   set_node_as_master(context, context.me());

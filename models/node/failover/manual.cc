@@ -26,10 +26,9 @@ void allow_manual_election(Context& context) {
 }
 
 void on_mfstart(Context& context, NodeId sender) {
-  if (context.my_record().replica)
-    return context.effects.note("MFSTART ignored: this node is a replica");
+  if (context.my_record().replica) return context.record(Effect::ignore, Trigger::own_role);
   if (context.find(sender)->master != context.me()) {
-    return context.effects.note("MFSTART ignored: not from a replica of this node");
+    return context.record(Effect::ignore, Trigger::sender_role);
   }
   reset_manual_failover(context);
   // SOURCE: Redis 6.2.6, resetManualFailover, which does not end the pause.
@@ -42,7 +41,7 @@ void on_mfstart(Context& context, NodeId sender) {
   // The paused offset includes the cancellation, but the trim waits for the end of the pause.
   cancel_tasks(context, "manual failover");
   context.effects.rearm(make_step(StepKind::manual_failover_timeout));
-  context.effects.note("pauses writes for a manual failover");
+  context.record(Effect::continue_failover, Trigger::manual);
   // Reply on the connection that delivered the request.
   const bool two_streams = context.settings.streams > 1;
   send_heartbeat_now(context, sender, two_streams ? protocol::kReplies : protocol::kOutbound);
@@ -52,15 +51,14 @@ void on_paused_header(Context& context, const protocol::Header& header) {
   ManualFailover& manual = context.memory().manual;
   const NodeRecord& me = context.my_record();
   if (!me.replica || me.master != header.sender) {
-    return context.effects.note("pause ignored: not from this node's master");
+    return context.record(Effect::ignore, Trigger::sender_role);
   }
-  if (!manual.running) return context.effects.note("pause ignored: no manual failover in progress");
-  if (manual.offset_known)
-    return context.effects.note("pause ignored: the offset is already known");
+  if (!manual.running) return context.record(Effect::ignore);
+  if (manual.offset_known) return context.record(Effect::keep_state);
   manual.offset_known = true;
   manual.master_offset = header.offset;
   manual.master_has_no_stream = header.has_no_stream;
-  context.effects.note("the master has paused writes");
+  context.record(Effect::continue_failover);
   if (context.rule(Rule::immediate_manual_failover)) {
     context.todo.handle_manual_failover = true;
   }
@@ -70,14 +68,14 @@ void manual_failover_step(Context& context) {
   ManualFailover& manual = context.memory().manual;
   if (!manual.running || manual.can_start) return;
   if (!manual.offset_known) {
-    return context.effects.note("manual failover: the master has not paused");
+    return context.record(Effect::wait, Trigger::manual);
   }
   if (!has_reached_paused_offset(context.state)) {
-    return context.effects.note("manual failover: behind the master's offset");
+    return context.record(Effect::wait, Trigger::replication);
   }
   allow_manual_election(context);
   context.todo.handle_failover = true;
-  context.effects.note("manual failover: caught up with the master");
+  context.record(Effect::continue_failover, Trigger::replication);
 }
 
 void on_manual_failover_timeout(Context& context) {
@@ -93,7 +91,7 @@ void on_header_without_force_ack(Context& context, NodeId sender) {
   if (context.memory().manual.replica != sender) return;
   if (!context.settings.replica_signals_failover_end()) return;
   reset_manual_failover(context);
-  context.effects.note("manual failover ended: writes resume");
+  context.record(Effect::end_election, Trigger::manual);
 }
 
 bool writes_are_paused(const NodeState& state) {

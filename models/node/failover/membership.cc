@@ -25,16 +25,13 @@ void remove_node(Context& context, NodeId node) {
 }  // namespace
 
 void start_handshake(Context& context, NodeId node, PacketType type) {
-  if (node == context.me()) return context.effects.note("handshake: the peer is this node");
-  if (const NodeRecord* record = context.find(node)) {
-    return context.effects.note(record->handshake ? "handshake: already in progress"
-                                                  : "handshake: already known");
-  }
+  if (node == context.me()) return context.record(Effect::ignore, Trigger::myself);
+  if (context.find(node) != nullptr) return context.record(Effect::keep_state);
   SIM_ASSERT(type == PacketType::ping || type == PacketType::meet);
   context.config().nodes[node].handshake = true;
   if (type == PacketType::ping) type = select_heartbeat(context, type);
   send_packet(context, node, build_packet(context, type, node));
-  context.effects.note("handshake with {}", context.settings.directory[node].name);
+  context.record(Effect::handshake, {}, {.peer = node});
 }
 
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
@@ -59,24 +56,21 @@ void expire_handshake(Context& context, NodeId node) {
   const NodeRecord* record = context.find(node);
   if (record == nullptr || !record->handshake) return;
   remove_node(context, node);
-  context.effects.note("handshake with {} timed out", context.settings.directory[node].name);
+  context.record(Effect::end_handshake, Trigger::timeout, {.peer = node});
 }
 
 void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& entry) {
-  if (entry.node == context.me())
-    return context.effects.note("gossip ignored: refers to this node");
-  if (entry.no_addr) return context.effects.note("gossip ignored: the node has no address");
+  if (entry.node == context.me()) return context.record(Effect::ignore_gossip, Trigger::myself);
+  if (entry.no_addr)
+    return context.record(Effect::ignore_gossip, Trigger::no_address, {.peer = entry.node});
   if (context.memory().blacklist.count(entry.node) != 0) {
-    return context.effects.note("gossip ignored: the node is blacklisted");
+    return context.record(Effect::ignore_gossip, Trigger::forget, {.peer = entry.node});
   }
   if (!context.rule(Rule::gossip_adds_nodes)) {
     return start_handshake(context, entry.node, PacketType::meet);
   }
-  if (context.find(entry.node) != nullptr) {
-    // A server would have two records, under the real and the handshake ID, until the next reply
-    // removes the second. The model keeps one.
-    context.effects.note("gossip ends a handshake: the node is known now");
-  }
+  // During a handshake, a server would have two records, under the real and the handshake ID, until
+  // the next reply removes the second. The model keeps one.
   NodeRecord record;
   record.replica = entry.replica;
   record.pfail = entry.pfail;
@@ -87,7 +81,7 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
     // The server leaves the failure time at zero, so the FAIL undo time has already elapsed.
     memory.fail_undo_elapsed = entry.fail;
   });
-  context.effects.note("learns of {} by gossip", context.settings.directory[entry.node].name);
+  context.record(Effect::add_node, {}, {.peer = entry.node});
 }
 
 void forget_node(Context& context, NodeId node) {
@@ -101,12 +95,11 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
   for (const NodeId node : packet.forgotten) {
     if (!is_known_node(context.state, node)) continue;
     if (node == context.me()) {
-      context.effects.note("forgotten node ignored: refers to this node");
+      context.record(Effect::ignore_gossip, Trigger::myself);
     } else if (node == context.my_record().master) {
-      context.effects.note("forgotten node ignored: refers to this node's master");
+      context.record(Effect::ignore_gossip, Trigger::replica, {.peer = node});
     } else {
       forget_node(context, node);
-      context.effects.note("forgets {} through gossip", context.settings.directory[node].name);
     }
   }
 }

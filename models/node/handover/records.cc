@@ -105,7 +105,7 @@ void create_record(Context& context, SlotClass slot, ShardId shard) {
   const SlotRecord next{own(context).slots[slot].record.version + 1, shard};
   merge_record(context, slot, next);
   context.todo.broadcast = true;
-  context.effects.note("creates version {} of the slot's record", next.version);
+  context.record(Effect::create_record, {}, {.slot = slot, .epoch = next.version});
 }
 
 HandoverGossip make_gossip(const NodeState& state) {

@@ -53,7 +53,7 @@ void grant(Context& context, Job& job) {
   job.phase = JobPhase::granted;
   context.schedule_job_reconciliation();
   send_job_message(context, job, Kind::grant);
-  context.effects.note("grants the slot handoff");
+  context.record(Effect::grant_slots);
 }
 
 // Pauses writes on the source or claims the slots on the target, unless a DEBUG flag prevents it.
@@ -91,7 +91,7 @@ void accept_snapshot(Context& context, Sender from, const JobMessage& message) {
           .slots = message.slots,
           .phase = JobPhase::streaming};
   if (has_keys_in_slots(context.state, message.slots)) {
-    context.effects.note("migration rejected: the target already has keys in the slots");
+    context.record(Effect::ignore, Trigger::stored_keys);
     return send_job_message(context, job, Kind::close);
   }
   replicate_job(context, job);
@@ -237,7 +237,7 @@ bool postpone_if_paused(Context& context, Sender from, const JobMessage& message
                  {.caller = {.actor = from.actor, .connection = kJobConnection, .is_node = true},
                   .args = {},
                   .job_message = protocol::StreamEntry{std::make_shared<JobMessage>(message)}});
-  context.effects.note("writes are paused: message postponed");
+  context.record(Effect::wait);
   return true;
 }
 
@@ -250,7 +250,7 @@ void on_job_message(Context& context, Sender from, const JobMessage& message) {
     return accept_snapshot(context, from, message);
   }
   if (job == nullptr || !job->active() || job->attempt != message.attempt) {
-    return context.effects.note("message ignored: the migration has ended");
+    return context.record(Effect::ignore, Trigger::late);
   }
   advance(context, *job, message);
 }

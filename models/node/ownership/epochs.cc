@@ -48,7 +48,7 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   if (!context.rule(Rule::epoch_collision_resolved) || keeps_epoch(context)) return;
   if (mine.replica || other->replica || other->config_epoch != mine.config_epoch) return;
   if (!context.settings.directory.has_smaller_id(context.me(), sender)) {
-    context.effects.note("epoch collision: the node with the smaller ID resolves it");
+    context.record(Effect::wait, Trigger::collision);
     return;
   }
   mine.config_epoch = ++context.config().current_epoch;

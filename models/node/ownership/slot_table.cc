@@ -214,7 +214,7 @@ void set_shard(Context& context, NodeId node, NodeId shard) {
 void set_my_master(Context& context, SetMyMaster to) {
   SIM_ASSERT(to.master != context.me() && context.find(to.master) != nullptr);
   if (owns_slots(context.state, context.me())) {
-    context.effects.note("the server would abort here: a replica must not own slots");
+    context.record(Effect::fail_assertion);
     return;
   }
   NodeRecord& mine = context.my_record();

@@ -231,7 +231,7 @@ void update_role_and_keys(Update& update) {
 void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots,
                               SlotLossHandler on_loss) {
   if (sender == context.me()) {
-    context.effects.note("claim ignored: refers to this node");
+    context.record(Effect::ignore, Trigger::myself);
     return;
   }
   SIM_ASSERT(context.find(sender) != nullptr);

@@ -180,7 +180,7 @@ std::optional<Reply> on_connection_reset(Context& context) {
   migration.phase = Phase::connecting;
   migration.error.clear();
   migration.preamble_failed = false;
-  context.effects.note("connection reset; resending all keys");
+  context.record(Effect::retry, Trigger::migrate);
   return std::nullopt;
 }
 
@@ -304,7 +304,7 @@ void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage
   std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading ||
       message.connection != context.memory().data_connection) {
-    context.effects.note("reply ignored: the MIGRATE has ended");
+    context.record(Effect::ignore, Trigger::late);
     return;
   }
   if (migration->preamble_replies < migration->preamble.size()) {

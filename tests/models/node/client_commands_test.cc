@@ -196,7 +196,7 @@ TEST(Migrate, KeepsUnacknowledgedKeys) {
   EXPECT_EQ(a.state.keys[kSlot7].size(), 2u);
   a.state.memory.migration.reset();
   a.receive_reply(Reply::ok());
-  EXPECT_TRUE(a.has_note("reply ignored: the MIGRATE has ended"));
+  EXPECT_TRUE(a.has_reason("ignore/late"));
   EXPECT_EQ(a.state.keys[kSlot7].size(), 2u);
 }
 
@@ -249,7 +249,7 @@ TEST(Migrate, RetriesOnceAfterDisconnect) {
   for (const bool retries : {true, false}) {
     a.take(make_step(StepKind::migrate_connect));
     a.take(make_step(StepKind::migrate_reset));
-    EXPECT_EQ(a.has_note("connection reset; resending all keys"), retries);
+    EXPECT_EQ(a.has_reason("retry/migrate"), retries);
   }
 }
 

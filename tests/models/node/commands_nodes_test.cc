@@ -76,11 +76,11 @@ TEST(Forget, SpreadsByGossipSinceRedis72) {
   packet.forgotten = {A, B};
   a.receive(packet);
   EXPECT_EQ(a.config().nodes.count(B), 0u);
-  EXPECT_TRUE(a.has_note("forgotten node ignored: refers to this node"));
+  EXPECT_TRUE(a.has_reason("ignore-gossip/myself"));
   EXPECT_EQ(a.state.memory.blacklist, NodeSet{B});
   Harness b1(B1, failover_options("redis-7.2"));
   b1.receive(packet);
-  EXPECT_TRUE(b1.has_note("forgotten node ignored: refers to this node's master"));
+  EXPECT_TRUE(b1.has_reason("ignore-gossip/replica"));
 }
 
 TEST(Replicate, MatchesServerErrors) {
@@ -216,11 +216,11 @@ TEST(Meet, IsNoOpForKnownNodeOrUnusedAddress) {
   Harness a(A);
   const DurableState before = a.config();
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 7002"), "OK");
-  EXPECT_TRUE(a.has_note("handshake: already known"));
+  EXPECT_TRUE(a.has_reason("keep-state"));
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 7001"), "OK");
-  EXPECT_TRUE(a.has_note("handshake: the peer is this node"));
+  EXPECT_TRUE(a.has_reason("ignore/myself"));
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 9999"), "OK");
-  EXPECT_TRUE(a.has_note("MEET: no node has this address"));
+  EXPECT_TRUE(a.has_reason("handshake/no-address"));
   EXPECT_EQ(a.config(), before);
 }
 

@@ -190,7 +190,7 @@ TEST(VoteCount, AcceptsVoteForElectionEpoch) {
 TEST(Takeover, RequiresKnownMaster) {
   Harness a(A);
   a.run_handler([](Context& context) { take_over(context, Trigger::takeover); });
-  EXPECT_TRUE(a.has_note("no takeover: not a replica of a known master"));
+  EXPECT_TRUE(a.has_reason("ignore/own-role"));
   Harness a1(A1);
   a1.myself().master = kNoNode;
   a1.run_handler([](Context& context) { take_over(context, Trigger::takeover); });

@@ -62,7 +62,7 @@ TEST(Collision, GreaterIdKeepsEpoch) {
   TestNode b(B, {.epoch_b = 1});
   b.receive(b.heartbeat_from(A));
   EXPECT_EQ(b.myself().config_epoch, 1u);
-  EXPECT_TRUE(b.has_note("epoch collision: the node with the smaller ID resolves it"));
+  EXPECT_TRUE(b.has_reason("wait/collision"));
 }
 
 TEST(Collision, AppliesToMastersWithoutSlots) {

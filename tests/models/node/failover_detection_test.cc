@@ -65,7 +65,7 @@ TEST(FailReport, DoesNotFailReachableNode) {
   Harness a(A);
   deliver_fail_report(a, B, C);
   EXPECT_FALSE(a.record(B).fail);
-  EXPECT_TRUE(a.has_note("fail report: not flagged PFAIL locally"));
+  EXPECT_TRUE(a.has_reason("wait/timeout"));
   EXPECT_EQ(a.peer(B).fail_reports.count(C), 1u);
 }
 
@@ -74,7 +74,7 @@ TEST(FailReport, ReplicaDoesNotCountItself) {
   set_pfail(a1, A);
   deliver_fail_report(a1, A, B);
   EXPECT_FALSE(a1.record(A).fail);
-  EXPECT_TRUE(a1.has_note("fail report: no majority yet"));
+  EXPECT_TRUE(a1.has_reason("wait/quorum"));
   deliver_fail_report(a1, A, C);
   EXPECT_TRUE(a1.record(A).fail);
   EXPECT_GT(a1.count_packets(PacketType::fail), 0u);
@@ -94,7 +94,7 @@ TEST(FailReport, IsNoOpForFailedNode) {
   set_pfail(a, B);
   deliver_fail_report(a, B, C);
   deliver_fail_report(a, B, C);
-  EXPECT_TRUE(a.has_note("fail report: already failed"));
+  EXPECT_TRUE(a.has_reason("keep-state"));
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
@@ -126,12 +126,12 @@ TEST(FailPacket, RecordsReasonWhenIgnored) {
     a.run_handler([&](Context& context) { on_fail_packet(context, sender, failed); });
   };
   deliver_fail(C, A);
-  EXPECT_TRUE(a.has_note("FAIL ignored: refers to this node"));
+  EXPECT_TRUE(a.has_reason("ignore/myself"));
   deliver_fail(C, D);
-  EXPECT_TRUE(a.has_note("FAIL ignored: unknown node"));
+  EXPECT_TRUE(a.has_reason("ignore/unknown-node"));
   deliver_fail(C, B);
   deliver_fail(C, B);
-  EXPECT_TRUE(a.has_note("FAIL ignored: already failed"));
+  EXPECT_TRUE(a.has_reason("keep-state"));
 }
 
 TEST(ClearFailure, ClearsPfail) {
@@ -148,7 +148,7 @@ TEST(ClearFailure, IsDelayedForMasterWithSlots) {
   a.run_handler([](Context& context) { on_fail_packet(context, C, B); });
   deliver_pong(a, B);
   EXPECT_TRUE(a.record(B).fail);
-  EXPECT_TRUE(a.has_note("FAIL kept: the master owns slots and failed recently"));
+  EXPECT_TRUE(a.has_reason("wait/failover"));
   a.take(make_step(StepKind::fail_undo_timeout, B));
   deliver_pong(a, B);
   EXPECT_FALSE(a.record(B).fail);
@@ -178,10 +178,10 @@ TEST(Gossip, MasterAddsAndWithdrawsReports) {
   deliver_entry({.node = B});
   EXPECT_EQ(a.peer(B), PeerState{});
   EXPECT_TRUE(a.state.memory.peers.empty());
-  EXPECT_TRUE(a.has_note("C no longer reports B"));
+  EXPECT_TRUE(a.has_reason("drop-report"));
   deliver_entry({.node = A, .fail = true});
   EXPECT_FALSE(a.myself().fail);
-  EXPECT_TRUE(a.has_note("fail report ignored: refers to this node"));
+  EXPECT_TRUE(a.has_reason("ignore-gossip/myself"));
 }
 
 TEST(Gossip, MergedHeartbeatWithdrawsOmittedReports) {
@@ -192,7 +192,7 @@ TEST(Gossip, MergedHeartbeatWithdrawsOmittedReports) {
   packet.gossip.clear();
   a.receive(packet);
   EXPECT_TRUE(a.peer(B).fail_reports.empty());
-  EXPECT_TRUE(a.has_note("C no longer reports B"));
+  EXPECT_TRUE(a.has_reason("drop-report"));
 }
 
 TEST(Gossip, IgnoresReportFromReplica) {
@@ -200,7 +200,7 @@ TEST(Gossip, IgnoresReportFromReplica) {
   const auto packet = make_gossip_packet(a, B1, {.node = B, .pfail = true});
   a.run_handler([&](Context& context) { process_gossip(context, B1, packet); });
   EXPECT_TRUE(a.peer(B).fail_reports.empty());
-  EXPECT_TRUE(a.has_note("fail report ignored: not from a voter"));
+  EXPECT_TRUE(a.has_reason("ignore-gossip/sender-role"));
 }
 
 TEST(Gossip, CountsReportFromEmptyMasterBeforeValkey8) {
@@ -242,7 +242,7 @@ TEST(Gossip, DoesNotAddBlacklistedNode) {
   const auto packet = make_gossip_packet(a, C, {.node = B1, .replica = true});
   a.run_handler([&](Context& context) { process_gossip(context, C, packet); });
   EXPECT_EQ(a.config().nodes.count(B1), 0u);
-  EXPECT_TRUE(a.has_note("gossip ignored: the node is blacklisted"));
+  EXPECT_TRUE(a.has_reason("ignore-gossip/forget"));
   a.take(make_step(StepKind::membership_timeout, B1, 0));
   a.run_handler([&](Context& context) { process_gossip(context, C, packet); });
   EXPECT_EQ(a.config().nodes.count(B1), 1u);
@@ -263,7 +263,7 @@ TEST(Gossip, IgnoresNodeWithoutAddress) {
   const auto packet = make_gossip_packet(a, B, {.node = D, .no_addr = true});
   a.run_handler([&](Context& context) { process_gossip(context, B, packet); });
   EXPECT_EQ(a.config().nodes.count(D), 0u);
-  EXPECT_TRUE(a.has_note("gossip ignored: the node has no address"));
+  EXPECT_TRUE(a.has_reason("ignore-gossip/no-address"));
 }
 
 }  // namespace failover_detection_test

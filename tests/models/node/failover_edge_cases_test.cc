@@ -61,7 +61,7 @@ TEST(FailReport, SurvivesPingThatOmitsNode) {
   deliver_gossip(a, C, {.node = B, .pfail = true}, PacketType::ping);
   deliver_gossip(a, C, {.node = A1}, PacketType::ping);
   EXPECT_EQ(a.peer(B).fail_reports.count(C), 1u);
-  EXPECT_FALSE(a.has_note("C no longer reports A1"));  // C never reported A1
+  EXPECT_FALSE(a.has_reason("drop-report"));  // C never reported A1
 }
 
 TEST(Suspicion, DoesNotTriggerFailUnlessSoleMaster) {

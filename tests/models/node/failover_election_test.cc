@@ -53,7 +53,7 @@ TEST(Election, WinsWithMajorityAndClaimsMasterSlots) {
   a1.take(kScheduleElection);
   a1.take(kElectionDue);
   a1.receive(make_vote(a1, B));
-  EXPECT_TRUE(a1.has_note("election: no majority of votes yet"));
+  EXPECT_TRUE(a1.has_reason("wait/quorum"));
   EXPECT_TRUE(a1.myself().replica);
   a1.receive(make_vote(a1, C));
   EXPECT_FALSE(a1.myself().replica);
@@ -121,11 +121,11 @@ TEST(Election, ExpiresAndCanBeRetried) {
   protocol::Packet vote = make_vote(a1, B);
   vote.header.current_epoch = a1.config().current_epoch;
   a1.receive(vote);
-  EXPECT_TRUE(a1.has_note("vote ignored: no election"));
+  EXPECT_TRUE(a1.has_reason("ignore"));
   a1.take(kScheduleElection);
   --vote.header.current_epoch;
   a1.receive(vote);
-  EXPECT_TRUE(a1.has_note("vote ignored: stale epoch"));
+  EXPECT_TRUE(a1.has_reason("ignore/late"));
 }
 
 TEST(Election, DelaysRetryWithTimedGuards) {
@@ -248,11 +248,11 @@ TEST(VoteCount, IgnoresReplicasAndStaleEpochs) {
   a1.take(kScheduleElection);
   a1.take(kElectionDue);
   a1.receive(make_vote(a1, B1));
-  EXPECT_TRUE(a1.has_note("vote ignored: not from a master with slots"));
+  EXPECT_TRUE(a1.has_reason("ignore/sender-role"));
   protocol::Packet stale = make_vote(a1, B);
   stale.header.current_epoch = 3;
   a1.receive(stale);
-  EXPECT_TRUE(a1.has_note("vote ignored: stale epoch"));
+  EXPECT_TRUE(a1.has_reason("ignore/late"));
   EXPECT_EQ(a1.state.memory.election.votes, 0);
 }
 

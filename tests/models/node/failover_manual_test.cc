@@ -65,10 +65,10 @@ TEST(Mfstart, PausesMasterAndRepliesWithOffset) {
 TEST(Mfstart, RecordsReasonWhenIgnored) {
   Harness a(A);
   a.receive(make_mfstart(a, B1));
-  EXPECT_TRUE(a.has_note("MFSTART ignored: not from a replica of this node"));
+  EXPECT_TRUE(a.has_reason("ignore/sender-role"));
   Harness b1(B1);
   b1.receive(make_mfstart(b1, A1));
-  EXPECT_TRUE(b1.has_note("MFSTART ignored: this node is a replica"));
+  EXPECT_TRUE(b1.has_reason("ignore/own-role"));
 }
 
 TEST(ManualFailover, StartsElectionImmediatelyWhenCaughtUp) {
@@ -94,7 +94,7 @@ TEST(ManualFailover, WaitsWhileReplicaLags) {
   paused.header.paused = true;
   paused.header.offset = 9;
   a1.receive(paused);
-  EXPECT_TRUE(a1.has_note("manual failover: behind the master's offset"));
+  EXPECT_TRUE(a1.has_reason("wait/replication"));
   EXPECT_EQ(a1.find_step(make_step(StepKind::election_scheduled)), nullptr);
   a1.state.memory.offset = 9;
   a1.run_handler([](Context&) {});  // the event that applies the last command; no tick is needed
@@ -106,16 +106,16 @@ TEST(PausedHeader, RecordsReasonWhenIgnored) {
   protocol::Packet paused = a1.heartbeat_from(A);
   paused.header.paused = true;
   a1.receive(paused);
-  EXPECT_TRUE(a1.has_note("pause ignored: no manual failover in progress"));
+  EXPECT_TRUE(a1.has_reason("ignore"));
   ASSERT_EQ(a1.run_text("CLUSTER FAILOVER"), "OK");
   protocol::Packet other = a1.heartbeat_from(B);
   other.header.paused = true;
   a1.receive(other);
-  EXPECT_TRUE(a1.has_note("pause ignored: not from this node's master"));
+  EXPECT_TRUE(a1.has_reason("ignore/sender-role"));
   paused.header.offset = 9;
   a1.receive(paused);
   a1.receive(paused);
-  EXPECT_TRUE(a1.has_note("pause ignored: the offset is already known"));
+  EXPECT_TRUE(a1.has_reason("keep-state"));
 }
 
 TEST(ManualFailover, RequiresCompletedFullSync) {
@@ -126,7 +126,7 @@ TEST(ManualFailover, RequiresCompletedFullSync) {
   protocol::Packet paused = a1.heartbeat_from(A);
   paused.header.paused = true;
   a1.receive(paused);
-  EXPECT_TRUE(a1.has_note("manual failover: behind the master's offset"));
+  EXPECT_TRUE(a1.has_reason("wait/replication"));
 }
 
 TEST(ManualFailover, ContinuesOnNextTimerInRedis30) {

@@ -103,7 +103,7 @@ TEST(ClusterState, MasterHasRejoinDelayWithTimedGuards) {
   EXPECT_EQ(a.find_step(rejoin_step), nullptr);  // still in a minority
   a.run_handler([](Context& context) { clear_failure_if_needed(context, B); });
   EXPECT_FALSE(a.state.memory.state_ok);
-  EXPECT_TRUE(a.has_note("cluster state stays fail: the rejoin delay has not elapsed"));
+  EXPECT_TRUE(a.has_reason("wait/minority"));
   ASSERT_NE(a.find_step(rejoin_step), nullptr);
   EXPECT_EQ(a.find_step(make_step(StepKind::update_cluster_state, std::uint32_t{0}, 1)), nullptr);
   a.take(rejoin_step);

@@ -31,7 +31,7 @@ TEST(Handshake, CompletesOnReplyAndAppliesNextHeader) {
   reply.header.config_epoch = 5;
   a.receive(reply);
   EXPECT_FALSE(a.record(D).handshake);
-  EXPECT_TRUE(a.has_note("handshake completed"));
+  EXPECT_TRUE(a.has_reason("end-handshake"));
   EXPECT_EQ(a.record(D).config_epoch, 0u);
   a.receive(reply);
   EXPECT_EQ(a.record(D).config_epoch, 5u);

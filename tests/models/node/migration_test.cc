@@ -144,10 +144,10 @@ TEST(Migration, IgnoresMessagesForFinishedJobOrOtherAttempt) {
   MigrationHarness a(A, "valkey-9");
   a.set_phase(JobPhase::cancelled);
   a.receive_job_message(Kind::ready, B);
-  EXPECT_TRUE(a.has_note("message ignored: the migration has ended"));
+  EXPECT_TRUE(a.has_reason("ignore/late"));
   a.set_phase(JobPhase::handshake);
   a.receive_job_message(Kind::ready, B, [](JobMessage& message) { message.attempt = 2; });
-  EXPECT_TRUE(a.has_note("message ignored: the migration has ended"));
+  EXPECT_TRUE(a.has_reason("ignore/late"));
   EXPECT_EQ(a.job().phase, JobPhase::handshake);
 }
 

@@ -121,7 +121,7 @@ TEST(NewMaster, IsRejectedWhileOwningSlots) {
   Harness a(A);
   a.run_handler([](Context& context) { set_my_master(context, {.master = B}); });
   EXPECT_FALSE(a.myself().replica);
-  EXPECT_TRUE(a.has_note("the server would abort here: a replica must not own slots"));
+  EXPECT_TRUE(a.has_reason("fail-assertion"));
 }
 
 TEST(Shard, IsDeterminedByRootMaster) {

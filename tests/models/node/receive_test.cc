@@ -84,9 +84,9 @@ TEST(Header, IgnoresUnknownSender) {
   packet.header.current_epoch = 9;
   c.receive(packet);
   EXPECT_EQ(c.config().current_epoch, 3u);
-  EXPECT_TRUE(c.has_note("heartbeat ignored: the sender is not known"));
+  EXPECT_TRUE(c.has_reason("ignore/unknown-node"));
   c.receive(with_type(packet, PacketType::update));
-  EXPECT_TRUE(c.has_note("packet ignored: the sender is not known"));
+  EXPECT_TRUE(c.has_reason("ignore/unknown-node"));
 }
 
 TEST(Header, IgnoresOwnId) {
@@ -95,7 +95,7 @@ TEST(Header, IgnoresOwnId) {
   packet.header.current_epoch = 9;
   c.receive(packet);
   EXPECT_EQ(c.config().current_epoch, 3u);
-  EXPECT_TRUE(c.has_note("packet ignored: the sender has this node's ID"));
+  EXPECT_TRUE(c.has_reason("ignore/myself"));
 }
 
 // --- Replies ---
@@ -162,7 +162,6 @@ TEST(Role, DemotedMasterLosesSlots) {
   EXPECT_EQ(c.record(A).master, B);
   EXPECT_EQ(c.owner(kSlot7), kNoNode);
   EXPECT_EQ(c.owner(kAnchorA), kNoNode);
-  EXPECT_TRUE(c.has_note("a demoted master lost its slots"));
   EXPECT_TRUE(c.todo.save && c.todo.update_state);
 }
 
@@ -173,7 +172,7 @@ TEST(Role, DoesNotRecordUnknownMaster) {
     EXPECT_TRUE(c.record(A).replica);
     EXPECT_EQ(c.record(A).master, kNoNode);
     EXPECT_EQ(c.owner(kSlot7), kNoNode);
-    EXPECT_TRUE(c.has_note("the sender's master is not known"));
+    EXPECT_TRUE(c.has_reason("ignore-role/unknown-node"));
   }
 }
 
@@ -196,7 +195,6 @@ TEST(RoleValkey, MasterDemotedWithinShardKeepsSlotsUntilSuccessorClaims) {
   EXPECT_EQ(c.owner(kSlot7), A);
   EXPECT_FALSE(c.record(A1).replica);
   EXPECT_EQ(c.record(A1).config_epoch, 4u);
-  EXPECT_TRUE(c.has_note("learned the new master from the demoted master's header"));
 
   TestNode without(C, {.dialect = "valkey-8.0",
                        .rules = {{Rule::same_shard_keeps_slots, false}},
@@ -212,7 +210,7 @@ TEST(RoleValkey, StaleHeaderStillDemotesMaster) {
   c.receive(packet);
   EXPECT_TRUE(c.record(A).replica);
   EXPECT_TRUE(c.record(A1).replica);  // not promoted
-  EXPECT_TRUE(c.has_note("stale header of a demoted master"));
+  EXPECT_TRUE(c.has_reason("ignore-role/late"));
 }
 
 TEST(RoleValkey, MasterDemotedIntoAnotherShardLosesSlots) {
@@ -386,7 +384,7 @@ TEST(Update, IsIgnoredWithoutGreaterEpoch) {
   update.subject_slots.add(kSlot7);
   a.receive(update);
   EXPECT_EQ(a.owner(kSlot7), A);
-  EXPECT_TRUE(a.has_note("UPDATE ignored: the epoch is not newer"));
+  EXPECT_TRUE(a.has_reason("ignore/late"));
 }
 
 TEST(Update, IsIgnoredForUnknownNode) {
@@ -395,7 +393,7 @@ TEST(Update, IsIgnoredForUnknownNode) {
   update.subject = D;
   update.subject_epoch = 9;
   a.receive(update);
-  EXPECT_TRUE(a.has_note("UPDATE ignored: about an unknown node"));
+  EXPECT_TRUE(a.has_reason("ignore/unknown-node"));
 }
 
 TEST(Update, MarksReplicaAsMaster) {
@@ -413,7 +411,7 @@ TEST(Update, IsIgnoredForNodeInHandshake) {
   c.record(B).handshake = true;
   c.receive(update);
   EXPECT_EQ(c.record(B).config_epoch, 2u);
-  EXPECT_TRUE(c.has_note("UPDATE ignored: about an unknown node"));
+  EXPECT_TRUE(c.has_reason("ignore/unknown-node"));
 }
 
 }  // namespace receive_test

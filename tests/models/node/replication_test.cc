@@ -77,7 +77,7 @@ TEST(Replication, OffsetGapRequiresFullSync) {
   TestNode a1(A1, {.replicas = true});
   EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 2)); }),
             ApplyResult::ignored);
-  EXPECT_TRUE(a1.has_note("replication broken: a command is missing"));
+  EXPECT_TRUE(a1.has_reason("end-stream/lost"));
   EXPECT_TRUE(needs_full_sync(a1.state));
   EXPECT_TRUE(a1.state.keys[kSlot7].empty());
 }
@@ -86,7 +86,7 @@ TEST(Replication, IgnoresFormerMaster) {
   TestNode a1(A1, {.replicas = true});
   EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1, B)); }),
             ApplyResult::ignored);
-  EXPECT_TRUE(a1.has_note("replicated command ignored: not from this node's master"));
+  EXPECT_TRUE(a1.has_reason("ignore/sender-role"));
   EXPECT_TRUE(a1.state.keys[kSlot7].empty());
 }
 
@@ -103,7 +103,7 @@ TEST(Replication, NotifiesFormerMasterOnSwitch) {
   detached.replica = A1;
   deliver_message(a, A1, detached);
   EXPECT_TRUE(a.state.memory.attached.empty());
-  EXPECT_TRUE(a.has_note("a replica disconnected"));
+  EXPECT_TRUE(a.has_reason("end-stream"));
 }
 
 TEST(Replication, DemotedMasterDetachesReplicas) {
@@ -142,7 +142,7 @@ TEST(FullSync, ReplacesReplicaKeys) {
 TEST(FullSync, IsRejectedByReplica) {
   TestNode a1(A1, {.replicas = true});
   send_sync_request(a1, B1);
-  EXPECT_TRUE(a1.has_note("full sync refused: not a master"));
+  EXPECT_TRUE(a1.has_reason("refuse-sync"));
   EXPECT_TRUE(a1.effects.outputs.empty());
 }
 
@@ -152,7 +152,7 @@ TEST(FullSync, IgnoresSnapshotFromFormerMaster) {
   data.master = B;
   data.keys.resize(a1.state.keys.size());
   deliver_message(a1, B, data);
-  EXPECT_TRUE(a1.has_note("snapshot ignored: no longer a replica of the sender"));
+  EXPECT_TRUE(a1.has_reason("ignore/sender-role"));
   EXPECT_EQ(a1.state.memory.replicating_from, A);
 }
 
@@ -214,7 +214,7 @@ TEST(FullSync, RejectsRequestForFormerNodeId) {
   request.replica = A1;
   request.master = D;
   deliver_message(a, A1, request);
-  EXPECT_TRUE(a.has_note("full sync refused: not a master"));
+  EXPECT_TRUE(a.has_reason("refuse-sync"));
 }
 
 TEST(FullSync, RequiresKnownMaster) {

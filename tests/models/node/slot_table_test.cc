@@ -54,7 +54,7 @@ TEST(SlotTable, NodeWithSlotsCannotBecomeReplica) {
   TestNode a(A);
   run_on(a, [](Context& context) { set_my_master(context, {.master = B}); });
   EXPECT_FALSE(a.myself().replica);
-  EXPECT_TRUE(a.has_note("the server would abort here: a replica must not own slots"));
+  EXPECT_TRUE(a.has_reason("fail-assertion"));
 }
 
 TEST(SlotTable, NewMasterCancelsElectionOnlyInValkey) {

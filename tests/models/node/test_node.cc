@@ -130,10 +130,6 @@ void TestNode::restart() {
   });
 }
 
-bool TestNode::has_note(std::string_view reason) const {
-  return std::ranges::find(effects.notes, reason, &sim::Note::text) != effects.notes.end();
-}
-
 bool TestNode::has_reason(std::string_view name, std::string_view message) const {
   return std::ranges::any_of(effects.notes, [&](const sim::Note& note) {
     const auto* const reason = std::any_cast<protocol::Reason>(&note.value);

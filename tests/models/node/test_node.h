@@ -71,8 +71,8 @@ class TestNode {
   NodeRecord& myself() { return record(state.config.me); }
   void put_key(SlotClass slot, const std::string& key = "k") { state.keys[slot][key] = "v"; }
 
-  bool has_note(std::string_view reason) const;  // searches the notes of the last event
-  bool has_reason(std::string_view name, std::string_view message = {}) const;  // see name_reason()
+  // Searches the reasons of the last event. See name_reason().
+  bool has_reason(std::string_view name, std::string_view message = {}) const;
   std::vector<protocol::Packet> sent_to(NodeId node) const;
 
   Settings settings;

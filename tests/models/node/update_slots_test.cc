@@ -210,7 +210,7 @@ TEST(UpdateSlots, IgnoresUpdateAboutSelf) {
   update.subject_epoch = 9;
   a.receive(update);
   EXPECT_EQ(a.owner(kSlot7), A);
-  EXPECT_TRUE(a.has_note("claim ignored: refers to this node"));
+  EXPECT_TRUE(a.has_reason("ignore/myself"));
 }
 
 // In Valkey 8.0 an importing node completes the migration without SETSLOT NODE. This repairs a slot

@@ -115,7 +115,7 @@ class MigrateRun {
     return out;
   }
   void record_reply(const sim::World::Event& event) {
-    for (const auto& [actor, message, text] : event.replies) {
+    for (const auto& [actor, message, name, text] : event.replies) {
       if (world_.system().name(actor) == "operator") reply_ = text;
     }
   }

@@ -70,7 +70,7 @@ Rank rank_reason(const protocol::Reason& reason, bool shows_epochs) {
     case skip_election:
       return Rank::none;
     default:
-      return Rank::minor;
+      return is_detail(reason.effect) ? Rank::none : Rank::minor;
   }
 }
 

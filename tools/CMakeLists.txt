@@ -12,8 +12,8 @@ if(SLOTLAB_WASM)
     SOURCES cluster/actor_driver.cc cluster/call_table.cc cluster/cluster.cc cluster/model/*.cc
             cluster/monitor/*.cc cluster/serve/control_syntax.cc cluster/workload/*.cc
     LINKS slotlab_scenario nlohmann_json::nlohmann_json)
-  set(timed_run actor_group direct_writes execution participants property_checks random_faults
-                run_context)
+  set(timed_run actor_group direct_writes execution participants random_faults run_context
+                run_verdict)
   list(TRANSFORM timed_run REPLACE ".+" "analysis/fuzz/server/\\0.cc")
   slotlab_library(slotlab_learn OPTIMIZE -Og
     SOURCES analysis/crash_points/*.cc analysis/frequency/*.cc analysis/learn/*.cc ${timed_run}

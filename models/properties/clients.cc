@@ -252,7 +252,8 @@ std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::Sy
   const std::optional<client::WrongReply>& reply = clients.state().first_wrong_reply;
   if (!reply) return violation;  // a rejected write has been observed
   const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
-  const auto valid = clients.state().registers.at(reply->key).possible_values();
+  auto valid = clients.state().registers.at(reply->key).possible_values();
+  if (valid.size() > 1) valid.erase(reply->observed);  // It has become valid only since, as by DEL.
   std::string expected;
   for (const RegisterValue& value : valid)
     expected += (expected.empty() ? "" : " or ") + quote(value);

@@ -42,6 +42,8 @@ struct ActorRoles {
   std::vector<sim::ActorId> anchor_owner;
   // The nodes that start outside the cluster. Empty if no node starts inside.
   std::vector<sim::ActorId> unjoined;
+  // Whether FORGET or RESET is ever sent. If not, the properties skip a costly test of membership.
+  bool can_lose_members = false;
   std::vector<RequestedMove> moves;
 };
 using ActorRolesPtr = std::shared_ptr<const ActorRoles>;

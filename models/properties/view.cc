@@ -6,6 +6,15 @@
 #include "sim/base/assert.h"
 
 namespace slotlab::properties {
+namespace {
+
+bool knows_peer(const sim::SystemView& view, sim::ActorId node, sim::ActorId peer) {
+  const auto& table = node_state(view, node).config.nodes;
+  const auto* record = find_or_null(table, node_state(view, peer).config.me);
+  return record != nullptr && !record->handshake;
+}
+
+}  // namespace
 
 const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) {
   const sim::Actor& actor = view.actor(id);
@@ -20,14 +29,21 @@ const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id)
 }
 
 bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
-  const auto knows = [&](sim::ActorId node, sim::ActorId peer) {
-    const auto& table = node_state(view, node).config.nodes;
-    const auto* record = find_or_null(table, node_state(view, peer).config.me);
-    return record != nullptr && !record->handshake;
-  };
   return contains(roles.unjoined, id) && std::ranges::none_of(roles.nodes, [&](sim::ActorId peer) {
-           return !contains(roles.unjoined, peer) && (knows(id, peer) || knows(peer, id));
+           return !contains(roles.unjoined, peer) &&
+                  (knows_peer(view, id, peer) || knows_peer(view, peer, id));
          });
+}
+
+bool has_left_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  bool has_owner = false;
+  for (const sim::ActorId peer : roles.nodes) {
+    const node::DurableState& config = node_state(view, peer).config;
+    if (!config.owner.has(config.me)) continue;
+    if (knows_peer(view, id, peer) && knows_peer(view, peer, id)) return false;  // or is `peer`
+    has_owner = true;
+  }
+  return has_owner;
 }
 
 const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {

@@ -27,7 +27,10 @@ inline bool is_live(const sim::SystemView& view, sim::ActorId id) {
 // Returns true for a node of `roles.unjoined` that knows no node of the cluster, and that none of
 // these knows. Such a node forms another cluster, which the properties of ownership ignore.
 bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id);
+// The rule of is_outside_cluster() in snapshot.h, for a state of the model.
+bool has_left_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id);
 inline bool is_member(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  if (roles.can_lose_members && has_left_cluster(roles, view, id)) return false;
   return roles.unjoined.empty() || !is_in_other_cluster(roles, view, id);
 }
 inline bool is_live_member(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {

@@ -227,6 +227,8 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
     if (!node.joined) roles.unjoined.push_back(roles.nodes.back());
   }
   if (roles.unjoined == roles.nodes) roles.unjoined.clear();
+  roles.can_lose_members = sends_command(*layout.scenario, {"CLUSTER", "FORGET"}) ||
+                           sends_command(*layout.scenario, {"CLUSTER", "RESET"});
   for (const OperatorSpec& op : layout.scenario->operators) {
     roles.operators.push_back(layout.actors.at(op.name.value));
   }

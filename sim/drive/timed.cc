@@ -70,9 +70,10 @@ class TimedDriver::Impl {
     return event;
   }
 
-  void call(ActorId from, ActorId to, MessagePtr message) {
-    const World::Event event = world_.call(from, to, std::move(message));
+  World::Event call(ActorId from, ActorId to, MessagePtr message) {
+    World::Event event = world_.call(from, to, std::move(message));
     update_timers(make_step_action(from, 0), event, /*consumed_budget=*/false);
+    return event;
   }
 
   Instant now() const { return now_; }
@@ -243,10 +244,10 @@ RunResult TimedDriver::run(Duration length, const RecordOptions& record) {
   return impl_->run(length, record);
 }
 
-void TimedDriver::take(Action action) { impl_->execute(action, TraceLevel::notes); }
+World::Event TimedDriver::take(Action action) { return impl_->execute(action, TraceLevel::notes); }
 
-void TimedDriver::call(ActorId from, ActorId to, MessagePtr message) {
-  impl_->call(from, to, std::move(message));
+World::Event TimedDriver::call(ActorId from, ActorId to, MessagePtr message) {
+  return impl_->call(from, to, std::move(message));
 }
 
 Instant TimedDriver::now() const { return impl_->now(); }

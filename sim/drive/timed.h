@@ -85,9 +85,9 @@ class TimedDriver {
   RunResult run(Duration length, const RecordOptions& record);
   // Executes an action at the current time.
   // REQUIRES: the action is enabled.
-  void take(Action action);
+  World::Event take(Action action);
   // Executes World::call() at the current time.
-  void call(ActorId from, ActorId to, MessagePtr message);
+  World::Event call(ActorId from, ActorId to, MessagePtr message);
   Instant now() const;
   std::optional<Instant> next_due() const;  // nullopt if nothing is scheduled.
 

@@ -242,8 +242,9 @@ class World::Host {
   bool deliver_now(ActorId from, const Output& output, Loss& loss) {
     Process& to = world_.mutable_process(output.to);
     if (record_notes_ && output.kind == Output::Kind::reply) {
-      std::string text = to.describe_message(*output.message);
-      if (!text.empty()) event_.replies.push_back({output.to, output.message, std::move(text)});
+      const std::string text = to.describe_message(*output.message);
+      const std::string& caller = world_.system().name(output.to);
+      if (!text.empty()) event_.replies.push_back({output.to, output.message, caller, text});
     }
     Effects effects = this->effects();
     to.receive(from, output.stream, *output.message, effects);

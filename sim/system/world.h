@@ -42,7 +42,7 @@ class World : public SystemView {
     struct Reply {
       ActorId caller;
       MessagePtr message;
-      std::string text;
+      std::string caller_name, text;
     };
     Action action;
     EventLabel label;                // TraceLevel::notes

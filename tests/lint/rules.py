@@ -66,7 +66,7 @@ BANS = [
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
-         "tools/analysis/fuzz/server/execution.cc", "tools/cli/report/")),
+         "tools/analysis/fuzz/server/run_verdict.cc", "tools/cli/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",

@@ -186,6 +186,13 @@ def test_command_adds_a_script(slotlab, tmp_path, write_file):
     assert again["findings"] == [found]
 
 
+def test_command_names_a_step_of_a_script_that_fails_on_both_sides(slotlab, write_file):
+    path = write_file('runs: {good: "A: PING", typo: "A: PING; A: CLUSTER SETSLTO 7"}', "own.runs")
+    args = ("redis-server", "--against", "redis-server", "--run", path, "--only", "own")
+    text = slotlab.expect(0, "own/typo", "compare", *args)
+    assert "event 2" in text and "SETSLTO" in text and "own/good" not in text
+
+
 def test_command_adds_a_scenario(slotlab, tmp_path):
     """The scenario's operator sends MIGRATE, which sends this command to the target."""
     new = patch_server("redis-server", "\0RESTORE-ASKING\0", "\0RESTORE-ASKINX\0", tmp_path)

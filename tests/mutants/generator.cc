@@ -444,7 +444,7 @@ Json list_suite_branches(const Json& request) {
     for (const auto& runs :
          {compare::make_probe_runs(options), compare::make_directed_runs(options),
           compare::make_timed_runs(options)}) {
-      for (const compare::TestRunPtr& run : runs) run->execute_model(dialect, {});
+      for (const compare::TestCasePtr& run : runs) run->execute_model(dialect, {});
     }
     // The measurement of a binary replays each probe with both values of its rule.
     const protocol::Dialect rules = *protocol::find_dialect(dialect);

@@ -26,7 +26,7 @@
 #include "tests/mutants/mutation.h"
 #include "tools/analysis/compare/compare.h"
 #include "tools/analysis/compare/suite.h"
-#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/model_executor.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cli/program.h"
 
@@ -71,7 +71,7 @@ Result run_scenario(const std::string& file) {
 
 // Returns a hash of the actions, and of the states and outputs of the nodes after each.
 std::size_t hash_run(const sim::System& system, const std::vector<sim::Action>& actions) {
-  replay::ModelRun run(system);
+  replay::ModelExecutor run(system);
   sim::Encoder out;
   for (const sim::Action action : actions) {
     out.number(action.bits);
@@ -87,10 +87,10 @@ std::size_t hash_run(const sim::System& system, const std::vector<sim::Action>& 
 }
 
 // Returns the runs that `compare` replays, or only the one that the request names.
-std::vector<compare::TestRunPtr> list_runs(const Json& request) {
+std::vector<compare::TestCasePtr> list_runs(const Json& request) {
   const compare::SuiteOptions options{.dialect = request.at("dialect"),
                                       .only = request.value("run", "")};
-  std::vector<compare::TestRunPtr> runs = compare::make_probe_runs(options);
+  std::vector<compare::TestCasePtr> runs = compare::make_probe_runs(options);
   std::ranges::move(compare::make_directed_runs(options), std::back_inserter(runs));
   for (const std::uint64_t seed : compare::select_walks(options, runs)) {
     runs.push_back(std::make_shared<compare::ReplayedRun>(seed, options.dialect));
@@ -103,7 +103,7 @@ Json list_run_names(const Json& request) {
   Json names = Json::array();
   const compare::SuiteOptions timed{.dialect = request.at("dialect"), .only = "transcript"};
   for (const auto& runs : {list_runs(request), compare::make_timed_runs(timed)}) {
-    for (const compare::TestRunPtr& run : runs) names.push_back(run->name);
+    for (const compare::TestCasePtr& run : runs) names.push_back(run->name);
   }
   return names;
 }
@@ -112,7 +112,7 @@ Json list_run_names(const Json& request) {
 // returns its "hash". With one, returns the "actions" and the "status" and last "event" of their
 // replay.
 Json run_replay(const Json& test) {
-  const compare::TestRunPtr found = list_runs(test).at(0);
+  const compare::TestCasePtr found = list_runs(test).at(0);
   const auto& run = dynamic_cast<const compare::ReplayedRun&>(*found);
   std::vector<sim::Action> actions = run.actions();
   if (test.contains("actions")) {

@@ -16,7 +16,7 @@
 #include "sim/trace/event_text.h"
 #include "tests/mutants/mutation.h"
 #include "tools/analysis/compare/suite.h"
-#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/model_executor.h"
 
 namespace slotlab::generator {
 namespace {
@@ -63,13 +63,13 @@ void encode_visible(const replay::Activation& activation, sim::Encoder& out) {
   }
 }
 
-std::size_t take_visible(replay::ModelRun& model, sim::Action action) {
+std::size_t take_visible(replay::ModelExecutor& model, sim::Action action) {
   sim::Encoder out;
   for (const replay::Activation& activation : model.take(action)) encode_visible(activation, out);
   return std::hash<std::string>()(out.str());
 }
 
-std::size_t hash_state(const replay::ModelRun& model, sim::ActorId node) {
+std::size_t hash_state(const replay::ModelExecutor& model, sim::ActorId node) {
   return std::hash<std::string>()(sim::canonical_bytes(model.state(node)));
 }
 
@@ -124,7 +124,7 @@ bool resolve_events(PlayedScript& played, const std::string& dialect, sim::Rando
 TrialResult run_trial(const PlayedScript& played) {
   using enum TrialResult::Kind;
   try {
-    replay::ModelRun model(*played.system);
+    replay::ModelExecutor model(*played.system);
     for (std::size_t i = 0; i < played.actions.size(); ++i) {
       if (!model.world().is_enabled(played.actions[i]) ||
           take_visible(model, played.actions[i]) != played.visible[i]) {
@@ -189,7 +189,7 @@ std::optional<PlayedScript> play_script(Script script, const std::string& dialec
       clear_coverage();
     } while (!resolve_events(played, dialect, random));  // each attempt removes an event
     clear_flags(mutation::run.reached);
-    replay::ModelRun model(*played.system);
+    replay::ModelExecutor model(*played.system);
     for (const sim::Action action : played.actions) {
       if (!model.world().is_enabled(action)) return std::nullopt;
       played.visible.push_back(take_visible(model, action));

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "models/protocol/command.h"
+
 namespace slotlab {
 namespace timeline_test {
 
@@ -14,12 +16,11 @@ sim::Fact with_actor(std::string actor, sim::Fact fact) {
 }
 
 TimelineEvent make_event(std::string text, Facts gained = {}, Facts lost = {}) {
-  return {.label = {.description = std::move(text)},
-          .gained = std::move(gained),
-          .lost = std::move(lost),
-          .notes = {},
-          .replies = {},
-          .at = {}};
+  TimelineEvent event;
+  event.label.description = std::move(text);
+  event.gained = std::move(gained);
+  event.lost = std::move(lost);
+  return event;
 }
 
 sim::Fact next_step(const std::string& step) {
@@ -114,8 +115,13 @@ TEST(FormatTimeline, ShowsCycleStart) {
 TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {
   Timeline timeline;
   timeline.events = {make_event("one"), make_event("two"), make_event("three")};
-  timeline.events[0].replies = {{"operator", "+OK", /*routine=*/true}};
-  timeline.events[1].replies = {{"operator", "-ERR no"}};
+  const auto make_reply = [](const protocol::Reply& reply, const char* text) {
+    const auto message = std::make_shared<protocol::ReplyMessage>();
+    message->reply = reply;
+    return sim::World::Event::Reply{sim::kNoActor, message, "operator", text};
+  };
+  timeline.events[0].replies = {make_reply(protocol::Reply::ok(), "+OK")};
+  timeline.events[1].replies = {make_reply(protocol::Reply::error("ERR no"), "-ERR no")};
   timeline.events[2].notes = {{.actor = "A", .text = "stale epoch"}};
   EXPECT_EQ(format_timeline(timeline),
             "  1  one\n"

@@ -212,3 +212,20 @@ def test_documented_loss_says_that_it_is_inconclusive(answer):
     checks = "check: {always: [no-key-loss], sometimes: [paused]}\n"
     text = answer(script("crash: A", "to: B, send: PING") + checks, 3, "--fail-on", "permanent")
     assert text.startswith("DOCUMENTED LOSS") and "INCONCLUSIVE No run" in text
+
+
+@pytest.mark.parametrize("reset", ["RESET", "RESET HARD"])
+def test_node_that_has_left_the_cluster_is_not_asked_for_its_view(answer, reset):
+    remove = [f"to: B1, send: CLUSTER {reset}"]
+    assert answer(operator(*remove, cluster=REPLICATED), 0, "--delays", 1).startswith(NONE)
+    # An owner that is reset takes its slots with it.
+    text = answer(operator(f"to: C, send: CLUSTER {reset}"), 1, "--delays", 1)
+    assert "10923-16383" in text
+
+
+def test_bans_of_forget_do_not_renew_each_other_forever(slotlab, write_file):
+    """SOURCE: the commands of redis-cli --cluster del-node."""
+    forget = "to: {}, send: CLUSTER FORGET A1, ignore-errors: ERR Unknown node"
+    steps = [*map(forget.format, ["A", "B", "C", "B1", "C1"]), "to: A1, send: CLUSTER RESET SOFT"]
+    path = write_file(operator(*steps, cluster="title: t\ncluster: {masters: 3, replicas: 1}\n"))
+    slotlab.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)

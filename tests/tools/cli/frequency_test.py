@@ -102,6 +102,17 @@ def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
 
 
+def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slotlab):
+    """Redis does not replicate the importing state, so a promoted replica hides the moved keys."""
+    args = ("check", "--restart", "B", "--keys", 100, "--runs", 40)
+    text = " ".join(slotlab.output(*args, status=1).split())
+    example = text.split("Example:")[1].split("Window:")[0]
+    assert "is undone" in text.split("(permanent")[0]
+    assert "B1 is promoted in place of B, but without the importing state" in example
+    seed = example.split("--seed ")[1].split()[0]
+    assert count(estimate(slotlab, *args[1:-1], 1, "--seed", seed), "KEYS") == 1
+
+
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
     args = ("check", write_file(QUARTER), "--abort", "--between", "2,3")
     assert slotlab.output(*args, "--runs", 5).startswith("PASS")

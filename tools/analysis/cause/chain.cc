@@ -746,11 +746,21 @@ void explain_damage(ChainSearch& search, const properties::Violation& violation,
 
 }  // namespace chain_search
 
+protocol::Slot select_slot(const properties::Violation& violation) {
+  return violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
+}
+
+std::string describe_chain(const Chain& chain) {
+  std::vector<std::string> sentences;
+  for (const Chain::Sentence& sentence : chain.sentences)
+    append_if_absent(sentences, describe_reasons(sentence.reasons));
+  return join_with_spaces(sentences);
+}
+
 Chain find_chain(const History& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read) {
   const bool has_slot = violation.slots || !violation.key.empty();
-  const protocol::Slot slot =
-      violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
+  const protocol::Slot slot = select_slot(violation);
   chain_search::ChainSearch search(history, slot, violation.key);
   explain_damage(search, violation, wrong_read, HistoryIndex(history, slot, {}).nodes());
   if (!search.has_essential()) search.add_last_changes(violation.nodes, has_slot);

@@ -31,6 +31,11 @@ struct Chain {
 Chain find_chain(const History& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read = {});
 
+// Returns the slot whose history find_chain() needs.
+protocol::Slot select_slot(const properties::Violation& violation);
+
+std::string describe_chain(const Chain& chain);  // its sentences, without repetitions
+
 // Returns `kinds` as one string, which has no names of nodes, keys or slots.
 std::string name_chain(const Chain& chain);
 

@@ -104,7 +104,8 @@ std::optional<std::string> describe_in_form(HeadlineForm form, const RunHistory&
       return state && recovery ? std::optional(*state + " until " + *recovery) : std::nullopt;
     }
     case HeadlineForm::final_violation: {
-      const auto state = describe_state(history.size());
+      auto state = describe_state(history.size());
+      if (!state) state = describe_state(history.result().onset);  // It recurs in a cycle.
       const bool is_dispute = state && properties::is_built_in(property, properties::kViewsAgree);
       return is_dispute ? "the nodes never agree on " + *state : state;
     }

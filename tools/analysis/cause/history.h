@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "models/protocol/reason.h"
+#include "models/protocol/slot_ranges.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::cause {
 
@@ -16,6 +18,13 @@ using protocol::Trigger;
 
 struct RecordedReason : protocol::Reason {
   std::size_t event = 0;  // never decreases within a history; 0 for the initial state
+  // Only for a binary. Its trigger is unknown unless its log or a command in progress shows it.
+  sim::Instant time = {};
+  unsigned shard = 0;  // equal for a master, its replicas and its successors
+
+  bool takes_slot(protocol::Slot slot) const {
+    return effect == Effect::take_slot && protocol::contains_slot(slots, slot);
+  }
 };
 using History = std::vector<RecordedReason>;  // oldest first
 

@@ -4,41 +4,22 @@
 
 #include <any>
 
+#include "models/properties/view.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::cause {
 namespace {
 
-InitialNode get_initial_node(const RunHistory& run, std::size_t node) {
-  const RunHistory::NodeState& state = run.state(0, node);
-  const auto name = [&](protocol::NodeId id) {
-    return id == protocol::kNoNode ? "" : run.name(id);
-  };
-  return {.name = run.name(node),
-          .master = name(state.self().master),
-          .owner = name(state.config.owner[run.slot()]),
-          .importing_from = name(state.config.importing_from[run.slot()]),
-          .migrating_to = name(state.config.migrating_to[run.slot()]),
-          .keys = state.keys[run.slot()]};
+std::optional<Effect> find_fault_effect(sim::EventKind kind) {
+  if (kind == sim::EventKind::crash) return Effect::crash;
+  if (kind == sim::EventKind::restart) return Effect::restart;
+  if (kind == sim::EventKind::partition) return Effect::partition;
+  return std::nullopt;
 }
 
-std::optional<protocol::Reason> find_fault_reason(const RunHistory& run, std::size_t position) {
-  const sim::EventId& id = run.event(position).label.id;
-  if (!run.find_node(id.actor)) return {};
-  protocol::Reason reason{.node = id.actor, .peer = id.peer};
-  if (id.kind == sim::EventKind::crash) {
-    const sim::FaultRule& rule = *run.find_fault(position);
-    reason.effect = Effect::crash;
-    if (rule.crash == sim::CrashKind::power_loss) reason.trigger = Trigger::power_loss;
-    if (!rule.recovers) reason.trigger = Trigger::permanent;
-  } else if (id.kind == sim::EventKind::restart) {
-    reason.effect = Effect::restart;
-  } else if (id.kind == sim::EventKind::partition) {
-    reason.effect = Effect::partition;
-  } else {
-    return {};
-  }
-  return reason;
+Trigger find_crash_trigger(const sim::FaultRule& rule) {
+  if (!rule.recovers) return Trigger::permanent;
+  return rule.crash == sim::CrashKind::power_loss ? Trigger::power_loss : Trigger::unknown;
 }
 
 // Says whether the last messages of the old master to a promoted replica are lost or late.
@@ -76,21 +57,17 @@ std::optional<protocol::Reason> find_refusal(const RunHistory& run, std::size_t 
 }
 
 History collect_reasons(const RunHistory& run, std::size_t end) {
-  History history;
-  for (std::size_t node = 0; node < run.node_count(); ++node)
-    append_range(history, list_initial_reasons(get_initial_node(run, node),
-                                               run.roles().slots.range(run.slot())));
+  History history = list_initial_reasons(run.roles(), sim::World(run.target().system), run.slot());
   for (std::size_t position = 1; position <= end; ++position) {
     const auto add = [&](const std::optional<protocol::Reason>& reason) {
       if (reason) history.push_back({*reason, position});
     };
-    add(find_fault_reason(run, position));
-    for (const sim::Note& note : run.event(position).notes) {
-      const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
-      if (reason == nullptr) continue;
-      add(*reason);
-      history.back().node = note.actor;  // A hard reset changes the name of its identity.
-      if (reason->effect == Effect::promote) add(find_missed_messages(run, position, *reason));
+    for (RecordedReason& reason : list_event_reasons(run.event(position), position)) {
+      if (!run.find_node(reason.node)) continue;  // An operator is cut off.
+      if (reason.effect == Effect::crash)
+        reason.trigger = find_crash_trigger(*run.find_fault(position));
+      add(reason);
+      if (reason.effect == Effect::promote) add(find_missed_messages(run, position, reason));
     }
     for (std::size_t op = 0; op < run.roles().operators.size(); ++op)
       add(find_refusal(run, position, op));
@@ -99,6 +76,40 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
 }
 
 }  // namespace
+
+History list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
+                             protocol::SlotClass slot) {
+  const auto name = [&](protocol::NodeId id) {
+    return id == protocol::kNoNode ? "" : roles.directory[id].name;
+  };
+  History history;
+  for (const sim::ActorId actor : roles.nodes) {
+    const node::NodeState& state = properties::node_state(initial, actor);
+    const node::DurableState& config = state.config;
+    append_range(history, list_initial_reasons({.name = initial.system().name(actor),
+                                                .master = name(config.nodes.at(config.me).master),
+                                                .owner = name(config.owner[slot]),
+                                                .importing_from = name(config.importing_from[slot]),
+                                                .migrating_to = name(config.migrating_to[slot]),
+                                                .keys = state.keys[slot]},
+                                               roles.slots.range(slot)));
+  }
+  return history;
+}
+
+History list_event_reasons(const sim::World::Event& event, std::size_t position) {
+  History history;
+  const sim::EventId& id = event.label.id;
+  if (const std::optional<Effect> effect = find_fault_effect(id.kind))
+    history.push_back({{.effect = *effect, .node = id.actor, .peer = id.peer}, position});
+  for (const sim::Note& note : event.notes) {
+    const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
+    if (reason == nullptr || is_detail(reason->effect)) continue;
+    history.push_back({*reason, position});
+    history.back().node = note.actor;  // A hard reset changes the name of its identity.
+  }
+  return history;
+}
 
 Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   if (!run.has_slots()) return {};  // A chain follows one slot of the run.

@@ -72,7 +72,8 @@ std::optional<std::size_t> find_wrong_read(const RunHistory& history) {
   };
   for (std::size_t p = history.result().first_violation; p <= history.size(); ++p) {
     const RunHistory::Event& event = history.event(p);
-    const bool succeeds = !event.replies.empty() && !event.replies.back().value.is_error();
+    const bool succeeds =
+        !event.replies.empty() && !get_reply_value(event.replies.back()).is_error();
     if (succeeds && history.is_client(p) && std::ranges::any_of(event.commands, reads_key))
       return p;
   }

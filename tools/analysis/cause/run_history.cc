@@ -7,7 +7,6 @@
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
-#include "models/protocol/node_names.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
@@ -79,15 +78,6 @@ std::vector<protocol::Args> list_client_commands(const sim::EventId& id) {
   return commands;
 }
 
-RunHistory::Reply convert_reply(const sim::World::Event::Reply& reply,
-                                const std::vector<protocol::Identity>& nodes) {
-  const auto* message = dynamic_cast<const protocol::ReplyMessage*>(reply.message.get());
-  const protocol::Reply value = message ? message->reply : protocol::Reply::nil();
-  const bool is_simple = value.is_error() || value.type == protocol::Reply::Type::status;
-  const std::string text = is_simple ? protocol::replace_ids(value.text, nodes) : reply.text;
-  return {reply.caller, value, protocol::replace_addresses(text, nodes)};
-}
-
 // Whether the replies that the clients have got for `key` in the whole run are not linearizable.
 bool is_misread(const std::string& key, const RunHistory& history, const sim::World& end) {
   if (history.roles().clients == sim::kNoActor) return false;
@@ -121,6 +111,11 @@ SelectedKey select_key(const RunHistory& history, const KeyStatuses& at_violatio
 
 }  // namespace
 
+protocol::Reply get_reply_value(const sim::World::Event::Reply& reply) {
+  const auto* message = dynamic_cast<const protocol::ReplyMessage*>(reply.message.get());
+  return message ? message->reply : protocol::Reply::nil();
+}
+
 bool RunHistory::NodeState::is_open(protocol::SlotClass slot) const {
   return config.migrating_to[slot] != protocol::kNoNode ||
          config.importing_from[slot] != protocol::kNoNode;
@@ -132,17 +127,11 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   record(world, {});                                     // position 0
   KeyStatuses at_violation;
   for (std::size_t position = 1; position <= run.actions.size(); ++position) {
-    const sim::Action action = run.actions[position - 1];
-    const sim::World::Event taken = world.take(action);
-    record(
-        world,
-        {.action = action, .label = taken.label, .notes = taken.notes, .lost_on = taken.lost_on});
+    record(world, {world.take(run.actions[position - 1])});
     Event& event = events_[position];
     const bool has_receiver = !event.label.to.empty();
     if (has_receiver && find_operator(position)) event.commands = {event.label.id.args};
     if (has_receiver && is_client(position)) event.commands = list_client_commands(event.label.id);
-    for (const auto& reply : taken.replies)
-      event.replies.push_back(convert_reply(reply, roles().directory.identities));
     if (position == run.first_violation) at_violation = properties::inspect_keys(roles(), world);
   }
   slot_ = select_slot(*this, properties::inspect_keys(roles(), world));
@@ -289,7 +278,7 @@ std::optional<std::string> RunHistory::find_value(std::size_t position, std::siz
 }
 
 bool RunHistory::replies_to(std::size_t position, sim::ActorId caller) const {
-  return contains(events_[position].replies, caller, &Reply::caller);
+  return contains(events_[position].replies, caller, &Event::Reply::caller);
 }
 
 bool RunHistory::is_fault_or_recovery(std::size_t position) const {

@@ -18,6 +18,8 @@
 
 namespace slotlab {
 
+protocol::Reply get_reply_value(const sim::World::Event::Reply& reply);  // nil: connection closed
+
 // Position N is the Nth event and the state after it; 0 is the initial state. A node is its index
 // in the scenario. A slot class is a range of slots that the model treats as one.
 class RunHistory {
@@ -45,23 +47,9 @@ class RunHistory {
     std::string error;             // the reply that ended the procedure, or empty
   };
 
-  struct Reply {
-    sim::ActorId caller;
-    protocol::Reply value;  // nil if the connection has closed
-    std::string text;       // only for display: "MOVED 7 B"
-    bool has_error(const char* code) const {
-      return value.is_error() && value.text.starts_with(code);
-    }
-  };
-
-  struct Event {
-    sim::Action action;
-    sim::EventLabel label;
+  struct Event : sim::World::Event {
     std::vector<protocol::Args> commands = {};  // of an operator or a client; nodes are named
-    std::vector<Reply> replies = {};
-    std::vector<sim::Note> notes = {};
-    // The links that lose a message in the event, and those that have one after it.
-    std::vector<sim::LinkId> lost_on = {}, queued_on = {};
+    std::vector<sim::LinkId> queued_on = {};    // the links that have a message after it
     std::vector<std::shared_ptr<const NodeState>> nodes = {};  // shared while unchanged
     std::vector<OperatorState> operators = {};
   };

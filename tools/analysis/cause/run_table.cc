@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 
+#include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -24,7 +25,7 @@ namespace {
 constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 
 // How much a node has to do with the outcome. The most involved nodes get a column.
-enum class ColumnRank { none, wrong_view, fault_or_data, new_role_or_epoch, owns_or_moves_slot };
+enum class ColumnRank { none, damaged, fault_or_data, new_role_or_epoch, owns_or_moves_slot };
 
 bool is_data_command(const RunHistory& history, std::size_t position) {
   static const std::set<std::string> kNames = {"GET", "MGET", "SET", "MSET", "DEL", "ASKING"};
@@ -43,7 +44,9 @@ bool ends_with_wrong_view(const RunHistory& history, std::size_t node) {
 }
 
 ColumnRank rate_column(const RunHistory& history, std::size_t node) {
-  ColumnRank rank = ends_with_wrong_view(history, node) ? ColumnRank::wrong_view : ColumnRank::none;
+  const bool is_named = contains(history.result().outcome.nodes, history.name(node));
+  ColumnRank rank =
+      is_named || ends_with_wrong_view(history, node) ? ColumnRank::damaged : ColumnRank::none;
   const auto raise_to = [&](ColumnRank other) { rank = std::max(rank, other); };
   for (std::size_t position = 0; position <= history.size(); ++position) {
     const RunHistory::NodeState& state = history.state(position, node);
@@ -104,11 +107,23 @@ std::vector<std::string> format_view_cells(const RunHistory& history, const View
   });
 }
 
+// Returns "MOVED 7 B", with names instead of IDs and addresses.
+std::string format_row_reply(const RunHistory& history, const sim::World::Event::Reply& reply) {
+  const std::vector<protocol::Identity>& nodes = history.roles().directory.identities;
+  const protocol::Reply value = get_reply_value(reply);
+  for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
+    if (value.is_error() && value.text.starts_with(code)) return code;  // without its long message
+  }
+  const bool is_simple = value.is_error() || value.type == protocol::Reply::Type::status;
+  return protocol::replace_addresses(
+      is_simple ? protocol::replace_ids(value.text, nodes) : reply.text, nodes);
+}
+
 // A row shows errors, the replies to reads and writes, and all that a client gets but its slot map.
 bool is_shown_reply(const RunHistory& history, std::size_t position,
-                    const RunHistory::Reply& reply) {
-  if (contains(reply.text, '\n')) return false;  // A row is one line.
-  if (reply.value.is_error() || is_data_command(history, position)) return true;
+                    const sim::World::Event::Reply& reply) {
+  if (contains(format_row_reply(history, reply), '\n')) return false;  // A row is one line.
+  if (get_reply_value(reply).is_error() || is_data_command(history, position)) return true;
   return reply.caller == history.roles().clients && history.command_name(position) != "SLOTS";
 }
 
@@ -117,12 +132,8 @@ std::optional<std::string> format_row_replies(const RunHistory& history, std::si
   const RunHistory::Event& event = history.event(position);
   if (event.action.kind() == sim::ActionKind::drop_reply) return " -> the reply is lost";
   std::vector<std::string> texts;
-  for (const RunHistory::Reply& reply : event.replies) {
-    if (!is_shown_reply(history, position, reply)) continue;
-    texts.push_back(reply.text);
-    for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
-      if (reply.has_error(code)) texts.back() = code;  // without its long message
-    }
+  for (const sim::World::Event::Reply& reply : event.replies) {
+    if (is_shown_reply(history, position, reply)) texts.push_back(format_row_reply(history, reply));
   }
   if (texts.empty()) return {};
   return fmt::format(" -> {}", fmt::join(texts, ", "));
@@ -268,7 +279,7 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
     case RowType::new_role:
       return {"later", *describe_new_role(history, position)};
     case RowType::reply:
-      return {"reply", "to " + history.target().system->name(event.replies[0].caller) + replies};
+      return {"reply", "to " + event.replies[0].caller_name + replies};
     case RowType::timer:
       return {"later", format_event_clause(event.label, event.action.kind())};
     case RowType::message:

@@ -22,7 +22,7 @@ using properties::Damage;
 using properties::Violation;
 
 // Sets `is_violation` and the positions. truth[N] says whether the property holds after N actions.
-void locate_violations(const std::vector<bool>& truth, bool is_liveness, bool has_cycle,
+void locate_violations(const std::vector<bool>& truth, bool allows_recovery, bool has_cycle,
                        Classification& result) {
   bool was_ever_false = false;
   for (std::size_t position = 0; position < truth.size(); ++position) {
@@ -36,8 +36,7 @@ void locate_violations(const std::vector<bool>& truth, bool is_liveness, bool ha
     // A run that ends in a cycle repeats its violation forever, so it never recovers.
     if (!held_before && truth[position] && !has_cycle) result.recovery = position;
   }
-  // An invariant must hold in every state, but a liveness property only in the end.
-  result.is_violation = is_liveness ? was_ever_false && !result.recovery : was_ever_false;
+  result.is_violation = was_ever_false && !(allows_recovery && result.recovery);
 }
 
 // Returns the violation of `property` that remains in `end`, the last state of `run`, if any.
@@ -204,12 +203,38 @@ bool Classifier::exhausts_budget(const sim::Run& run) {
   return is_exhausted;
 }
 
+// Whether a ban of CLUSTER FORGET expires in the cycle, and so is renewed by gossip forever. A
+// search has no clock, but servers gossip the remaining time of a ban, so that all its copies end
+// together. SOURCE: Redis 7.2, clusterMsgPingExtForgottenNode.
+bool Classifier::renews_ban(const sim::Run& run) {
+  if (!target_.roles->can_lose_members) return false;
+  continuation_.restart();
+  for (std::size_t i = 0; i < run.actions.size(); ++i) {
+    const sim::EventId id =
+        continuation_.space().describe(continuation_.state().components, run.actions[i]).id;
+    if (i >= run.cycle_start && contains(id.args, "blacklist-timeout")) return true;
+    continuation_.take(run.actions[i]);
+  }
+  return false;
+}
+
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
-  // Such a bound may be all that keeps a cycle from recovering, so look at what remains without it.
-  if (run.cycle_start != SIZE_MAX && exhausts_budget(run)) {
-    Classification continued = evaluate(property, {.actions = run.actions});
+  const bool has_cycle = run.cycle_start != SIZE_MAX;
+  if (has_cycle && renews_ban(run))  // On servers, the cycle ends.
+    return classify(property, {.actions = run.actions}, /*allows_recovery=*/false);
+  // An invariant must hold in every state, but a liveness property only in the end.
+  const bool allows_recovery = target_.properties[property].modality != sim::Modality::always;
+  // A bound may be all that keeps a cycle from recovering, so look at what remains without it.
+  if (has_cycle && exhausts_budget(run)) {
+    Classification continued = classify(property, {.actions = run.actions}, allows_recovery);
     if (continued.is_violation) return continued;
   }
+  return classify(property, run, allows_recovery);
+}
+
+// Without `allows_recovery`, a violation that ends counts too, as a transient one.
+Classification Classifier::classify(std::size_t property, const sim::Run& run,
+                                    bool allows_recovery) {
   const std::size_t related = count_related_events(property, run);
   continuation_.restart();
   Classification result;
@@ -233,7 +258,7 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   const bool is_fully_known =
       has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
   result.milestones = monitor->milestones();
-  locate_violations(truth, is_liveness, has_cycle, result);
+  locate_violations(truth, allows_recovery, has_cycle, result);
   if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,

@@ -55,6 +55,8 @@ class Classifier {
  private:
   bool holds(std::size_t property) const;
   bool exhausts_budget(const sim::Run& run);
+  bool renews_ban(const sim::Run& run);
+  Classification classify(std::size_t property, const sim::Run& run, bool allows_recovery);
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
   std::optional<properties::Damage> select_damage(const sim::Property& property,
                                                   std::vector<properties::Damage> list) const;

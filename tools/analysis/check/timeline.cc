@@ -15,14 +15,15 @@ namespace {
 constexpr std::size_t kMaxLabelColumns = 60;  // Changes are printed below longer labels.
 
 // Whether the event gives the actor of `fact` a new fact about `subject`.
-bool gains_subject(const TimelineEvent& event, const sim::Fact& fact, std::string_view subject) {
+bool gains_subject(const sim::World::Event& event, const sim::Fact& fact,
+                   std::string_view subject) {
   return std::ranges::any_of(event.gained, [&](const sim::Fact& gained) {
     return gained.actor == fact.actor && gained.subject == subject;
   });
 }
 
 // Whether the fact is routine, or follows from a change of its actor's status, such as a crash.
-bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
+bool is_implied_change(const sim::World::Event& event, const sim::Fact& fact) {
   return fact.routine || (fact.subject != sim::kStatus && gains_subject(event, fact, sim::kStatus));
 }
 
@@ -100,29 +101,16 @@ Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
   return timeline;
 }
 
-TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
-  TimelineEvent result{
-      .label = event.label, .gained = event.gained, .lost = event.lost, .notes = event.notes};
-  for (const sim::World::Event::Reply& reply : event.replies) {
-    result.replies.push_back({.caller = system.name(reply.caller),
-                              .text = reply.text,
-                              .routine = reply.message->is_routine_reply()});
-  }
-  return result;
-}
-
 Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const sim::Run& run) {
   Timeline timeline;
   sim::World world(system);
-  for (const sim::Action action : run.actions) {
-    timeline.events.push_back(
-        make_timeline_event(*system, world.take(action, sim::TraceLevel::local_views)));
-  }
+  for (const sim::Action action : run.actions)
+    timeline.events.push_back({world.take(action, sim::TraceLevel::local_views)});
   if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
   return timeline;
 }
 
-std::vector<std::string> format_event_changes(const TimelineEvent& event) {
+std::vector<std::string> format_event_changes(const sim::World::Event& event) {
   std::vector<std::string> lines;
   for (const sim::Fact& fact : event.gained) {
     if (!is_implied_change(event, fact)) lines.push_back(sim::format_fact(fact));
@@ -136,14 +124,14 @@ std::vector<std::string> format_event_changes(const TimelineEvent& event) {
   return lines;
 }
 
-std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
-  return fmt::format("reply to {}: {}", reply.caller, reply.text);
+std::string format_timeline_reply(const sim::World::Event::Reply& reply) {
+  return fmt::format("reply to {}: {}", reply.caller_name, reply.text);
 }
 
-std::vector<std::string> format_event_effects(const TimelineEvent& event) {
+std::vector<std::string> format_event_effects(const sim::World::Event& event) {
   std::vector<std::string> lines = format_event_changes(event);
-  for (const TimelineEvent::Reply& reply : event.replies) {
-    if (!reply.routine) lines.push_back(format_timeline_reply(reply));
+  for (const sim::World::Event::Reply& reply : event.replies) {
+    if (!reply.message->is_routine_reply()) lines.push_back(format_timeline_reply(reply));
   }
   return lines;
 }

@@ -13,17 +13,7 @@
 
 namespace slotlab {
 
-struct TimelineEvent {
-  struct Reply {
-    std::string caller;  // The actor that receives the reply.
-    std::string text;
-    bool routine = false;  // Not worth showing, such as +OK.
-  };
-  sim::EventLabel label;
-  std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
-  std::vector<sim::Fact> lost;    // Facts removed from local views.
-  std::vector<sim::Note> notes;   // Diagnostic notes recorded by handlers.
-  std::vector<Reply> replies = {};
+struct TimelineEvent : sim::World::Event {
   std::optional<sim::Instant> at = {};  // Virtual time, if the run is timed.
   // Set for a routine event that a summary may fold: "gossip", "failure detection", "election".
   std::string routine_activity = {};
@@ -40,18 +30,17 @@ Timeline make_timeline(const sim::Space& space, const sim::Run& run);
 // Builds a timeline with notes and replies by executing `run`.
 // REQUIRES: each action of `run` is enabled when it is reached.
 Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const sim::Run& run);
-TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event);
 
 // Formats numbered events. Changes appear to the right of a label, or below it if it is long.
 // Consecutive events with a `routine_activity` share one line.
 std::string format_timeline(const Timeline& timeline);
 // Returns one line per fact that was added, or removed without replacement ("B: no longer ...").
 // Omits routine operator progress and the view changes implied by a crash.
-std::vector<std::string> format_event_changes(const TimelineEvent& event);
+std::vector<std::string> format_event_changes(const sim::World::Event& event);
 // Returns those lines, and one per reply, except +OK and multi-line replies as to CLUSTER NODES.
-std::vector<std::string> format_event_effects(const TimelineEvent& event);
+std::vector<std::string> format_event_effects(const sim::World::Event& event);
 // For example "reply to operator: []".
-std::string format_timeline_reply(const TimelineEvent::Reply& reply);
+std::string format_timeline_reply(const sim::World::Event::Reply& reply);
 std::vector<std::string> format_event_labels(const Timeline& timeline);
 
 struct CheckTarget;

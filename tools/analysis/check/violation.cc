@@ -98,7 +98,8 @@ std::string format_headline(const properties::Violation& reported) {
     const bool is_record = find_scope(reported.property) == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
-  if (reported.detected_by() == properties::kViewsAgree && reported.excuse.empty()) {
+  const bool names_slot = reported.slots.has_value();
+  if (reported.detected_by() == properties::kViewsAgree && names_slot && reported.excuse.empty()) {
     return "the nodes never agree on " + text;
   }
   if (reported.excuse.empty()) return text;

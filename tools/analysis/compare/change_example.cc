@@ -79,7 +79,7 @@ Occurrence shrink_example(const Occurrence& example, std::size_t budget, const S
   runner.show_progress("shrinking " + example.run->name);
   const Mismatch& original = example.mismatch;
   std::optional<Mismatch> shown;  // by the last candidate that was accepted
-  const auto try_candidate = [&](const TestRun& candidate) {
+  const auto try_candidate = [&](const TestCase& candidate) {
     if (budget == 0) return false;
     if (runner.comparison().count_binaries() > 0) --budget;
     const RunComparison result = runner.compare(candidate, runner.options().seed, cache);
@@ -93,7 +93,7 @@ Occurrence shrink_example(const Occurrence& example, std::size_t budget, const S
     shown = *same;
     return true;
   };
-  const TestRunPtr shrunk = example.run->shrink(original.event, try_candidate);
+  const TestCasePtr shrunk = example.run->shrink(original.event, try_candidate);
   return shown ? Occurrence{shrunk, *shown} : example;
 }
 

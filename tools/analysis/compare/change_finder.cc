@@ -39,7 +39,7 @@ class EffectTracker {
     return std::nullopt;
   }
 
-  void add_to_group(const TestRunPtr& run, const Mismatch& mismatch, const Cause& cause) {
+  void add_to_group(const TestCasePtr& run, const Mismatch& mismatch, const Cause& cause) {
     cause.group->add({run, mismatch}, cause.origin);
     const bool starts_to_differ =
         differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
@@ -79,14 +79,14 @@ bool is_due_to_probed_rule(const Comparison& sides, const Mismatch& mismatch) {
 // Whether a binary may show a difference at a later event than the model does. Suppose that a rule
 // makes event 3 impossible, which ends the model's run. A binary goes on, and may differ only at
 // event 5. In a timed run, a binary's timers can also fire later.
-bool may_show_later(const TestRun& run, const Mismatch& in_model) {
+bool may_show_later(const TestCase& run, const Mismatch& in_model) {
   return !in_model.is_in_initial_state() && (in_model.ends_run() || run.is_timed());
 }
 
 // Returns the rule that explains the mismatch, among those that only one side has. In order of
 // preference, it is the probed rule, one that changes the same event in the model, or one that
 // changes an earlier event there.
-std::optional<protocol::Rule> find_explaining_rule(const SideRunner& runner, const TestRun& run,
+std::optional<protocol::Rule> find_explaining_rule(const SideRunner& runner, const TestCase& run,
                                                    const Mismatch& mismatch) {
   const std::set<protocol::Rule> changed = runner.comparison().list_changed_rules();
   if (changed.empty() || mismatch.is_crash()) return std::nullopt;
@@ -121,7 +121,7 @@ ChangeGroup& ChangeFinder::add_group(protocol::Rule rule) {
 }
 
 // Runs that differ early come first, because the first run of a change becomes its example.
-void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
+void ChangeFinder::attribute_runs(std::span<const TestCasePtr> runs,
                                   std::span<const RunComparison> results) {
   SIM_ASSERT(runs.size() == results.size());
   std::vector<std::size_t> order(runs.size());
@@ -138,13 +138,15 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
   });
 }
 
-void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& result,
+void ChangeFinder::attribute_run(const TestCasePtr& run, const RunComparison& result,
                                  ClusterCache& cache) {
   ++result_.runs[run->group()];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
   if (result.why_incomplete) result_.incomplete_runs[run->name] = *result.why_incomplete;
   if (result.shared_crash) result_.shared_crashes[run->name] = *result.shared_crash;
+  if (result.shared_error && run->group() == "own")
+    result_.own_errors[run->name] = *result.shared_error;
 
   Repetitions repetitions;
   EffectTracker effects;
@@ -168,7 +170,7 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
 }
 
 // Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
-ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
+ChangeGroup* ChangeFinder::find_or_add_group(const TestCase& run, const Mismatch& primary,
                                              std::span<const Mismatch> later,
                                              Repetitions& repetitions, ClusterCache& cache) {
   std::optional<protocol::Rule> rule = find_explaining_rule(runner_, run, primary);

@@ -24,7 +24,7 @@ class ChangeFinder {
 
   // Assigns each mismatch to a group, and adds the runs to the counts of the Comparison.
   // REQUIRES: `results` has one element per run. ERRORS: see SideRunner.
-  void attribute_runs(std::span<const TestRunPtr> runs, std::span<const RunComparison> results);
+  void attribute_runs(std::span<const TestCasePtr> runs, std::span<const RunComparison> results);
   std::deque<ChangeGroup>& groups() { return groups_; }
 
   // Whether the first change ends the comparison. It cannot if the user has named intended changes
@@ -35,8 +35,8 @@ class ChangeFinder {
   bool should_stop() const { return stops_early() && !groups_.empty(); }
 
  private:
-  void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache);
-  ChangeGroup* find_or_add_group(const TestRun& run, const Mismatch& primary,
+  void attribute_run(const TestCasePtr& run, const RunComparison& result, ClusterCache& cache);
+  ChangeGroup* find_or_add_group(const TestCase& run, const Mismatch& primary,
                                  std::span<const Mismatch> later, Repetitions& repetitions,
                                  ClusterCache& cache);
 

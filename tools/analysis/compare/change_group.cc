@@ -25,7 +25,7 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   if (origin != Origin::later_effect) immediate_symptoms_.insert(symptom);
 }
 
-bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
+bool ChangeGroup::resembles(const TestCase& run, const Mismatch& primary,
                             std::span<const Mismatch> later) const {
   // The same name, such as "cluster-setslot/epoch", points to the same code of the server. But any
   // timer can fire in an "idle" event, and all redirections have the name "routing".
@@ -64,7 +64,7 @@ bool ChangeGroup::resembles_replayed(const Mismatch& primary,
 
 // A replayed run has shown that SETSLOT leaves another epoch. A timed run sends SETSLOT, waits, and
 // only then finds another slot owner. The symptoms differ, but the change is probably the same.
-bool ChangeGroup::may_have_late_effect(const TestRun& run, const Mismatch& primary) const {
+bool ChangeGroup::may_have_late_effect(const TestCase& run, const Mismatch& primary) const {
   const auto* timed = dynamic_cast<const TimedRun*>(&run);
   if (timed == nullptr || primary.ends_run()) return false;
   for (const auto& [known_run, known] : primaries_) {

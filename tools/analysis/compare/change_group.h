@@ -30,11 +30,11 @@ class ChangeGroup {
   const std::vector<Occurrence>& primaries() const { return primaries_; }
 
   // Whether `primary`, with the `later` mismatches of its run, looks like those of this change.
-  bool resembles(const TestRun& run, const Mismatch& primary,
+  bool resembles(const TestCase& run, const Mismatch& primary,
                  std::span<const Mismatch> later) const;
   // Some runs inspect the nodes only now and then, and so can miss the first sign of this change.
   // Returns whether `primary` may really be a late effect of it in such a run.
-  bool may_have_late_effect(const TestRun& run, const Mismatch& primary) const;
+  bool may_have_late_effect(const TestCase& run, const Mismatch& primary) const;
 
   Change change;  // what is reported
   ChangeChecksum checksum;

@@ -56,7 +56,7 @@ MeasuredChange find_measured_change(const Comparison& sides, protocol::Rule rule
 }
 
 // Returns the rules whose probe has a mismatch, has ended early, or is not among `probes`.
-std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
+std::set<protocol::Rule> find_suspect_rules(std::span<const TestCasePtr> probes,
                                             std::span<const RunComparison> results) {
   std::set<protocol::Rule> rules;
   for (const replay::Probe& probe : replay::list_probes()) rules.insert(probe.rule);
@@ -86,7 +86,7 @@ std::string suggest_runs(SuiteOptions suite, const OwnRuns& own) {
   std::map<std::string, std::vector<std::string>> groups = {{"walk", {"walk/SEED"}}};
   for (const auto& runs : {make_probe_runs(suite), make_directed_runs(suite),
                            make_timed_runs(suite), make_own_runs(suite, own)}) {
-    for (const TestRunPtr& run : runs) groups[run->group()].push_back(run->name);
+    for (const TestCasePtr& run : runs) groups[run->group()].push_back(run->name);
   }
   if (const auto* selected = find_or_null(groups, only.substr(0, only.find('/'))))
     return "; expected " + format_alternatives(*selected);
@@ -192,9 +192,9 @@ class SideComparer {
   }
 
   void compare_suite() {
-    const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
-    const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
-    std::vector<TestRunPtr> fixed_runs = probes;
+    const std::vector<TestCasePtr> probes = make_probe_runs(suite_);
+    const std::vector<TestCasePtr> directed = make_directed_runs(suite_);
+    std::vector<TestCasePtr> fixed_runs = probes;
     append_range(fixed_runs, directed);
     if (finder_.stops_early()) {  // A change in the probes saves the directed runs.
       compare_rules(probes, runner_.compare_batch(probes));
@@ -211,12 +211,12 @@ class SideComparer {
   }
 
   // Prefers the walks that exercise behaviour which the `fixed_runs` do not.
-  void compare_walks(const std::vector<TestRunPtr>& fixed_runs) {
+  void compare_walks(const std::vector<TestCasePtr>& fixed_runs) {
     runner_.show_progress("selecting walks");
     const std::vector<std::uint64_t> seeds = select_walks(suite_, fixed_runs);
     // The constructor of a walk generates its events, so construct only one batch at a time.
     for (std::size_t next = 0; next < seeds.size() && !finder_.should_stop();) {
-      std::vector<TestRunPtr> walks;
+      std::vector<TestCasePtr> walks;
       for (; next < seeds.size() && walks.size() < kMaxBatch; ++next) {
         runner_.check_interrupt();
         walks.push_back(std::make_shared<ReplayedRun>(seeds[next], suite_.dialect));
@@ -225,10 +225,10 @@ class SideComparer {
     }
   }
 
-  void compare_runs(std::span<const TestRunPtr> runs) {
+  void compare_runs(std::span<const TestCasePtr> runs) {
     const std::size_t max_size = finder_.stops_early() ? kEarlyStopBatch : kMaxBatch;
     while (!runs.empty() && !finder_.should_stop()) {
-      const std::span<const TestRunPtr> batch = runs.first(std::min(runs.size(), max_size));
+      const std::span<const TestCasePtr> batch = runs.first(std::min(runs.size(), max_size));
       finder_.attribute_runs(batch, runner_.compare_batch(batch));
       runs = runs.subspan(batch.size());
     }
@@ -246,7 +246,7 @@ class SideComparer {
   }
 
   // Reports the mismatches of the probes, and then the changes that only the measurements show.
-  void compare_rules(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
+  void compare_rules(std::span<const TestCasePtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
     if (result_.has_two_binaries()) measure_rules(new_, *old_.measured, suspects);
     finder_.attribute_runs(probes, results);

@@ -48,7 +48,7 @@ struct CompareOptions {
 
 // A value that differs between the sides, and the run in which it does.
 struct Occurrence {
-  TestRunPtr run = {};
+  TestCasePtr run = {};
   Mismatch mismatch = {};
 };
 
@@ -93,6 +93,8 @@ struct Comparison {
   // comparison cannot pass.
   std::map<std::string, EarlyEnd> incomplete_runs = {};
   std::map<std::string, EarlyEnd> shared_crashes = {};  // by run: how both sides have crashed
+  // By own run: its first step that has failed on both sides, which may be a mistake of its author.
+  std::map<std::string, EarlyEnd> own_errors = {};
   std::size_t unstable_runs = 0;  // runs whose mismatch depends on the servers' random numbers
   bool is_interrupted = false;
   bool stopped_early = false;

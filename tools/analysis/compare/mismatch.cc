@@ -210,6 +210,14 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
   return messages;
 }
 
+std::optional<EarlyEnd> find_shared_end(const std::optional<RunEnd>& a,
+                                        const std::optional<RunEnd>& b) {
+  if (!a || !b || !is_same_end(*a, *b)) return std::nullopt;
+  return EarlyEnd{
+      .place = fmt::format("event {}{}", a->event, a->node.empty() ? "" : ", " + a->node),
+      .reason = a->field.name + ": " + a->value};
+}
+
 }  // namespace
 
 bool Mismatch::is_routing() const {
@@ -269,13 +277,10 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
       .mismatches = compare_observations(old_record, new_record, first_omitted),
       .events = first_end ? first_end->event : events.size(),
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
-  if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
-    const RunEnd& end = *old_record.end;
-    EarlyEnd early{.place = fmt::format("event {}", end.event),
-                   .reason = end.field.name + ": " + end.value};
-    if (!end.node.empty()) early.place += ", " + end.node;
-    if (end.field.kind == FieldKind::crash) result.shared_crash = early;
-    if (end.field.kind != FieldKind::crash) result.why_incomplete = early;
+  result.shared_error = find_shared_end(old_record.first_error, new_record.first_error);
+  if (const auto shared = find_shared_end(old_record.end, new_record.end)) {
+    const bool is_crash = old_record.end->field.kind == FieldKind::crash;
+    (is_crash ? result.shared_crash : result.why_incomplete) = shared;
   } else if (first_end) {
     result.mismatches.push_back(describe_ends(old_record, new_record, *first_end));
   }

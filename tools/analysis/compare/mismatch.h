@@ -6,7 +6,7 @@
 #include <tuple>
 #include <vector>
 
-#include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/compare/test_case.h"
 
 namespace slotlab::compare {
 
@@ -59,10 +59,12 @@ struct RunComparison {
   std::vector<Mismatch> mismatches = {};        // by event, and then by the kind of field
   std::optional<EarlyEnd> why_incomplete = {};  // if neither side could finish the run
   std::optional<EarlyEnd> shared_crash = {};    // if both sides have crashed at the same event
+  std::optional<EarlyEnd> shared_error = {};    // if their Record::first_error is the same
   std::size_t events = 0;                       // the number of events that were compared
   std::size_t replies_and_views = 0;            // how many of these were compared, for the report
   auto members() {                              // serialized for MPI
-    return std::tie(mismatches, why_incomplete, shared_crash, events, replies_and_views);
+    return std::tie(mismatches, why_incomplete, shared_crash, shared_error, events,
+                    replies_and_views);
   }
 };
 

@@ -29,7 +29,7 @@ bool is_command_event(const sim::EventId& id) {
 }
 
 // Logs the state and the nodes.conf of a node, as far as they have changed.
-void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::size_t event,
+void observe_model_node(const replay::ModelExecutor& model, sim::ActorId id, std::size_t event,
                         replay::ObservationLog& log) {
   const node::NodeState& state = model.state(id);
   const node::NodeSettings& settings = model.settings(id);
@@ -55,7 +55,7 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
              replay::describe_nodes_conf(file, adds_power_loss_label, name_of));
 }
 
-void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
+void observe_model_outputs(const replay::ModelExecutor& model, const Activation& activation,
                            std::size_t event, replay::ObservationLog& log) {
   for (const sim::Output& output : activation.outputs) {
     const auto* reply = replay::message_as<protocol::ReplyMessage>(output.message);
@@ -106,7 +106,7 @@ std::string classify_label(const sim::EventLabel& label) {
 
 ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
                          replay::EventScript script)
-    : TestRun(std::move(run_name), std::move(run_dialect)),
+    : TestCase(std::move(run_name), std::move(run_dialect)),
       scenario_(replay::add_script_commands(std::move(cluster), script)),
       script_(std::move(script)),
       system_(scenario::build(scenario_, {.dialect = dialect}).system),
@@ -117,7 +117,7 @@ ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect
                   generate_walk(walk_seed, run_dialect)) {}
 
 ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, Walk walk)
-    : TestRun(std::move(run_name), std::move(run_dialect)),
+    : TestCase(std::move(run_name), std::move(run_dialect)),
       scenario_(*std::move(walk.target.scenario)),
       system_(walk.target.system),
       actions_(std::move(walk.actions)) {}
@@ -155,7 +155,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   Record record{.observations = std::move(result.observations),
                 .logs = std::move(result.logs),
                 .interventions = std::move(result.interventions)};
-  const replay::ModelRun model(*system_);  // only to replace node IDs with names
+  const replay::ModelExecutor model(*system_);  // only to replace node IDs with names
   for (const sim::EventLabel& label : result.labels) {
     RecordedEvent& event = record.events.emplace_back(record_label(label));
     event.text = protocol::replace_ids(event.text, model.settings().directory.identities);
@@ -177,7 +177,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
 Record ReplayedRun::execute_model(const std::string& model_dialect,
                                   const RunOptions& options) const {
   sim::World original(system_);  // in the dialect for which the actions were chosen
-  replay::ModelRun model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
+  replay::ModelExecutor model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
   replay::ObservationLog log;
   Record record;
   for (const sim::ActorId id : model.nodes()) observe_model_node(model, id, 0, log);
@@ -209,7 +209,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
 
 std::vector<std::size_t> ReplayedRun::list_commands_without_effect() const {
   if (!script_.empty()) return {};  // shrink() removes such commands from a script
-  replay::ModelRun model(*system_);
+  replay::ModelExecutor model(*system_);
   std::vector<std::size_t> idle;
   for (std::size_t i = 0; i < actions_.size(); ++i) {
     const bool is_command = is_command_event(model.world().identify(actions_[i]));

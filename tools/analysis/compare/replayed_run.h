@@ -1,7 +1,7 @@
 // A run of the model, from a script or a random walk. A binary executes it by directed replay.
 #pragma once
 
-#include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/compare/test_case.h"
 #include "tools/analysis/compare/walk_generator.h"
 #include "tools/analysis/replay/event_script.h"
 
@@ -11,7 +11,7 @@ namespace slotlab::compare {
 // PING and PONG. A report groups and names the differences by this kind of event.
 std::string classify_label(const sim::EventLabel& label);
 
-class ReplayedRun final : public TestRun {
+class ReplayedRun final : public TestCase {
  public:
   // `cluster` has no operators; one is added for each connection on which `script` sends commands.
   ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
@@ -24,8 +24,8 @@ class ReplayedRun final : public TestRun {
   Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                  ClusterCache& cache) const override;
   Record execute_model(const std::string& model_dialect, const RunOptions& options) const override;
-  TestRunPtr shrink(std::size_t differing_event,
-                    const std::function<bool(const TestRun&)>& accept) const override;
+  TestCasePtr shrink(std::size_t differing_event,
+                     const std::function<bool(const TestCase&)>& accept) const override;
 
   // Returns the event numbers of the commands of a walk that change no node. A report omits them.
   std::vector<std::size_t> list_commands_without_effect() const;

@@ -17,12 +17,12 @@ class ReplayedRun::Shrinker {
  public:
   // With `keeps_last_event`, a candidate must end with an event like the last one of `start`.
   Shrinker(const ReplayedRun& start, bool keeps_last_event,
-           const std::function<bool(const TestRun&)>& still_differs)
+           const std::function<bool(const TestCase&)>& still_differs)
       : still_differs_(still_differs), best_(std::make_shared<ReplayedRun>(start)) {
     if (keeps_last_event) required_end_ = list_events(start).back();
   }
 
-  TestRunPtr run() {
+  TestCasePtr run() {
     try_fewer_lines();
     try_fewer_actions();
     return best_;
@@ -91,14 +91,14 @@ class ReplayedRun::Shrinker {
     return events;
   }
 
-  const std::function<bool(const TestRun&)>& still_differs_;
+  const std::function<bool(const TestCase&)>& still_differs_;
   std::shared_ptr<const ReplayedRun> best_;
   std::optional<Event> required_end_;
   std::set<std::vector<Event>> tried_;
 };
 
-TestRunPtr ReplayedRun::shrink(std::size_t differing_event,
-                               const std::function<bool(const TestRun&)>& accept) const {
+TestCasePtr ReplayedRun::shrink(std::size_t differing_event,
+                                const std::function<bool(const TestCase&)>& accept) const {
   // Events 1 to N are the N actions. After them, a replay of two binaries lets the servers idle.
   const bool differs_before_last_action = differing_event < actions_.size();
   const bool differs_while_idle = differing_event > actions_.size();

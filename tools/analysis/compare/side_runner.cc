@@ -22,7 +22,7 @@ void SideRunner::check_interrupt() const {
   if (options_.interrupt != nullptr && *options_.interrupt) throw os::Interrupted();
 }
 
-std::pair<Record, Record> SideRunner::execute(const TestRun& run, std::uint64_t seed,
+std::pair<Record, Record> SideRunner::execute(const TestCase& run, std::uint64_t seed,
                                               std::size_t last_event, ClusterCache& cache) const {
   check_interrupt();
   const RunOptions run_options{.seed = seed,
@@ -40,14 +40,14 @@ std::pair<Record, Record> SideRunner::execute(const TestRun& run, std::uint64_t 
   return {execute_side(comparison_.old_side), execute_side(comparison_.new_side)};
 }
 
-RunComparison SideRunner::compare(const TestRun& run, std::uint64_t seed,
+RunComparison SideRunner::compare(const TestCase& run, std::uint64_t seed,
                                   ClusterCache& cache) const {
   const auto [old_record, new_record] = execute(run, seed, /*last_event=*/SIZE_MAX, cache);
   return compare_records(old_record, new_record);
 }
 
 // Returns the number of seeds with which a mismatch must occur.
-std::size_t SideRunner::count_seeds(const TestRun& run) const {
+std::size_t SideRunner::count_seeds(const TestCase& run) const {
   // If a side of a replay is the model, no value depends on the seed.
   if (!run.is_timed() && !comparison_.has_two_binaries()) return 1;
   // The model must match a recording with every seed, so one mismatch is enough.
@@ -58,7 +58,7 @@ std::size_t SideRunner::count_seeds(const TestRun& run) const {
 // A patch that draws one more random number changes gossip and election delays. So a mismatch
 // counts only if the sides differ there with every seed, and one side always has the same value.
 // If the value is random, the probability of that is at most 2 / 4^seeds.
-bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, ClusterCache& cache,
+bool SideRunner::is_repeatable(const TestCase& run, const Mismatch& mismatch, ClusterCache& cache,
                                Repetitions* known) const {
   Repetitions unsaved;
   Repetitions& repetitions = known != nullptr ? *known : unsaved;
@@ -83,7 +83,7 @@ bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, Clu
   return true;
 }
 
-std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr> runs) {
+std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestCasePtr> runs) {
   const std::vector<std::vector<std::size_t>> tasks = partition_by_cluster(runs);
   const sim::Workers workers{
       .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
@@ -102,12 +102,12 @@ std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr>
 }
 
 // `task` holds indices into `runs`. These runs use the same cluster, which is started only once.
-SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs,
+SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestCasePtr> runs,
                                                 const std::vector<std::size_t>& task) {
   TaskOutput output;
   ClusterCache cache;
   for (const std::size_t i : task) {
-    const TestRun& run = *runs[i];
+    const TestCase& run = *runs[i];
     try {
       output.runs.push_back(compare(run, options_.seed, cache));
     } catch (const os::Interrupted&) {

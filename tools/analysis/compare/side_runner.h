@@ -28,20 +28,20 @@ class SideRunner {
 
   // Executes `run` up to `last_event`, and returns the records of the old and the new side.
   // REQUIRES: the caller is a pinned worker (os::run_pinned_workers()), and has created `cache`.
-  std::pair<Record, Record> execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
+  std::pair<Record, Record> execute(const TestCase& run, std::uint64_t seed, std::size_t last_event,
                                     ClusterCache& cache) const;
-  RunComparison compare(const TestRun& run, std::uint64_t seed, ClusterCache& cache) const;
+  RunComparison compare(const TestCase& run, std::uint64_t seed, ClusterCache& cache) const;
   // Whether `mismatch` also occurs with other seeds. `known` saves executions between calls.
-  bool is_repeatable(const TestRun& run, const Mismatch& mismatch, ClusterCache& cache,
+  bool is_repeatable(const TestCase& run, const Mismatch& mismatch, ClusterCache& cache,
                      Repetitions* known = nullptr) const;
   // Executes complete runs in parallel, and returns one result for each.
-  std::vector<RunComparison> compare_batch(std::span<const TestRunPtr> runs);
+  std::vector<RunComparison> compare_batch(std::span<const TestCasePtr> runs);
   void check_interrupt() const;
 
  private:
-  std::size_t count_seeds(const TestRun& run) const;
+  std::size_t count_seeds(const TestCase& run) const;
   struct TaskOutput;
-  TaskOutput execute_task(std::span<const TestRunPtr> runs, const std::vector<std::size_t>& task);
+  TaskOutput execute_task(std::span<const TestCasePtr> runs, const std::vector<std::size_t>& task);
 
   const Comparison& comparison_;
   const CompareOptions& options_;

@@ -44,7 +44,7 @@ void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& par
 }
 
 // Whether both runs start the same servers. Settings that only the model has are ignored.
-bool has_same_cluster(const TestRun& a, const TestRun& b) {
+bool has_same_cluster(const TestCase& a, const TestCase& b) {
   const auto describe = [](const scenario::Scenario& each) {
     const scenario::ServerSpec& servers = each.servers;
     return std::tie(each.nodes, each.views, servers.allow_replica_migration, servers.persist_keys,
@@ -54,8 +54,8 @@ bool has_same_cluster(const TestRun& a, const TestRun& b) {
 }
 
 // Inserts `run` after the last one with the same cluster, so that both tend to be in one batch.
-void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
-  const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& other) {
+void insert_by_cluster(std::vector<TestCasePtr>& runs, TestCasePtr run) {
+  const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestCasePtr& other) {
     return has_same_cluster(*other, *run);
   });
   runs.insert(similar == runs.rend() ? runs.end() : similar.base(), std::move(run));
@@ -79,7 +79,7 @@ std::string find_recorded_dialect(const Transcript& transcript, const std::strin
 
 }  // namespace
 
-std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestRunPtr> runs) {
+std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestCasePtr> runs) {
   std::vector<std::vector<std::size_t>> groups;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     auto* const group = find_first_if(groups, [&](const std::vector<std::size_t>& each) {
@@ -95,9 +95,9 @@ bool SuiteOptions::selects(const std::string& name) const {
   return only.empty() || name == only || name.starts_with(only + "/");
 }
 
-std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
-                                        const std::string& name_suffix) {
-  std::vector<TestRunPtr> runs;
+std::vector<TestCasePtr> make_probe_runs(const SuiteOptions& options,
+                                         const std::string& name_suffix) {
+  std::vector<TestCasePtr> runs;
   for (const replay::Probe& probe : replay::list_probes()) {
     const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), name_suffix);
     if (!options.selects(name)) continue;
@@ -122,8 +122,8 @@ scenario::Scenario load_directed_cluster(const std::string& yaml) {
   return cluster;
 }
 
-std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
-  std::vector<TestRunPtr> runs;
+std::vector<TestCasePtr> make_directed_runs(const SuiteOptions& options) {
+  std::vector<TestCasePtr> runs;
   const auto add = [&](const std::string& group, const SuiteEntry& entry) {
     const std::string name = group + "/" + entry.name;
     if (!options.selects(name)) return;
@@ -142,8 +142,8 @@ std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
   return runs;
 }
 
-std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
-  std::vector<TestRunPtr> runs;
+std::vector<TestCasePtr> make_timed_runs(const SuiteOptions& options) {
+  std::vector<TestCasePtr> runs;
   const auto add = [&](const std::string& group, Transcript transcript) {
     const std::string name = group + "/" + transcript.name;
     if (!options.selects(name)) return;
@@ -162,9 +162,9 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
   return runs;
 }
 
-std::vector<TestRunPtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own) {
+std::vector<TestCasePtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own) {
   constexpr std::size_t kScenarioWalks = 20;
-  std::vector<TestRunPtr> runs;
+  std::vector<TestCasePtr> runs;
   for (const Transcript& each : own.timed) {
     const std::string name = "own/" + each.name;
     if (options.selects(name))
@@ -180,9 +180,9 @@ std::vector<TestRunPtr> make_own_runs(const SuiteOptions& options, const OwnRuns
   return runs;
 }
 
-std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
-                                           const std::vector<Transcript>& transcripts) {
-  std::vector<TestRunPtr> runs;
+std::vector<TestCasePtr> make_recorded_runs(const SuiteOptions& options,
+                                            const std::vector<Transcript>& transcripts) {
+  std::vector<TestCasePtr> runs;
   for (Transcript transcript : transcripts) {
     // The final views were recorded after convergence, so wait for it before comparing them.
     transcript.steps.push_back({.action = WaitStep{.condition = {}, .text = "converged"}});
@@ -199,7 +199,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
   return runs;
 }
 
-std::vector<std::string> describe_cluster(const TestRun& run) {
+std::vector<std::string> describe_cluster(const TestCase& run) {
   const scenario::Scenario& scenario = run.scenario();
   std::vector<std::string> lines;
   const auto anchors = scenario::anchor_slots(scenario);  // added so that each master has a slot

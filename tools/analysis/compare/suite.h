@@ -33,30 +33,30 @@ struct SuiteOptions {
 };
 
 // Returns the group "probe". Each run is named "probe/RULE", followed by `name_suffix`.
-std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
-                                        const std::string& name_suffix = "");
+std::vector<TestCasePtr> make_probe_runs(const SuiteOptions& options,
+                                         const std::string& name_suffix = "");
 // Returns the groups "directed" and "generated".
-std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
+std::vector<TestCasePtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
-std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
+std::vector<TestCasePtr> make_timed_runs(const SuiteOptions& options);
 // Returns the group "own". The walks in a scenario are named after their seeds: "own/1".
-std::vector<TestRunPtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own);
+std::vector<TestCasePtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own);
 // Returns a run "SERVER/FILE" for each server of each transcript, such as "redis-7.0.15/meet.json".
 // Without `options.dialect`, a run has the dialect of its server.
 // ERRORS: throws InputError if the server matches no dialect.
-std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
-                                           const std::vector<Transcript>& transcripts);
+std::vector<TestCasePtr> make_recorded_runs(const SuiteOptions& options,
+                                            const std::vector<Transcript>& transcripts);
 // Returns the seeds of the walks. REQUIRES: `others` are probe, directed or generated runs.
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
-                                        const std::vector<TestRunPtr>& others);
+                                        const std::vector<TestCasePtr>& others);
 
 // Partitions the indices of `runs`, so that the runs of each part can share one start of servers.
-std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestRunPtr> runs);
+std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestCasePtr> runs);
 
 // Loads a cluster from YAML, and allows the crashes and timeouts of a directed run.
 scenario::Scenario load_directed_cluster(const std::string& yaml);
 
 // Returns the initial state, with a line for each node ("A: master of 7") and for each setting.
-std::vector<std::string> describe_cluster(const TestRun& run);
+std::vector<std::string> describe_cluster(const TestCase& run);
 
 }  // namespace slotlab::compare

@@ -116,6 +116,7 @@ class StepRecorder {
 
   // Records a timeout or an exit at the current step.
   void add_problem(const RunEnd& problem) {
+    if (!record.first_error) record.first_error = problem;
     if (options_.pairing == Pairing::two_binaries) {
       add_output(problem.node, problem.field, problem.value, problem.normal_value);
     } else {
@@ -149,6 +150,8 @@ class StepRecorder {
     const replay::Field field = replay::reply_field(replay::format_command_name(command.args));
     const auto format = checks_recording() ? format_exact_json : format_json_reply;
     add_output(command.node, field, format(reply));
+    if (!record.first_error && reply.is_object() && reply.value("type", "") == "error")
+      record.first_error = {event(), command.node, field, format(reply)};
   }
 
   void add_view(const std::string& node, const Json& view) {
@@ -335,8 +338,8 @@ bool TimedRun::has_event_up_to(const std::string& kind, std::size_t last_event) 
   return contains(std::span(transcript_.steps).first(last_event), kind, kind_of);
 }
 
-TestRunPtr TimedRun::shrink(std::size_t event,
-                            const std::function<bool(const TestRun&)>& accept) const {
+TestCasePtr TimedRun::shrink(std::size_t event,
+                             const std::function<bool(const TestCase&)>& accept) const {
   if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
   const auto make_run = [&](const std::vector<Step>& earlier) {
     auto run = std::make_shared<TimedRun>(*this);

@@ -9,7 +9,7 @@
 #include "models/protocol/packet.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/suite.h"
-#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/model_executor.h"
 
 namespace slotlab::compare {
 namespace {
@@ -44,7 +44,7 @@ using CallSignature = std::tuple<replay::Activation::Kind, node::StepKind, std::
                                  std::string, std::set<std::string>>;
 
 std::set<CallSignature> list_transitions(const ReplayedRun& run) {
-  replay::ModelRun model(run.system());
+  replay::ModelExecutor model(run.system());
   std::set<CallSignature> transitions;
   for (const sim::Action action : run.actions()) {
     for (const replay::Activation& each : model.take(action)) {
@@ -64,7 +64,7 @@ std::set<CallSignature> list_transitions(const ReplayedRun& run) {
 }  // namespace
 
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
-                                        const std::vector<TestRunPtr>& others) {
+                                        const std::vector<TestCasePtr>& others) {
   if (options.only.starts_with("walk/")) {
     const auto seed = read_number<std::uint64_t>(options.only.substr(options.only.find('/') + 1));
     return seed ? std::vector{*seed} : std::vector<std::uint64_t>();
@@ -83,7 +83,7 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
       std::erase_if(entry.second, [&](const auto& each) { return transitions.contains(each); });
     }
   };
-  for (const TestRunPtr& run : others) {
+  for (const TestCasePtr& run : others) {
     cover(list_transitions(dynamic_cast<const ReplayedRun&>(*run)));
   }
   std::vector<std::uint64_t> selected;

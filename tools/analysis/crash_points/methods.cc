@@ -57,7 +57,7 @@ std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& 
       CheckTarget target = make_method_target(method, i == 0 ? "A" : "B", keys);
       auto& [answer, estimate] = row.cells[i];
       estimate = frequency::estimate_frequency(target, runs, search, context);
-      if (estimate.worst.damage < frequency::Damage::unavailable)
+      if (estimate.worst().damage < frequency::Damage::unavailable)
         answer = make_brief_answer(check_pruned_target(target, search, context));
       answer = frequency::combine_answers(answer, estimate, search.fail_on);
     }

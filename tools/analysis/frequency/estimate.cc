@@ -29,14 +29,11 @@ std::uint64_t select_run_count(const scenario::Scenario& scenario, const Backend
   return std::clamp(runs * kFullSampleWork / work, kMinRuns, runs);
 }
 
-void add_run(const OrdinaryRun& run, std::uint64_t seed, Estimate& estimate) {
-  if (run.damage > estimate.worst.damage) {
-    estimate.worst = run;
-    estimate.worst_seed = seed;
-  }
+void add_run(const OrdinaryRun& run, Estimate& estimate) {
+  estimate.first_runs.try_emplace(run.damage, run);
   if (!run.unchecked.empty()) {
     if (estimate.unchecked.empty())
-      estimate.unchecked = fmt::format("timed run {} has no verdict: {}", seed, run.unchecked);
+      estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
   } else if (run.lacks_fault) {
     ++estimate.runs_without_fault;
   } else {
@@ -57,6 +54,12 @@ std::uint64_t Estimate::count_permanent() const {
   for (auto each = counts.lower_bound(Damage::other); each != counts.end(); ++each)
     total += each->second;
   return total;
+}
+
+Damage Estimate::find_most_frequent() const {
+  const auto most = std::ranges::max_element(counts.lower_bound(Damage::other), counts.end(), {},
+                                             [](const auto& each) { return each.second; });
+  return most == counts.end() ? Damage::none : most->first;
 }
 
 double Estimate::share(std::uint64_t count) const {
@@ -93,7 +96,6 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
       return {.error = error.what()};
     }
   };
-  std::uint64_t seed = options.seed;
   const auto groups = static_cast<std::size_t>((runs + size - 1) / size);
   for (const GroupResult& group : sim::run_batch(workers, groups, run_group)) {
     if (!group.error.empty()) throw InputError(group.error);
@@ -101,7 +103,7 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
       estimate.unchecked = format_stop_cause(*group.stopped_by);
       break;
     }
-    for (const OrdinaryRun& run : group.runs) add_run(run, seed++, estimate);
+    for (const OrdinaryRun& run : group.runs) add_run(run, estimate);
   }
   if (estimate.runs == 0) return estimate;
   estimate.window.us /= estimate.runs;
@@ -112,7 +114,7 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
 BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
                             std::optional<sim::Severity> fail_on) {
   if (searched.answer == Answer::fail || searched.status == Status::failed) return searched;
-  const std::optional<properties::Violation>& violation = estimate.worst.violation;
+  const std::optional<properties::Violation>& violation = estimate.worst().violation;
   if (violation && violation->severity >= fuzz::server::select_fail_on(
                                               estimate.scenario, violation->property, fail_on))
     return {Answer::fail, Status::failed, violation};
@@ -127,12 +129,24 @@ BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
   return searched;
 }
 
+std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
+                                    const BriefAnswer& searched, const BriefAnswer& answer) {
+  const bool is_missed = answer.violation != searched.violation;
+  const OrdinaryRun& run =
+      is_missed ? estimate.worst() : estimate.first_runs.at(estimate.find_most_frequent());
+  if (!run.violation) return std::nullopt;
+  if (!is_missed && searched.violation && classify_damage(*searched.violation) == run.damage)
+    return std::nullopt;
+  return Example{run,
+                 estimate.server.empty() ? explain_ordinary_run(TimedScenario(target), run) : ""};
+}
+
 DamageText describe_damage(Damage damage) {
   static constexpr std::array<DamageText, 8> kTexts = {{
       {"none", "no damage"},
       {"loss", "a documented loss, such as a key that no replica had yet"},
       {"DOWN", "a shard is unavailable until a manual failover"},
-      {"OTHER", "other permanent damage, such as two masters in one shard"},
+      {"OTHER", "other permanent damage, such as an open slot or a shard with two masters"},
       {"KEYS", "keys are lost or unreadable"},
       {"WRITES", "a failover is undone, which loses acknowledged writes"},
       {"SPLIT", "the nodes never agree on the owner"},

@@ -35,11 +35,12 @@ struct Estimate {
 
   std::uint64_t runs_without_fault = 0;
   std::string unchecked = {};  // why a run has no verdict or was not made, as a clause, or ""
-  OrdinaryRun worst = {};      // the first of them
-  std::uint64_t worst_seed = 0;
+  std::map<Damage, OrdinaryRun> first_runs = {{Damage::none, {}}};  // counted or not
 
   std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
   std::uint64_t count_permanent() const;  // without `unavailable`
+  Damage find_most_frequent() const;      // of the permanent kinds; `none` if there is none
+  const OrdinaryRun& worst() const { return first_runs.rbegin()->second; }
   // Whether the search has added a client to find its failure, which these runs then cannot have.
   bool lacks_client_of(const BriefAnswer& searched) const {
     return searched.has_client && scenario.clients.sessions.empty();
@@ -60,6 +61,16 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
 // the search has missed it, and a run without a verdict makes a pass inconclusive.
 BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
                             std::optional<sim::Severity> fail_on);
+
+// A timed run that shows damage which the report of the search does not.
+struct Example {
+  OrdinaryRun run;
+  std::string cause;  // empty on a binary, and if no reason is known
+};
+// Returns the run that has changed the answer of the search, or else one with the most frequent
+// permanent damage, unless the search has found that kind.
+std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
+                                    const BriefAnswer& searched, const BriefAnswer& answer);
 
 struct DamageText {
   const char* word;    // for a table; in upper case for a failure

@@ -6,6 +6,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/cause/model_history.h"
 #include "tools/analysis/fuzz/server/execution.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
@@ -93,10 +94,11 @@ bool awaits_manual_failover(cluster::Cluster& cluster) {
 }
 
 // The monitor also makes checks that a scenario with its own properties has not asked for.
-void record_verdict(fuzz::server::RunContext& context, OrdinaryRun& run) {
+OrdinaryRun add_verdict(OrdinaryRun run, const fuzz::server::RunContext& context,
+                        RunOutcome outcome) {
   if (const auto& failures = context.cluster.failures(); !failures.empty())
-    context.outcome.violations = {{cluster::describe_server_failure(failures.front())}};
-  for (const fuzz::server::RunViolation& violation : context.outcome.violations) {
+    outcome.violations = {{cluster::describe_server_failure(failures.front())}};
+  for (const fuzz::server::RunViolation& violation : outcome.violations) {
     const bool is_asked =
         scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
         contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
@@ -110,9 +112,10 @@ void record_verdict(fuzz::server::RunContext& context, OrdinaryRun& run) {
         (run.violation->key.empty() ||
          run.violation->kind == properties::Violation::Kind::unreadable_key);
     if (is_about_slots && awaits_manual_failover(context.cluster)) run.damage = Damage::unavailable;
-  } else if (!context.outcome.is_complete) {
-    run.unchecked = *context.outcome.unchecked.begin();
+  } else if (!outcome.is_complete) {
+    run.unchecked = *outcome.unchecked.begin();
   }
+  return run;
 }
 
 struct StartedCluster {
@@ -134,51 +137,56 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
     return nodes;
   };
   fuzz::server::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
-  OrdinaryRun run;
+  OrdinaryRun run{.seed = seed};
   if (!fuzz::server::list_fault_rules(scenario).empty()) {
     fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
     fuzz::server::Execution execution(context, actors);
     execution.start();
     execution.finish_work();
-    context.outcome.duration = context.elapsed();
-    request.ordinary->faults = plan_faults(timed, context.outcome, random.stream("instants"), run);
+    const RunOutcome without_faults = execution.summarize();
+    request.ordinary->faults = plan_faults(timed, without_faults, random.stream("instants"), run);
     if (!scenario.operators.empty()) {
-      const auto& times = context.outcome.step_times.at(scenario.operators.front().name.value);
+      const auto& times = without_faults.step_times.at(scenario.operators.front().name.value);
       for (std::size_t i = 1; i < times.size(); ++i)
         run.step_lengths.push_back({times[i].start.us - times[i - 1].start.us});
     }
   }
   fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
-  context.monitor.values().reads_past_damage = false;
   fuzz::server::Execution execution(context, actors);
   execution.start();
   execution.finish_work();
-  if (!context.must_stop()) execution.judge();
-  record_verdict(context, run);
+  const RunOutcome outcome = execution.judge(execution.observe_end());
   for (const PlannedFault& fault : request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
-    if (!context.outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
+    if (!outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
       run.lacks_fault = true;
   }
-  return run;
+  return add_verdict(std::move(run), context, outcome);
+}
+
+std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
+                                                             std::uint64_t seed,
+                                                             sim::StepObserver observer = {}) {
+  const cluster::ClusterOptions options{.seed = seed,
+                                        .slots = scenario::named_slots(scenario),
+                                        .settle = false,
+                                        .observer = std::move(observer),
+                                        .latency = scenario.timing.get(scenario::Delay::latency),
+                                        .delivers_after_crash = true,
+                                        .keeps_time = true};
+  scenario.clients = {};  // The run drives them from outside, as it does on binaries.
+  scenario.checks.clear();
+  scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
+  return std::make_unique<cluster::SimulatedCluster>(scenario, options);
 }
 
 }  // namespace
 
 Backend make_model_backend() {
-  return {[](scenario::Scenario scenario, std::uint64_t) -> ClusterSource {
-    cluster::ClusterOptions options{.slots = scenario::named_slots(scenario),
-                                    .settle = false,
-                                    .latency = scenario.timing.get(scenario::Delay::latency),
-                                    .delivers_after_crash = true,
-                                    .keeps_time = true};
-    scenario.clients = {};  // The run drives them from outside, as it does on binaries.
-    scenario.checks.clear();
-    scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
-    std::shared_ptr<cluster::SimulatedCluster> nodes;
-    return [=](std::uint64_t seed) mutable -> cluster::Cluster& {
-      options.seed = seed;
-      nodes = std::make_shared<cluster::SimulatedCluster>(scenario, options);
+  return {[](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
+    return [scenario, nodes = std::shared_ptr<cluster::Cluster>()](
+               std::uint64_t seed) mutable -> cluster::Cluster& {
+      nodes = start_model_nodes(scenario, seed);
       return *nodes;
     };
   }};
@@ -203,6 +211,28 @@ std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend&
   std::vector<OrdinaryRun> runs;
   for (std::uint64_t i = 0; i < count; ++i) runs.push_back(run_seed(timed, started, seed + i));
   return runs;
+}
+
+std::string explain_ordinary_run(const TimedScenario& timed, const OrdinaryRun& run) {
+  SIM_ASSERT(run.violation.has_value());
+  std::unique_ptr<cluster::SimulatedCluster> nodes;
+  cause::History history;  // of the last start of `nodes`, which is the run with the faults
+  std::size_t events = 0;
+  const auto record = [&](const sim::World&, const sim::RunStep& step) {
+    append_range(history, cause::list_event_reasons(step.event, ++events));
+  };
+  const auto start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
+    return [&, scenario](std::uint64_t seed) -> cluster::Cluster& {
+      nodes = start_model_nodes(scenario, seed, record);
+      const auto slot = nodes->roles()->slots.find_class(cause::select_slot(*run.violation));
+      history = slot ? cause::list_initial_reasons(*nodes->roles(), nodes->world(), *slot)
+                     : cause::History();
+      return *nodes;
+    };
+  };
+  run_ordinary(timed, {start}, run.seed, /*count=*/1);
+  const cause::Chain chain = cause::find_chain(history, *run.violation);
+  return chain.kinds.empty() ? "" : describe_chain(chain);
 }
 
 }  // namespace slotlab::frequency

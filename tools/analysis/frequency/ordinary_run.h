@@ -40,6 +40,7 @@ enum class Damage : std::uint8_t {
 Damage classify_damage(const properties::Violation& violation);  // never `unavailable`
 
 struct OrdinaryRun {
+  std::uint64_t seed = 0;
   Damage damage = Damage::none;
   std::optional<properties::Violation> violation = {};  // set unless the damage is `none`
   std::vector<std::string> faults = {};                 // such as "crash of B, 3200us after step 3"
@@ -49,7 +50,7 @@ struct OrdinaryRun {
   std::vector<sim::Duration> step_lengths = {};         // of the first operator, without faults
 
   auto members() {  // for serialization
-    return std::tie(damage, violation, faults, lacks_fault, unchecked, window, step_lengths);
+    return std::tie(seed, damage, violation, faults, lacks_fault, unchecked, window, step_lengths);
   }
 };
 
@@ -57,5 +58,9 @@ struct OrdinaryRun {
 // ERRORS: throws as the backend's cluster does.
 std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,
                                       std::uint64_t seed, std::uint64_t count);
+
+// Repeats a run of the model, and returns the chain of reasons for its violation, or "" if none is
+// known. REQUIRES: `run` is a result of run_ordinary() on the model, and has a violation.
+std::string explain_ordinary_run(const TimedScenario& timed, const OrdinaryRun& run);
 
 }  // namespace slotlab::frequency

@@ -148,7 +148,7 @@ void BusLinks::end_redundant_handshakes(const Activation& activation) {
   }
 }
 
-Divergence make_packet_divergence(const ModelRun& model, ActorId from, ActorId to,
+Divergence make_packet_divergence(const ModelExecutor& model, ActorId from, ActorId to,
                                   const BusPacket* wanted, const BusPacket* sent) {
   const protocol::Directory& nodes = model.settings().directory;
   Divergence result{from, {FieldKind::packet, "packet to", model.name(to)}, "none", "none"};

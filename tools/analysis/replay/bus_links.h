@@ -17,7 +17,7 @@ class BusLinks {
     std::optional<BusPacket> last_meet;          // remains when the caller empties `packets`
   };
 
-  BusLinks(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+  BusLinks(const ModelExecutor& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
   Peer& at(ActorId node, ActorId peer) { return peers_[{node, peer}]; }
   void poll(ActorId node);  // appends the server's new packets to Peer::packets
@@ -51,7 +51,7 @@ class BusLinks {
   void store_packets(Socket& socket, Peer& peer);
   void accept_links();
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   std::map<std::pair<ActorId, ActorId>, Peer> peers_;
   std::map<ActorId, Socket> probes_;  // by server: the link on which an unknown node sends PINGs
@@ -59,7 +59,7 @@ class BusLinks {
 };
 
 // Describes that the model sends `wanted`, but the server `sent`. Null means no packet.
-Divergence make_packet_divergence(const ModelRun& model, ActorId from, ActorId to,
+Divergence make_packet_divergence(const ModelExecutor& model, ActorId from, ActorId to,
                                   const BusPacket* wanted, const BusPacket* sent);
 
 }  // namespace slotlab::replay

@@ -18,7 +18,8 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
 
 // Returns true if the model now sends a heartbeat that a server would send only at a later cron
 // tick. The replay then requests one from the server. Any other packet must come without a request.
-bool must_request_heartbeat(const Activation& activation, ActorId peer, const ModelRun& model) {
+bool must_request_heartbeat(const Activation& activation, ActorId peer,
+                            const ModelExecutor& model) {
   using node::StepKind;
   // The first heartbeat on a link follows the tick in which the server connects.
   if (activation.kind == Activation::Kind::restart) return true;

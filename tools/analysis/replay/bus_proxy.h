@@ -12,7 +12,8 @@ class BusProxy {
  public:
   using DroppedPackets = std::map<std::pair<ActorId, ActorId>, std::set<std::string>>;
 
-  BusProxy(const ModelRun& model, ServerGroup& servers, BusLinks& links, GossipSelector& gossip)
+  BusProxy(const ModelExecutor& model, ServerGroup& servers, BusLinks& links,
+           GossipSelector& gossip)
       : model_(model), servers_(servers), links_(links), gossip_(gossip) {}
 
   // Pairs the packets of an activation that the server has executed, and returns their number.
@@ -34,7 +35,7 @@ class BusProxy {
   void report_unpaired(const Activation& activation);
   BusPacket choose_packet(const Activation& activation, const BusPacket& paired);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   BusLinks& links_;
   GossipSelector& gossip_;  // replaces a server's random gossip with some that suits the model

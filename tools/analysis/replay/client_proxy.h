@@ -26,7 +26,7 @@ bool starts_postponed_migrate(const Activation& activation);
 
 class ClientProxy {
  public:
-  ClientProxy(const ModelRun& model, ServerGroup& servers, Comparator& comparator)
+  ClientProxy(const ModelExecutor& model, ServerGroup& servers, Comparator& comparator)
       : model_(model), servers_(servers), comparator_(comparator) {}
 
   void enqueue(const Activation& activation, const protocol::Command& command);
@@ -46,7 +46,7 @@ class ClientProxy {
   void expect_reply(ClientSession& session, const protocol::ReplyMessage& expected);
   void expect_no_reply(ClientSession& session);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   Comparator& comparator_;
   std::map<ActorId, NodeClients> clients_;

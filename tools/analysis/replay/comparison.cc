@@ -116,7 +116,7 @@ Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const N
   return fields;
 }
 
-Comparator::Comparator(const ModelRun& model, ServerGroup& servers)
+Comparator::Comparator(const ModelExecutor& model, ServerGroup& servers)
     : model_(model), servers_(servers) {
   for (const ActorId node : model.nodes()) register_keys(model.state(node));
 }

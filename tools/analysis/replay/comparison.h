@@ -22,7 +22,7 @@ Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const N
 // REQUIRES: except for compare_replies(), the server is neither down nor blocked in MIGRATE.
 class Comparator {
  public:
-  Comparator(const ModelRun& model, ServerGroup& servers);
+  Comparator(const ModelExecutor& model, ServerGroup& servers);
 
   // Compares the current epoch, the open slots, and the role, config epoch, failure flags and slots
   // of every known node. On request, also compares the cluster state (ok or fail).
@@ -48,7 +48,7 @@ class Comparator {
   Fields register_keys(const node::NodeState& state);
   std::string format_comparable(const Args& command, Reply reply);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   std::set<std::string> keys_;                 // all keys that any node has had
   std::map<std::string, std::string> values_;  // maps a server's digest to a printable value

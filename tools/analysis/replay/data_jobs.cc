@@ -16,12 +16,12 @@ namespace {
 using protocol::JobMessage;
 using JobKind = JobMessage::Kind;
 
-bool is_valkey(const ModelRun& model) {
+bool is_valkey(const ModelExecutor& model) {
   return model.settings().migrations == node::AtomicMigration::by_source;
 }
 
 // Returns the kind of message with which the initiator of a job opens its connections.
-JobKind find_opening_kind(const ModelRun& model) {
+JobKind find_opening_kind(const ModelExecutor& model) {
   return is_valkey(model) ? JobKind::snapshot : JobKind::start;
 }
 
@@ -30,7 +30,7 @@ bool ends_job(JobKind kind) { return kind == JobKind::close || kind == JobKind::
 bool is_restart_notice(const JobMessage& sent) { return sent.job.initiator == protocol::kNoNode; }
 
 // Returns the text that completes a message on the wire, or nothing if it has no fixed text.
-std::string find_job_keyword(JobKind kind, const ModelRun& model) {
+std::string find_job_keyword(JobKind kind, const ModelExecutor& model) {
   if (kind == JobKind::wait)
     throw UnsupportedEvent{"a source that replies NOTREADY is not supported"};
   const std::map<JobKind, std::string> keywords = {

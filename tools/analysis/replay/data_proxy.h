@@ -45,7 +45,7 @@ struct DataConnection {
 class DataProxy {
  public:
   using Purpose = DataConnection::Purpose;
-  DataProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+  DataProxy(const ModelExecutor& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
   // Assigns the server's output to the messages of an activation that it has executed.
   void collect(const Activation& activation);
@@ -94,7 +94,7 @@ class DataProxy {
   void collect_jobs(const Activation& activation);
   void deliver_job(const Activation& activation, const protocol::JobMessage& message);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   std::deque<DataConnection> connections_;  // oldest first; kept, as Transfers point to them
   std::map<MessageKey, Transfer> in_flight_;

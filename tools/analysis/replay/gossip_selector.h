@@ -10,7 +10,7 @@ namespace slotlab::replay {
 
 class GossipSelector {
  public:
-  GossipSelector(const ModelRun& model, ServerGroup& servers, BusLinks& links)
+  GossipSelector(const ModelExecutor& model, ServerGroup& servers, BusLinks& links)
       : model_(model), servers_(servers), links_(links) {}
 
   // Notes which nodes the receiver of each packet will not know when the packet arrives. Before the
@@ -37,7 +37,7 @@ class GossipSelector {
                                   const protocol::NodeSet& new_nodes);
   BusPacket take_sample(ActorId from, ActorId to, const BusPacket& wanted, int attempt);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   BusLinks& links_;
   std::map<MessageKey, PacketId> packet_ids_;  // of the look-ahead

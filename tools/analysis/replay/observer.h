@@ -45,7 +45,7 @@ Fields inspect_server(const Inspection& inspection);
 // Records what the servers of a replay show after each event, which is given by its number.
 class ReplayObserver {
  public:
-  ReplayObserver(const ModelRun& model, ServerGroup& servers, BusProxy& bus)
+  ReplayObserver(const ModelExecutor& model, ServerGroup& servers, BusProxy& bus)
       : model_(model), servers_(servers), bus_(bus) {}
 
   // Records inspect_server() and nodes.conf for those of `nodes` that are neither down nor blocked,
@@ -64,7 +64,7 @@ class ReplayObserver {
   Fields inspect(ActorId node);
   void read_server_output(std::size_t event);
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   BusProxy& bus_;
   ObservationLog observations_;

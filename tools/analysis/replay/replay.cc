@@ -83,7 +83,7 @@ class Replayer {
 
   // Executes the run on the model alone, for the decisions that depend on later events.
   void look_ahead(std::span<const sim::Action> actions) {
-    ModelRun model(system_);
+    ModelExecutor model(system_);
     for (const sim::Action action : actions) {
       for (const Activation& activation : model.take(action)) {
         clock_plan_.append(activation);
@@ -310,7 +310,7 @@ class Replayer {
   const ReplayOptions& options_;
   const scenario::Scenario& scenario_;
   const sim::System& system_;
-  ModelRun model_;
+  ModelExecutor model_;
   ClockPlan clock_plan_;  // what each server's clock shows in each activation
   ServerGroup servers_;
   Comparator comparator_{model_, servers_};

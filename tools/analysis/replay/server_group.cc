@@ -84,7 +84,7 @@ std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedS
 
 }  // namespace
 
-ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
+ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelExecutor& model,
                          const cluster::ServerBinary& binary, const ReplayOptions& options)
     : model_(model),
       continues_after_divergence_(options.observes),

@@ -6,7 +6,7 @@
 
 #include "models/protocol/reply_reader.h"
 #include "sim/process/simulation.h"
-#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/model_executor.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cluster/process/log_reader.h"
 #include "tools/cluster/process/server_setup.h"
@@ -61,7 +61,7 @@ struct ReplayedServer {
 // ERRORS: functions that run a server throw Divergence if it crashes, exits or hangs.
 class ServerGroup {
  public:
-  ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
+  ServerGroup(const scenario::Scenario& scenario, const ModelExecutor& model,
               const cluster::ServerBinary& binary, const ReplayOptions& options);
 
   void start_all();  // call this first
@@ -133,7 +133,7 @@ class ServerGroup {
   void remove_data_files(ActorId node);
   void settle();  // runs the servers until they are idle, without advancing a clock
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   const bool continues_after_divergence_;
   std::vector<Divergence> divergences_;
   std::vector<Intervention> interventions_;

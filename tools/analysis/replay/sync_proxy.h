@@ -13,7 +13,7 @@ namespace slotlab::replay {
 // ERRORS: the functions throw Divergence if a server does not take the expected step.
 class SyncProxy {
  public:
-  SyncProxy(const ModelRun& model, ServerGroup& servers, DataProxy& data)
+  SyncProxy(const ModelExecutor& model, ServerGroup& servers, DataProxy& data)
       : model_(model), servers_(servers), data_(data) {}
 
   void sync_initial_replicas(ActorId master);
@@ -42,7 +42,7 @@ class SyncProxy {
   bool must_advance_offset(ActorId master);
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   ServerGroup& servers_;
   DataProxy& data_;
   std::map<ActorId, bool> must_force_full_sync_;      // by replica; set by note_sync_request()

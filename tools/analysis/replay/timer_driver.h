@@ -17,7 +17,7 @@ namespace slotlab::replay {
 class TimerDriver {
  public:
   // A server needs a new driver each time that it starts.
-  TimerDriver(ActorId node, const ModelRun& model, const ClockPlan& plan, ServerGroup& servers,
+  TimerDriver(ActorId node, const ModelExecutor& model, const ClockPlan& plan, ServerGroup& servers,
               BusLinks& bus, DataProxy& data, Comparator& comparator)
       : node_(node),
         model_(model),
@@ -62,7 +62,7 @@ class TimerDriver {
   void fail_migrate(const Activation& activation);
 
   const ActorId node_;
-  const ModelRun& model_;
+  const ModelExecutor& model_;
   const ClockPlan& plan_;
   ServerGroup& servers_;
   BusLinks& bus_;

@@ -38,9 +38,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   for (const sim::TraceEvent& event : trace.events) {
     const std::optional<sim::Action> action = sim::find_action(world, event.id);
     SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
-    timeline.events.push_back(
-        make_timeline_event(*target.system, world.take(*action, sim::TraceLevel::local_views)));
-    timeline.events.back().at = event.at;
+    timeline.events.push_back({world.take(*action, sim::TraceLevel::local_views), event.at});
     run.actions.push_back(*action);
     if (change.empty()) change = properties::describe_membership_change(*target.roles, world);
   }

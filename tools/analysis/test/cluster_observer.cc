@@ -17,11 +17,9 @@ ClusterObserver::ClusterObserver(const ToolTestOptions& options, serve::ClusterS
     : server_(server),
       monitor_(server.cluster(), server.scenario(), properties::kToolTest,
                filter_to_vector(list_named_checks(options.scenario), is_testable)),
-      violations_(monitor_.checks()),
+      violations_(monitor_.history().checks),
       traffic_(options, server.cluster(), monitor_, position_, outcome),
-      initial_state_(snapshot_with_keys()),
-      participants_(violations_, traffic_, list_assigned_slots(initial_state_).empty()) {
-  monitor_.set_participants(participants_);
+      initial_state_(snapshot_with_keys()) {
   observe_views_and_keys();
   position_.origin =
       TestViolation::Origin::none;  // later violations are not part of the initial state
@@ -38,7 +36,7 @@ void ClusterObserver::observe_views_and_keys() {
   const ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
   violations_.observe(members, position_);
   if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
-  const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);
+  const properties::SnapshotResult orphan = cluster::find_orphaned_key(members);
   std::optional<Violation> orphaned;
   if (orphan.verdict == sim::Verdict::violated) orphaned = orphan.violation;
   violations_.record(kNoOrphanedKeys, orphaned, position_);
@@ -85,10 +83,30 @@ void ClusterObserver::record_exit() {
   position_.origin = TestViolation::Origin::after_exit;
 }
 
-cluster::FinalJudgement ClusterObserver::finish(bool must_finish) {
-  participants_.set_interrupted(!must_finish);
+// A violation is unfinished work rather than damage if the program was started to repair it, builds
+// a new cluster, or has yet to move a replica.
+cluster::Task ClusterObserver::describe_task(bool must_finish) const {
+  const bool builds_cluster = list_assigned_slots(initial_state_).empty();
+  const properties::LossFacts unfinished{.is_unfinished = true, .was_interrupted = !must_finish};
+  cluster::Task task{.slots = violations_.slots(),  // those that have ever had an owner
+                     .facts = {.is_unfinished = builds_cluster, .was_interrupted = !must_finish},
+                     .facts_by_property = {{properties::kReplicasHaveMaster, unfinished}}};
+  for (const auto& [property, violation] : violations_.active()) {
+    if (violation.origin == TestViolation::Origin::initial_state)
+      task.facts_by_property[property] = unfinished;
+  }
+  // The properties of clients hold here, because Traffic reports each wrong read itself.
+  const cluster::History& history = monitor_.history();
+  for (const properties::PropertyInfo* property : list_task_properties(history, history.checks))
+    task.verdicts[std::string(property->name)] = {sim::Verdict::holds};
+  return task;
+}
+
+cluster::Evidence ClusterObserver::observe_end(bool must_finish) {
   writes_.record_missing_replies();
-  return monitor_.finish();
+  cluster::Evidence end = monitor_.observe_end();
+  end.task = describe_task(must_finish);
+  return monitor_.read_keys(std::move(end), traffic_.finish());
 }
 
 }  // namespace slotlab::test

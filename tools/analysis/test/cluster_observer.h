@@ -8,43 +8,6 @@
 
 namespace slotlab::test {
 
-// cluster::Monitor decides whether the properties hold, but sees only the servers. This class
-// answers its questions about the program under test and the clients.
-class TestParticipants final : public cluster::Participants {
- public:
-  TestParticipants(const InvariantMonitor& violations, Traffic& traffic, bool builds_cluster)
-      : violations_(violations), traffic_(traffic), builds_cluster_(builds_cluster) {}
-
-  // An interrupted program need not have finished its task.
-  void set_interrupted(bool was_interrupted) { was_interrupted_ = was_interrupted; }
-
-  // A violation is unfinished work rather than damage if the program was started to repair it,
-  // builds a new cluster, or has yet to move a replica.
-  properties::LossFacts describe_task(const std::string& property) const override {
-    const TestViolation* violation = violations_.find_active(property);
-    const bool is_initial = violation && violation->origin == TestViolation::Origin::initial_state;
-    return {.is_unfinished =
-                is_initial || builds_cluster_ || property == properties::kReplicasHaveMaster,
-            .was_interrupted = was_interrupted_};
-  }
-  // A slot must have an owner if it has ever had one.
-  cluster::SlotRanges list_slots(const ClusterSnapshot&) const override {
-    return violations_.slots();
-  }
-  cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
-  // The properties of clients hold here, because Traffic reports each wrong read itself.
-  properties::SnapshotResult evaluate(const properties::PropertyInfo&,
-                                      const ClusterSnapshot&) const override {
-    return {sim::Verdict::holds};
-  }
-
- private:
-  const InvariantMonitor& violations_;
-  Traffic& traffic_;
-  bool builds_cluster_;  // no slot was assigned at the start
-  bool was_interrupted_ = false;
-};
-
 class ClusterObserver {
  public:
   // Adds the wrong replies that clients get to `outcome`.
@@ -65,8 +28,9 @@ class ClusterObserver {
   bool try_sample();
 
   ClusterSnapshot snapshot_with_keys() { return monitor_.take_snapshot(traffic_.key_slots()); }
-  // Makes the monitor's final checks, which advance time in order to read every key.
-  cluster::FinalJudgement finish(bool must_finish);
+  // Returns the evidence for the final checks. This advances time in order to read every key. A
+  // program that was interrupted need not finish its task.
+  cluster::Evidence observe_end(bool must_finish);
 
   const ClusterSnapshot& initial_state() const { return initial_state_; }
   const RunPosition& position() const { return position_; }
@@ -76,6 +40,7 @@ class ClusterObserver {
 
  private:
   bool may_last_mutation_affect_keys() const;
+  cluster::Task describe_task(bool must_finish) const;
 
   serve::ClusterServer& server_;
   RunPosition position_;  // what a violation that begins now is attributed to
@@ -84,7 +49,6 @@ class ClusterObserver {
   Traffic traffic_;
   ProgramWrites writes_{server_, monitor_};
   ClusterSnapshot initial_state_;
-  TestParticipants participants_;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   unsigned remaining_samples_ = 1;           // until the next mutating command
 };

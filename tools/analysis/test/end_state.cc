@@ -103,9 +103,9 @@ void EndState::check_owners() const {
   if (unowned && unowned->origin != Origin::initial_state) run.outcome.add(*unowned);
 }
 
-void EndState::add_violations(const cluster::FinalJudgement& judgement, bool must_finish) const {
+void EndState::add_violations(const cluster::FinalJudgement& judgement,
+                              const ClusterSnapshot& members, bool must_finish) const {
   TestOutcome& outcome = run.outcome;
-  const ClusterSnapshot& members = judgement.members;
   for (Violation each : judgement.violations) {
     if (each.property == properties::kNoLostWrites) {  // A final read has failed.
       if (each.excuse.empty() && can_migration_correct(each, members))
@@ -148,7 +148,7 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
 
 // The test exists to show that the scenario's keys survive, so it cannot pass without them.
 void EndState::report_unchecked_keys() const {
-  const cluster::Values& values = observer.monitor().values();
+  const cluster::Values& values = observer.monitor().history().values;
   run.outcome.unchecked_keys = values.describe_unchecked_keys();
   const auto is_unchecked = [&](const std::string& key) { return values.is_unchecked(key); };
   if (std::ranges::any_of(values.scenario_keys, is_unchecked))
@@ -156,16 +156,17 @@ void EndState::report_unchecked_keys() const {
 }
 
 void EndState::check_all(bool must_finish) const {
-  // Look at the cluster before finish(), which advances time in order to read every key.
+  // Look at the cluster before observe_end(), which advances time in order to read every key.
   observer.observe_views_and_keys();
   const ClusterSnapshot all_nodes = observer.snapshot_with_keys();
   const auto unmet_goal = must_finish ? find_unmet_goal() : std::nullopt;
-  const cluster::FinalJudgement judgement = observer.finish(must_finish);
+  const cluster::Evidence end = observer.observe_end(must_finish);
+  const cluster::FinalJudgement judgement = judge_end_state(end);
 
-  add_violations(judgement, must_finish);
+  add_violations(judgement, end.members, must_finish);
   if (unmet_goal) run.outcome.add({*unmet_goal});
   // While a node is stopped, a write may rightly fail, for example for lack of replicas.
-  if (are_all_running(judgement.members)) observer.traffic().report_unwritable_slots();
+  if (are_all_running(end.members)) observer.traffic().report_unwritable_slots();
 
   for (const auto& [check, reason, unserved_key] : judgement.unchecked) {
     // Damage that is already reported, such as a lost slot, explains why a key cannot be read.

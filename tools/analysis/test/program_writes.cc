@@ -11,10 +11,10 @@ using scenario::KeyWrite;
 void ProgramWrites::record_command(const protocol::Args& args) {
   const serve::LogEntry& entry = server_.log().back();
   KeyWrite write = scenario::classify_write(args, connections_[entry.connection]);
-  monitor_.values().record_request(write);
+  monitor_.history().values.record_request(write);
   if (write.kind != KeyWrite::plain) write = {};
   std::erase_if(write.keys, [&](const auto& each) {
-    return monitor_.values().scenario_keys.contains(each.first);
+    return monitor_.history().values.scenario_keys.contains(each.first);
   });
   for (const auto& [key, value] : write.keys) check_before_write(key);
   unanswered_[entry.number] = {args, std::move(write)};
@@ -22,11 +22,11 @@ void ProgramWrites::record_command(const protocol::Args& args) {
 
 // A write would hide that the key has been lost since the previous one.
 void ProgramWrites::check_before_write(const std::string& key) {
-  cluster::Values& values = monitor_.values();
+  cluster::Values& values = monitor_.history().values;
   const auto has_key = [&](const auto& entry) { return entry.second.write.keys.contains(key); };
   if (!values.registers.contains(key) || std::ranges::any_of(unanswered_, has_key)) return;
   const auto members = monitor_.take_members({protocol::key_slot(key)});
-  if (const auto loss = values.check_stored(key, members, /*is_final=*/false))
+  if (const auto loss = cluster::check_stored({monitor_.history(), members}, key))
     values.wrong_reads.try_emplace(key, *loss);
 }
 
@@ -44,7 +44,7 @@ void ProgramWrites::record_reply(const serve::LogEntry& entry) {
 }
 
 void ProgramWrites::record_plain_write(const KeyWrite& write, const std::string& node) {
-  cluster::Values& values = monitor_.values();
+  cluster::Values& values = monitor_.history().values;
   // All keys of a command are in one slot.
   const auto members = monitor_.take_members({protocol::key_slot(write.keys.begin()->first)});
   for (const auto& [key, value] : write.keys) {
@@ -61,7 +61,8 @@ void ProgramWrites::record_plain_write(const KeyWrite& write, const std::string&
 void ProgramWrites::record_missing_replies() {
   for (const auto& [number, request] : std::exchange(unanswered_, {})) {
     for (const auto& [key, value] : request.write.keys)
-      cluster::record_write(monitor_.values().registers[key], value, /*reply=*/std::nullopt);
+      cluster::record_write(monitor_.history().values.registers[key], value,
+                            /*reply=*/std::nullopt);
   }
 }
 

@@ -33,7 +33,7 @@ std::optional<std::string> derive_new_key(const std::string& key) {
 
 Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
                  cluster::Monitor& monitor, const RunPosition& position, TestOutcome& outcome)
-    : values_(monitor.values()),
+    : history_(monitor.history()),
       loop_(cluster, kFirstTrafficConnection),
       client_(loop_, [this, &monitor](const auto& each) { report(monitor.record_reply(each)); }),
       position_(position),
@@ -125,10 +125,11 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   is_pending_ = false;
   has_succeeded_ = exchange.succeeded();
   const protocol::Args& args = exchange.args;
-  if (args[0] == "PTTL") return report(values_.check_ttl(args[1], exchange.reply));
+  if (args[0] == "PTTL") return report(check_ttl(history_, args[1], exchange.reply));
   if (args[0] == "GET") {
     if (!exchange.succeeded()) return;
-    auto violation = values_.check_read(args[1], *exchange.reply, /*is_final=*/false);
+    history_.record_read(args[1], *exchange.reply);
+    auto violation = check_read(history_, args[1], *exchange.reply);
     // The program is not to blame for a wrong read before its first mutating command.
     if (violation && position_.command == 0)
       violation->set_rating(properties::classify({.predates_task = true}));

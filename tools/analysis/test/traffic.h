@@ -46,7 +46,8 @@ class Traffic {
   void on_reply(const cluster::Exchange& exchange);
   void report(const std::optional<properties::Violation>& violation);
 
-  cluster::Values& values_;  // its `registers` have, by key, the values that a read may return
+  cluster::History& history_;
+  cluster::Values& values_ = history_.values;
   cluster::EventLoop loop_;
   cluster::RoutingClient client_;
   const RunPosition& position_;

@@ -84,9 +84,11 @@ CaseReport add_timed_runs(CaseReport report, const CheckOptions& options, const 
                                    options.server_options.seed.value_or(1)};
   if (options.server) timed.backend = options.server->make_backend();
   const auto estimate = frequency::estimate_frequency(target, timed, options.search, context);
-  report = apply_estimate(std::move(report), estimate,
-                          frequency::combine_answers(searched, estimate, options.search.fail_on));
-  if (is_shown) report.result->text += "\n" + format_estimate(estimate, searched);
+  const BriefAnswer answer = frequency::combine_answers(searched, estimate, options.search.fail_on);
+  report = apply_estimate(std::move(report), estimate, answer);
+  if (!is_shown) return report;
+  const auto example = frequency::find_example(target, estimate, searched, answer);
+  report.result->text += "\n" + format_estimate(estimate, searched, example);
   return report;
 }
 

@@ -148,7 +148,7 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
                                  const learn::EventRecord& record) {
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   if (!record.is_visible && !shows_all) return "";  // a routine event
-  TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
+  sim::World::Event event = record.event;
   std::vector<std::string> lines;
   if (!shows_all) {
     event.gained = event.lost = {};

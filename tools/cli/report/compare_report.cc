@@ -256,6 +256,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
                       fmt::format("values in {} that depend on the servers' random numbers",
                                   format_count(result.unstable_runs, "run")));
   }
+  text += format_early_ends("Step fails: ", result.own_errors, invocation.verbose);
   text += format_early_ends("Both fail:  ", result.shared_crashes, invocation.verbose);
   text += format_early_ends("Incomplete: ", result.incomplete_runs, invocation.verbose);
   text += format_coverage_hint(result);

@@ -109,10 +109,9 @@ std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
   }
   if (has_rare) {
     const double bound = frequency::compute_interval(0, runs).high;
-    lines.push_back(
-        {"rare",
-         fmt::format("possible, but needs unusual timing: in none of {}, so less than {}",
-                     format_count(runs, "timed run"), frequency::format_percentage(bound))});
+    lines.push_back({"rare", fmt::format("possible, but {}: in none of {}, so less than {}",
+                                         describe_rarity(runs), format_count(runs, "timed run"),
+                                         frequency::format_percentage(bound))});
   }
   return lines;
 }

@@ -7,6 +7,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -23,8 +24,6 @@ using frequency::Damage;
 using frequency::Estimate;
 using frequency::format_percentage;
 
-constexpr double kMaxRareShare = 0.05;  // A smaller sample cannot show that a failure is rare.
-
 // Returns "58 % (51 % to 65 %)", or "less than 1.8 %".
 std::string format_frequency(std::uint64_t count, const Estimate& estimate) {
   const auto [low, high] = frequency::compute_interval(count, estimate.runs);
@@ -38,7 +37,7 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
       fmt::format("in {} under ordinary conditions, on {}, with 95 % intervals:",
                   format_count(estimate.runs, "timed run"),
                   estimate.server.empty() ? "the model" : estimate.server)};
-  const auto add = [&](const char* clause, std::uint64_t count, const char* remark = "") {
+  const auto add = [&](const char* clause, std::uint64_t count, const std::string& remark = "") {
     lines.push_back(fmt::format("{}: {} of them, {}{}", clause,
                                 count == 0 ? "none" : format_number(count),
                                 format_frequency(count, estimate), remark));
@@ -49,10 +48,8 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
   // slots of an unavailable shard ownerless.
   if (estimate.lacks_client_of(searched)) {
     lines.push_back("the failure above needs a client, which these runs lack; see 'clients'");
-  } else if (estimate.worst.damage < found && estimate.count(Damage::unavailable) == 0) {
-    const bool is_rare = frequency::compute_interval(0, estimate.runs).high < kMaxRareShare;
-    add(describe_damage(found).clause, 0,
-        is_rare ? "; it needs unusual timing" : "; it may need unusual timing (raise --runs)");
+  } else if (estimate.worst().damage < found && estimate.count(Damage::unavailable) == 0) {
+    add(describe_damage(found).clause, 0, "; it " + describe_rarity(estimate.runs));
   }
   if (found < Damage::other && estimate.count_permanent() == 0) {
     const bool checks_all = scenario::has_default_checks(estimate.scenario);
@@ -90,22 +87,52 @@ std::string describe_fault_window(const Estimate& estimate) {
   return text;
 }
 
+// A binary takes its options after the settings of the scenario.
+std::string describe_node_timeout(const Estimate& estimate) {
+  const scenario::ServerSpec& servers = estimate.scenario.servers;
+  for (const scenario::ServerOption& option : servers.options) {
+    if (!estimate.server.empty() && equals_ignore_case(option.name.value, "cluster-node-timeout"))
+      return printable(option.value) + "ms";
+  }
+  return sim::to_text(sim::milliseconds(servers.node_timeout_ms));
+}
+
+// Returns what the model leaves out, if that is known to matter in the scenario.
+std::string describe_omission(const scenario::Scenario& scenario) {
+  if (scenario::starts_atomic_migration(scenario))
+    return "the snapshot of an atomic migration takes no time";
+  const bool can_block = std::ranges::any_of(scenario.faults, [](const scenario::FaultSpec& fault) {
+    return fault.kind == sim::FaultKind::pause || fault.kind == sim::FaultKind::partition;
+  });
+  return can_block ? "a node that is blocked in MIGRATE is never suspected" : "";
+}
+
 // Returns the first lines of a report whose answer comes from the timed runs.
-std::string format_timed_answer(const Estimate& estimate, const BriefAnswer& answer) {
+std::string format_timed_answer(const BriefAnswer& answer) {
   const std::string word = colour_answer(answer, answer_name(answer.answer));
   if (!answer.violation) return format_banner(word, make_sentence(answer.unchecked));
-  const std::string faults = join(estimate.worst.faults, "; ");
-  const std::string run = estimate.server.empty()
-                              ? fmt::format("the timed run with --seed {}", estimate.worst_seed)
-                              : "a timed run on " + estimate.server;
   return format_banner(
-      word, fmt::format("{}\nThe search has missed this. It occurs in {}{}.",
+      word, fmt::format("{}\nThe search has missed this, but a timed run shows it.",
                         make_sentence(fmt::format("{} ({})", format_headline(*answer.violation),
-                                                  severity_name(answer.violation->severity))),
-                        run, faults.empty() ? "" : ": " + faults));
+                                                  severity_name(answer.violation->severity)))));
+}
+
+std::string describe_example(const Estimate& estimate, const frequency::Example& example) {
+  const frequency::OrdinaryRun& run = example.run;
+  const std::string name = estimate.server.empty() ? fmt::format("the run with --seed {}", run.seed)
+                                                   : "a run on " + estimate.server;
+  return fmt::format(
+      "in {}{}, {}.{}", name, run.faults.empty() ? "" : " (" + join(run.faults, "; ") + ")",
+      format_headline(*run.violation), example.cause.empty() ? "" : " " + example.cause);
 }
 
 }  // namespace
+
+std::string describe_rarity(std::uint64_t runs) {
+  constexpr double kMaxRareShare = 0.05;  // A smaller sample cannot show that a failure is rare.
+  const bool is_rare = frequency::compute_interval(0, runs).high < kMaxRareShare;
+  return is_rare ? "needs unusual timing" : "may need unusual timing (raise --runs)";
+}
 
 std::string format_time(sim::Duration time) {
   const bool is_long = time >= sim::seconds(1);
@@ -134,8 +161,7 @@ std::string describe_conditions(const Estimate& estimate) {
   add("a command", scenario::Delay::command);
   add("a key", scenario::Delay::key);
   add("saving nodes.conf", scenario::Delay::config_write);
-  parts.push_back("node timeout " +
-                  sim::to_text(sim::milliseconds(scenario.servers.node_timeout_ms)));
+  parts.push_back("node timeout " + describe_node_timeout(estimate));
   for (const scenario::FaultSpec& fault : scenario.faults) {
     const scenario::Delay length = fuzz::server::select_length(fault.kind);
     if (fault.recovers && scenario::fault_syntax(fault.kind).has_recovery())
@@ -143,16 +169,20 @@ std::string describe_conditions(const Estimate& estimate) {
     if (!fault.window || !fault.window->before)
       add("after the last step", scenario::Delay::after_last_step);
   }
-  const bool is_too_fast = estimate.server.empty() && scenario::starts_atomic_migration(scenario);
-  return join(parts, ", ") +
-         (is_too_fast ? "; the snapshot of an atomic migration takes no time, so a server has a "
-                        "longer window and other frequencies (see check --server)"
-                      : "");
+  if (scenario.operators.size() > 1) parts.emplace_back("the operators start together");
+  const std::string omission = estimate.server.empty() ? describe_omission(scenario) : "";
+  if (omission.empty()) return join(parts, ", ");
+  return fmt::format("{}; {}, so a server can have other frequencies (see check --server)",
+                     join(parts, ", "), omission);
 }
 
-std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched) {
-  if (estimate.runs == 0) return format_answer_line("Often:", summarize_estimate(estimate));
-  return format_answer_line("Often:", format_damage_lines(estimate, searched)) +
+std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched,
+                            const std::optional<frequency::Example>& example) {
+  const std::string example_line =
+      example ? format_answer_line("Example:", describe_example(estimate, *example)) : "";
+  if (estimate.runs == 0)
+    return format_answer_line("Often:", summarize_estimate(estimate)) + example_line;
+  return format_answer_line("Often:", format_damage_lines(estimate, searched)) + example_line +
          format_answer_line("Window:", describe_fault_window(estimate)) +
          format_answer_line("Timing:", describe_conditions(estimate));
 }
@@ -169,7 +199,9 @@ std::string summarize_estimate(const Estimate& estimate) {
       format_count(estimate.runs, "timed run"), format_frequency(permanent, estimate));
   if (const std::uint64_t count = estimate.count(Damage::unavailable))
     text += ", and an unavailable shard in " + format_frequency(count, estimate);
-  return estimate.window.us == 0 ? text : text + ", in a window of " + format_time(estimate.window);
+  if (estimate.window.us > 0) text += ", in a window of " + format_time(estimate.window);
+  if (permanent == 0) return text;
+  return text + "; most often, " + describe_damage(estimate.find_most_frequent()).clause;
 }
 
 Json estimate_to_json(const Estimate& estimate) {
@@ -204,7 +236,7 @@ CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const Bri
   const bool is_missed = answer.violation && answer.violation != report.brief.violation;
   BriefAnswer shown = answer;
   if (!is_missed) shown = {.unchecked = answer.unchecked};
-  result.text = format_timed_answer(estimate, shown) + "\n" +
+  result.text = format_timed_answer(shown) + "\n" +
                 format_answer_line("Search:", describe_answer(report.brief)) +
                 format_answer_line("Assumes:", join_assumptions(result.assumptions));
   result.status = answer.status;
@@ -218,7 +250,7 @@ CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const Bri
     result.findings.push_back({.property = answer.violation->property,
                                .severity = report.severity,
                                .outcome = report.summary,
-                               .seed = estimate.worst_seed});
+                               .seed = estimate.worst().seed});
   }
   report.brief = answer;
   return report;

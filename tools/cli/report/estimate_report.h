@@ -8,12 +8,16 @@
 
 namespace slotlab::cli {
 
-// Returns the lines "Often:", "Window:" and "Timing:". `searched` is the answer of the search.
-std::string format_estimate(const frequency::Estimate& estimate, const BriefAnswer& searched);
+// Returns the lines "Often:", "Example:", "Window:" and "Timing:". `searched` is the answer of the
+// search.
+std::string format_estimate(const frequency::Estimate& estimate, const BriefAnswer& searched,
+                            const std::optional<frequency::Example>& example);
 // Returns one clause, such as "permanent damage in 116 of 200 timed runs, 58 % (51 % to 65 %)".
 std::string summarize_estimate(const frequency::Estimate& estimate);
 std::string describe_conditions(const frequency::Estimate& estimate);  // as one list
-std::string format_time(sim::Duration time);                           // "0.4 ms", "13 ms", "3.1 s"
+// Says of a failure that none of `runs` timed runs has had: "needs unusual timing".
+std::string describe_rarity(std::uint64_t runs);
+std::string format_time(sim::Duration time);  // "0.4 ms", "13 ms", "3.1 s"
 Json estimate_to_json(const frequency::Estimate& estimate);
 
 // Returns the report with `answer`, a result of combine_answers(), in place of that of the search.

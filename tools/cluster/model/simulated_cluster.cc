@@ -180,7 +180,11 @@ void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connect
 }
 
 void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
-  driver_->call(external_client_, node, std::move(message));
+  report_event(driver_->call(external_client_, node, std::move(message)));
+}
+
+void SimulatedCluster::report_event(sim::World::Event event) const {
+  if (options_.observer) options_.observer(*world_, {now(), std::move(event)});
 }
 
 std::vector<ClientEvent> SimulatedCluster::take_events() {
@@ -249,10 +253,10 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
   if (is_killed && options_.delivers_after_crash) {  // It stops now, and its links drain.
     const sim::Fault stop{.kind = sim::FaultKind::pause, .actor = fault.actor};
-    if (const auto pause = sim::find_action(*world_, stop)) driver_->take(*pause);
+    if (const auto pause = sim::find_action(*world_, stop)) report_event(driver_->take(*pause));
     advance(options_.latency.max);
   }
-  driver_->take(*action);
+  report_event(driver_->take(*action));
   if (fault.kind != sim::FaultKind::crash) return;
   if (fault.recovery) {
     if (listener_ != nullptr) listener_->on_event({NodeEvent::Kind::start, fault.actor});
@@ -266,7 +270,7 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
 bool SimulatedCluster::step_operator(sim::ActorId oper) {
   const sim::Action next = sim::make_step_action(oper, oper::Operator::kNextCommand);
   if (!world_->is_enabled(next)) return false;
-  driver_->take(next);
+  report_event(driver_->take(next));
   return true;
 }
 

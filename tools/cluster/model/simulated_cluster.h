@@ -28,7 +28,7 @@ struct ClusterOptions {
   std::uint64_t seed = 1;                       // for latencies and timers
   std::vector<protocol::SlotRange> slots = {};  // additional slots to model individually
   bool settle = true;               // run until the cluster is stable; otherwise start at time 0
-  sim::StepObserver observer = {};  // optional; called for each event while time advances
+  sim::StepObserver observer = {};  // optional; called after each event
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
   std::optional<std::uint64_t> unix_time_ms = {};
   scenario::TimeRange latency = {sim::microseconds(100), sim::milliseconds(1)};  // between nodes
@@ -108,7 +108,8 @@ class SimulatedCluster final : public Cluster {
 
   sim::ActorId find_actor(const std::string& node) const { return nodes()[node_index(node)]; }
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
-  void collect_replies();      // completes `calls_` from the new `events_`
+  void report_event(sim::World::Event event) const;  // to the observer
+  void collect_replies();                            // completes `calls_` from the new `events_`
   void report_role_changes();  // tells the listener of each since the last call
 
   std::vector<Endpoint> endpoints_;

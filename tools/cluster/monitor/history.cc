@@ -7,12 +7,37 @@
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
+namespace {
 
-History::History(Cluster& cluster, const scenario::Scenario& scenario)
-    : cluster_(cluster), observer_(cluster, scenario) {
+std::vector<scenario::CheckSpec> add_default_checks(std::vector<scenario::CheckSpec> checks,
+                                                    Subcommand subcommand) {
+  for (const std::string& name : properties::list_default_checks(subcommand)) {
+    const properties::PropertyInfo& property = *properties::find_property(name);
+    // judge_end_state() has its own code for cluster_state:ok and the properties of a whole run.
+    const bool is_built_in = name == properties::kStateOk || !property.has_predicate();
+    if (!is_built_in && !contains(checks, name, &scenario::CheckSpec::name))
+      checks.push_back({.property = {name}, .then = {}, .modality = property.modality});
+  }
+  return checks;
+}
+
+}  // namespace
+
+History::History(Cluster& cluster, const scenario::Scenario& run_scenario,
+                 Subcommand run_subcommand, std::vector<scenario::CheckSpec> named)
+    : scenario(run_scenario),
+      subcommand(run_subcommand),
+      checks(add_default_checks(std::move(named), run_subcommand)),
+      values(run_scenario),
+      cluster_(cluster),
+      observer_(cluster, run_scenario) {
   for (const scenario::NodeSpec& node : scenario.nodes)
     persistence_[node.name.value].has_aof = scenario.servers.persist_keys;
   cluster_.set_listener(this);
+}
+
+bool History::is_checked(const std::string& name) const {
+  return contains(checks, name, &scenario::CheckSpec::name);
 }
 
 // Reads `keys` on a node, and brings their risks up to date with what it holds.
@@ -118,6 +143,11 @@ void History::record_command(const std::string& node, const protocol::Args& args
     failovers_.record_request(node, is_forced);
     if (is_forced) was_disrupted_ = true;
   }
+  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
+    for (const Endpoint& peer : cluster_.endpoints()) {
+      if (cluster_.status(peer.name) >= sim::Status::down) down_at_addslots_.insert(peer.name);
+    }
+  }
   // The command may remove keys, so the risks must be brought up to date before it executes.
   const bool may_have_risks = failovers_.is_stale(node) || risks_.was_any_added();
   // MIGRATE blocks the server. If it crashes in that time, on_fault() cannot read its keys.
@@ -129,6 +159,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
 
 void History::record_reply(const Exchange& exchange) {
   const auto& [node, args, reply] = exchange;
+  if (reply) values.record_reply(*reply);
   if (reply && reply->is_error() && is_call_of(args, "CLUSTER FAILOVER"))
     failovers_.record_refused_request(node);
   if (!exchange.succeeded()) return;
@@ -158,13 +189,24 @@ void History::record_write(const std::string& node, const protocol::Args& read_c
   risks_.add_stale_write(node, key, content);
 }
 
-Rating History::rate_loss(const std::string& key, const KeyContent& content, bool is_final) const {
+void History::record_read(const std::string& key, const protocol::Reply& reply) {
+  if (!values.accepts(key, reply))
+    record_wrong_read(key, values.registers.at(key).possible_values());
+}
+
+void History::record_wrong_read(const std::string& key, const KeyContents& expected) {
+  if (!contains(keys(), key) || excuse_wrong_read(key, expected, /*lost_nodes=*/{})) return;
+  for (const auto& [name, node] : observer_.nodes()) update_from(name, {key});
+}
+
+Rating History::rate_loss(const std::string& key, const KeyContent& content,
+                          const std::set<std::string>& lost_nodes) const {
   const LossFacts* const risk = risks_.find(key, content);
   const Rating rating = risk ? properties::classify(*risk) : Rating{sim::Severity::permanent};
-  if (!rating.excuse.empty() || !is_final) return rating;
+  if (!rating.excuse.empty()) return rating;
 
   // The only other excuse is that the content is on a crashed master that never returns.
-  const auto is_gone = [&](const auto& name) { return cluster_.status(name) >= sim::Status::down; };
+  const auto is_gone = [&](const auto& name) { return lost_nodes.contains(name); };
   const bool has_live_copy = std::ranges::any_of(observer_.nodes(), [&](const auto& entry) {
     return !is_gone(entry.first) && entry.second.holds(key, content);
   });
@@ -182,20 +224,27 @@ Rating History::rate_loss(const std::string& key, const KeyContent& content, boo
   return {sim::Severity::permanent};
 }
 
-Rating History::rate_wrong_read(const std::string& key, const KeyContents& expected,
-                                bool is_final) {
+// Returns the rating of a loss that explains the last read of the key, if the loss has an excuse.
+std::optional<Rating> History::excuse_wrong_read(const std::string& key,
+                                                 const KeyContents& expected,
+                                                 const std::set<std::string>& lost_nodes) const {
   const Read* const read = find_or_null(last_reads_, key);
-  if (!read) return {sim::Severity::permanent};
+  if (!read) return std::nullopt;
   for (const KeyContent& value : expected) {
     // A nil reply is excused only if the key itself was at risk, and not just its latest value.
-    const Rating rating = rate_loss(key, read->is_nil ? KeyContent(kKeyExists) : value, is_final);
+    const Rating rating = rate_loss(key, read->is_nil ? KeyContent(kKeyExists) : value, lost_nodes);
     if (!rating.excuse.empty()) return rating;
   }
-  if (!contains(keys(), key)) return {sim::Severity::permanent};  // never written
+  return std::nullopt;
+}
 
-  // If another node owns the key and has an expected value, the read was stale, but nothing is
-  // lost.
-  for (const auto& [name, node] : observer_.nodes()) update_from(name, {key});
+Rating History::rate_wrong_read(const std::string& key, const KeyContents& expected,
+                                const std::set<std::string>& lost_nodes) const {
+  if (const auto rating = excuse_wrong_read(key, expected, lost_nodes)) return *rating;
+  const Read* const read = find_or_null(last_reads_, key);
+  if (!read || !contains(keys(), key)) return {sim::Severity::permanent};  // never written
+
+  // If another node owns the key and has an expected value, the read was only stale.
   for (const auto& [name, node] : observer_.nodes()) {
     const auto is_held = [&](const KeyContent& value) { return node.holds(key, value); };
     if (name != read->node && node.owns(key) && std::ranges::any_of(expected, is_held))

@@ -1,8 +1,10 @@
-// Decides whether a lost write is documented behaviour or a bug. For example, A acknowledges
-// SET k x and crashes, and its replica A1 is promoted without "x". History reads the nodes' keys at
-// each of these moments, and records a risk: this failover may have destroyed "x". If "x" is
-// missing in the end, the risk is its excuse, unless the owner was seen to have "x" in between.
-// Since History sees every fault and failover, it also keeps the facts about them for other checks.
+// What the checkers know about the past of a run: its writes, crashes, failovers and samples.
+//
+// Most of it serves to decide whether a lost write is documented behaviour or a bug. For example, A
+// acknowledges SET k x and crashes, and its replica A1 is promoted without "x". History reads the
+// nodes' keys at each of these moments, and records a risk: this failover may have destroyed "x".
+// If "x" is missing in the end, the risk is its excuse, unless the owner was seen to have "x" in
+// between. No const member function touches the cluster.
 #pragma once
 
 #include <map>
@@ -11,17 +13,31 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/registry.h"
 #include "tools/cluster/monitor/elections.h"
 #include "tools/cluster/monitor/risks.h"
+#include "tools/cluster/monitor/values.h"
 #include "tools/cluster/workload/routing_client.h"
 
 namespace slotlab::cluster {
 
+// The command of Slotlab that is running: kToolTest (`test`) or kServerFuzz (a random run).
+using Subcommand = properties::Backends;
+
+// What the properties were at the instants at which they were sampled. The sets have their names.
+struct Samples {
+  std::set<std::string> evaluated = {}, reached = {};  // the `sometimes` properties
+  std::set<std::string> awaited = {};      // "P leads to Q", if P has held, and Q has not since
+  std::vector<Violation> violations = {};  // the first of each invariant, rated as transient
+};
+
 class History final : private ClusterListener {
  public:
-  // Becomes the cluster's listener. Both arguments must outlive it.
+  // Becomes the cluster's listener. `cluster` and `run_scenario` must outlive it. The run checks
+  // the properties in `named`, and the defaults of `run_subcommand`.
   // REQUIRES: the cluster is in the scenario's initial state.
-  History(Cluster& cluster, const scenario::Scenario& scenario);
+  History(Cluster& cluster, const scenario::Scenario& run_scenario, Subcommand run_subcommand,
+          std::vector<scenario::CheckSpec> named);
   ~History() { cluster_.set_listener(nullptr); }
   History(const History&) = delete;
   History& operator=(const History&) = delete;
@@ -38,17 +54,37 @@ class History final : private ClusterListener {
   // Reads the keys of all nodes. Call before sending commands that bypass record_command().
   void observe_all();
 
-  // Finds the crash or failover, if any, that excuses the loss of `content`: a value, an element,
-  // kKeyExists (the key itself) or kKeyAbsent (its deletion). If `is_final`, down nodes stay down.
-  Rating rate_loss(const std::string& key, const KeyContent& content, bool is_final) const;
-  // Rates a read of `key` that has just returned a value other than those `expected`.
-  Rating rate_wrong_read(const std::string& key, const KeyContents& expected, bool is_final);
+  // Call after record_reply() for a successful GET that is to be checked. If the value is wrong,
+  // these read the key on all nodes, to learn whether it is lost or the read was only stale.
+  void record_read(const std::string& key, const protocol::Reply& reply);
+  void record_wrong_read(const std::string& key, const KeyContents& expected);
 
+  // Finds the crash or failover, if any, that excuses the loss of `content`: a value, an element,
+  // kKeyExists (the key itself) or kKeyAbsent (its deletion). `lost_nodes` are down forever.
+  Rating rate_loss(const std::string& key, const KeyContent& content,
+                   const std::set<std::string>& lost_nodes) const;
+  // Rates the last read of `key`, which has returned a value other than those `expected`.
+  Rating rate_wrong_read(const std::string& key, const KeyContents& expected,
+                         const std::set<std::string>& lost_nodes) const;
+
+  bool is_checked(const std::string& name) const;
+  // Nodes that are down at the end of a random run stay down. In `test`, they may still return.
+  bool is_tool_test() const { return subcommand == properties::kToolTest; }
+  bool was_down_at_addslots(const std::string& node) const {
+    return down_at_addslots_.contains(node);
+  }
   const std::vector<std::string>& keys() const { return observer_.keys(); }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_.log(); }
   const std::optional<Violation>& undone_failover() const { return failovers_.first_undone(); }
   const Elections& elections() const { return elections_; }
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
+
+  const scenario::Scenario& scenario;
+  const Subcommand subcommand;
+  // The named and the default properties. The built-in checks, such as of elections, have no entry.
+  const std::vector<scenario::CheckSpec> checks;
+  Values values;
+  Samples samples;
 
  private:
   struct Persistence {
@@ -69,6 +105,8 @@ class History final : private ClusterListener {
   void on_promotion(const std::string& node);
   void record_write(const std::string& node, const protocol::Args& read_command,
                     const KeyContent& content);
+  std::optional<Rating> excuse_wrong_read(const std::string& key, const KeyContents& expected,
+                                          const std::set<std::string>& lost_nodes) const;
   Rating rate_stale_read(const std::string& key, const std::string& node,
                          const ObservedNode& owner) const;
 
@@ -80,6 +118,7 @@ class History final : private ClusterListener {
   std::map<std::string, Persistence> persistence_;  // by node
   std::map<std::string, Read> last_reads_;          // by key
   std::set<std::string> shut_down_;                 // and not started since
+  std::set<std::string> down_at_addslots_;          // when ADDSLOTS was sent
   bool was_disrupted_ = false;
 };
 

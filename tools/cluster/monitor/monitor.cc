@@ -1,4 +1,3 @@
-// Records a run and takes snapshots of it. final_checks.cc and ratings.cc judge its final state.
 #include "tools/cluster/monitor/monitor.h"
 
 #include "models/protocol/key_slot.h"
@@ -12,24 +11,25 @@ bool hides_log_notices(std::string_view option, std::string_view value) {
          (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
 }
 
+// Returns nullopt for a node that does not reply to queries, such as one of the model.
+std::optional<ServerReplies> query_server(Cluster& cluster, const NodeSnapshot& node) {
+  if (node.status != sim::Status::up || !node.view || !cluster.query(node.name, {"PING"}))
+    return std::nullopt;
+  return ServerReplies{.slots = cluster.query(node.name, {"CLUSTER", "SLOTS"}),
+                       .shards = cluster.query(node.name, {"CLUSTER", "SHARDS"}),
+                       .digest = cluster.query(node.name, {"DEBUG", "DIGEST"}),
+                       .ip = cluster.endpoint(node.name).ip,
+                       .announced_ip = query_setting(cluster, node.name, "cluster-announce-ip"),
+                       .key_count = query_key_count(cluster, node.name).value_or(0)};
+}
+
 }  // namespace
 
 Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcommand subcommand,
                  std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
-      scenario_(scenario),
       membership_(scenario),
-      checks_(std::move(named)),
-      history_(cluster, scenario),
-      values_(scenario, history_),
-      verdicts_(scenario, history_, values_, subcommand) {
-  for (const std::string& name : properties::list_default_checks(subcommand)) {
-    const properties::PropertyInfo& property = *properties::find_property(name);
-    // finish() has its own code for cluster_state:ok and for the properties of a whole run.
-    const bool is_built_in = name == properties::kStateOk || !property.has_predicate();
-    if (!is_built_in && !is_checked(name))
-      checks_.push_back({.property = {name}, .then = {}, .modality = property.modality});
-  }
+      history_(cluster, scenario, subcommand, std::move(named)) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
     for (const auto* options : {&scenario.servers.options, &node.options}) {
       for (const scenario::ServerOption& option : *options) {
@@ -40,23 +40,13 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcomman
   }
 }
 
-bool Monitor::is_checked(const std::string& name) const {
-  return contains(checks_, name, &scenario::CheckSpec::name);
-}
-
 std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
   history_.record_reply(exchange);
-  if (exchange.reply) values_.record_reply(*exchange.reply);
   return check_redirection(cluster_, exchange);
 }
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FORGET")) has_forgotten_node_ = true;
-  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
-    for (const Endpoint& peer : cluster_.endpoints()) {
-      if (cluster_.status(peer.name) >= sim::Status::down) down_at_addslots_.insert(peer.name);
-    }
-  }
   if (is_call_of(args, "CONFIG SET")) {
     for (std::size_t i = 3; i < args.size(); i += 2) {
       if (hides_log_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
@@ -85,10 +75,11 @@ void Monitor::record_new_identity(const std::string& node) {
 }
 
 Quiescence Monitor::await_quiescence(const QuiescenceOptions& options) {
+  const scenario::Scenario& scenario = history_.scenario;
   // A scenario's script can dissolve the initial cluster and create another one.
-  if (scenario_.script) membership_.adopt_new_cluster(cluster_, scenario_);
+  if (scenario.script) membership_.adopt_new_cluster(cluster_, scenario);
   membership_.mark_promised_nodes_joined();  // so that the checks notice a failed join
-  const PrecedingRun run{.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms),
+  const PrecedingRun run{.node_timeout = sim::milliseconds(scenario.servers.node_timeout_ms),
                          .was_disrupted = history_.was_disrupted(),
                          .has_forgotten_node = has_forgotten_node_,
                          .membership = membership_};
@@ -97,25 +88,64 @@ Quiescence Monitor::await_quiescence(const QuiescenceOptions& options) {
   return result;
 }
 
-void Monitor::sample_premises() {
-  for (const scenario::CheckSpec& check : checks_) {
-    // A finished procedure stays finished, so for this premise the final state suffices.
-    if (check.property.value == properties::kProcedureDone) continue;
-    if (check.modality == sim::Modality::leads_to) verdicts_.sample_leads_to(check, take_members());
-  }
-}
-
 ClusterSnapshot Monitor::take_members(const std::vector<protocol::Slot>& key_slots) {
   return membership_.select_members(take_snapshot(key_slots));
 }
 
-ClusterSnapshot Monitor::take_final_members() {
-  ClusterSnapshot snapshot = take_snapshot(values_.list_slots());
-  for (NodeSnapshot& node : snapshot.nodes) {
-    if (verdicts_.do_down_nodes_stay_down() && node.status == sim::Status::down)
-      node.status = sim::Status::permanently_down;
+std::set<std::string> Monitor::list_lost_nodes() const {
+  std::set<std::string> nodes;
+  for (const Endpoint& node : cluster_.endpoints()) {
+    if (!history_.is_tool_test() && cluster_.status(node.name) >= sim::Status::down)
+      nodes.insert(node.name);
   }
-  return membership_.select_members(std::move(snapshot));
+  return nodes;
+}
+
+Evidence Monitor::observe() {
+  return {history_, take_members(history_.values.list_slots()), list_lost_nodes()};
+}
+
+Evidence Monitor::observe_end() {
+  Evidence end{.history = history_, .lost_nodes = list_lost_nodes()};
+  ClusterSnapshot snapshot = take_snapshot(history_.values.list_slots());
+  for (NodeSnapshot& node : snapshot.nodes) {
+    if (end.lost_nodes.contains(node.name)) node.status = sim::Status::permanently_down;
+  }
+  end.members = membership_.select_members(std::move(snapshot));
+  end.foreign_nodes = membership_.find_foreign_nodes(cluster_, end.members);
+  for (const Endpoint& node : cluster_.endpoints()) {
+    if (cluster_.is_partitioned(node.name)) end.partitioned_nodes.insert(node.name);
+    end.hides_votes = end.hides_votes || has_incomplete_log(node.name);
+  }
+  end.requires_full_coverage = history_.scenario.servers.require_full_coverage;
+  for (const NodeSnapshot& node : end.members.nodes) {
+    const std::optional<ServerReplies> replies = query_server(cluster_, node);
+    if (!replies) continue;
+    if (end.servers.empty()) {
+      const auto setting = query_setting(cluster_, node.name, "cluster-require-full-coverage");
+      if (setting) end.requires_full_coverage = *setting == "yes";
+    }
+    end.servers.emplace(node.name, *replies);
+  }
+  return end;
+}
+
+Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, bool stops_at_damage) {
+  const Values& values = history_.values;
+  const bool needs_values = needs_final_values(end);
+  for (const auto& [key, key_register] : values.registers) {
+    if (!needs_values || values.is_unchecked(key)) continue;
+    const auto& reply = end.values[key] = reader.read_even_if_down({"GET", key});
+    if (reply) history_.record_read(key, *reply);
+    if (stops_at_damage && contains(check_final_value(end, key).violations,
+                                    sim::Severity::permanent, &Violation::severity))
+      break;
+  }
+  for (const std::string& key : values.ttl_suspects) {
+    if (history_.is_checked(properties::kNoKeyLoss) && !values.is_unchecked(key))
+      end.ttls[key] = reader.read_even_if_down({"PTTL", key});
+  }
+  return end;
 }
 
 // Where a node lists no keys in a slot, it may be hiding them, so this looks up the known keys.

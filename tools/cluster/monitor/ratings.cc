@@ -2,7 +2,7 @@
 // the checked cluster. An excuse is documented behaviour: a master has died without a replica, a
 // partition still lasts, or a fault has interrupted an operator's task, such as a migration.
 // This file collects the facts. properties::classify() turns them into a severity and an excuse.
-#include "tools/cluster/monitor/monitor.h"
+#include "tools/cluster/monitor/checks.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -49,8 +49,7 @@ struct LostMaster {  // it is permanently down, which excuses that `slots` have 
   Rating rating;
 };
 
-std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const History& history,
-                                          const std::set<std::string>& down_at_addslots) {
+std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const History& history) {
   std::vector<LostMaster> masters;
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
@@ -62,7 +61,7 @@ std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const 
     const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
       return peer.view && !is_down(peer) && peer.view->find_node(line.id) == nullptr;
     });
-    const bool has_operator_intervened = is_forgotten || down_at_addslots.contains(node.name);
+    const bool has_operator_intervened = is_forgotten || history.was_down_at_addslots(node.name);
     if (has_operator_intervened && !taken.empty()) continue;
     const bool has_replica = has_surviving_replica(node, members);
     const Rating rating = properties::classify({.holder = node.name,
@@ -77,20 +76,19 @@ std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const 
 // Tests a possible cause of a violation, by evaluating the property again for fewer slots.
 struct ViolatedProperty {
   const std::string& property;
-  const ClusterSnapshot& members;
-  const Verdicts& verdicts;
+  const Evidence& evidence;
   std::vector<LostMaster> lost_masters;
 
   bool holds_without(const SlotRanges& ignored) const {
-    const SlotRanges rest = subtract_ranges(verdicts.participants().list_slots(members), ignored);
-    return is_satisfied(verdicts.check_views(property, members, rest));
+    const SlotRanges rest = subtract_ranges(evidence.task.slots, ignored);
+    return is_satisfied(check_views(evidence, property, rest));
   }
 
   // The loss of A excuses that its slots have no owner, but not that a slot of B has none.
   const LostMaster* find_responsible_master() const {
     if (property == properties::kStateOk) {  // one slot without an owner can take the cluster down
       return find_first_if(lost_masters, [&](const LostMaster& master) {
-        return is_violated(verdicts.check_views(kSlotHasOwner, members, master.slots));
+        return is_violated(check_views(evidence, kSlotHasOwner, master.slots));
       });
     }
     if (property != kSlotHasOwner && property != kViewsAgree) return nullptr;
@@ -109,9 +107,9 @@ struct ViolatedProperty {
   // gossip about that slot, so its view may differ. Finishing the migration would end both.
   bool is_due_to_open_slots() const {
     if (property == properties::kNoOpenSlots) return true;
-    SlotRanges excused = list_open_ranges(members);
+    SlotRanges excused = list_open_ranges(evidence.members);
     if (property == properties::kNoOrphanedKeys)
-      return is_satisfied(find_orphaned_key(members, /*ignored=*/excused));
+      return is_satisfied(find_orphaned_key(evidence.members, /*ignored=*/excused));
     for (const LostMaster& master : lost_masters) append_range(excused, master.slots);
     return property == kViewsAgree && holds_without(excused);
   }
@@ -119,16 +117,15 @@ struct ViolatedProperty {
 
 }  // namespace
 
-Rating Monitor::rate(const std::string& property, const ClusterSnapshot& members) const {
-  Participants& participants = verdicts_.participants();  // the run's operators and clients
-  if (const auto rating = participants.rate(property)) return *rating;
-  const ViolatedProperty violated{property, members, verdicts_,
-                                  list_lost_masters(members, history_, down_at_addslots_)};
+Rating rate_violation(const Evidence& evidence, const std::string& property) {
+  const ClusterSnapshot& members = evidence.members;
+  if (const Rating* rating = find_or_null(evidence.task.ratings, property)) return *rating;
+  const ViolatedProperty violated{property, evidence, list_lost_masters(members, evidence.history)};
   if (const LostMaster* master = violated.find_responsible_master()) return master->rating;
 
-  LossFacts task = participants.describe_task(property);
+  LossFacts task = find_or_default(evidence.task.facts_by_property, property, evidence.task.facts);
   const auto is_cut_off = [&](const NodeSnapshot& node) {
-    return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
+    return node.status == sim::Status::up && evidence.partitioned_nodes.contains(node.name);
   };
   // A partition explains differing views, but not a slot that no node claims.
   task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);

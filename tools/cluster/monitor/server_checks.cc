@@ -207,15 +207,15 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   return comparison.violation;
 }
 
-std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {
+std::optional<Violation> check_own_address(const properties::NodeSnapshot& node,
+                                           const std::string& actual_ip,
+                                           const std::optional<std::string>& announced_ip) {
   const std::string& listed = node.view->myself().ip;
-  const Endpoint& actual = cluster.endpoint(node.name);
-  if (listed.empty() || listed == actual.ip) return std::nullopt;
-  if (query_setting(cluster, node.name, "cluster-announce-ip") == listed) return std::nullopt;
+  if (listed.empty() || listed == actual_ip || listed == announced_ip) return std::nullopt;
   Violation violation{.property = properties::kTopologyRepliesAgree,
                       .kind = Violation::Kind::old_address,
                       .nodes = {node.name},
-                      .values = {actual.ip, listed}};
+                      .values = {actual_ip, listed}};
   violation.set_rating(properties::classify({.has_new_address = true}));  // documented behaviour
   return violation;
 }

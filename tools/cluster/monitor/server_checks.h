@@ -28,7 +28,9 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
 // Checks that a node lists itself at the address at which it runs, or at the announced one.
 // REQUIRES: node.view is set.
 // SOURCE: Redis 8.8.0, clusterProcessPacket; redis/redis#4289.
-std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node);
+std::optional<Violation> check_own_address(const properties::NodeSnapshot& node,
+                                           const std::string& actual_ip,
+                                           const std::optional<std::string>& announced_ip);
 
 // Checks that running nodes do not flag each other, also as NOADDR, and that they flag each node
 // that is down as FAIL if a majority of the masters with slots is running.

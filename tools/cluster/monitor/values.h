@@ -1,6 +1,5 @@
-// Checks the string keys of a running cluster. A client::Register tracks the values that a key may
-// have: after SET k a succeeds and SET k b gets no reply, GET k may return "a" or "b".
-// In this file, `members` is the checked cluster, and `is_final` means that down nodes stay down.
+// The values that the string keys of a running cluster may have. A client::Register tracks those of
+// one key: after SET k a succeeds and SET k b gets no reply, GET k may return "a" or "b".
 #pragma once
 
 #include <map>
@@ -10,10 +9,14 @@
 #include <vector>
 
 #include "models/client/history.h"
+#include "models/properties/violation.h"
 #include "models/scenario/key_writes.h"
-#include "tools/cluster/monitor/history.h"
+#include "models/scenario/scenario.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::cluster {
+
+using properties::Violation;
 
 // A check that could not be completed, and so has not passed.
 struct Unchecked {
@@ -35,14 +38,9 @@ struct Judgement {
   }
 };
 
-// Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
-// copy was found, but the keys of some node are unknown.
-std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members);
-
 class Values {
  public:
-  // Starts with the initial keys. `history` decides how severe a loss is, and must outlive this.
-  Values(const scenario::Scenario& scenario, History& history);
+  explicit Values(const scenario::Scenario& scenario);  // starts with the initial keys
 
   // Call before a script or a program sends a command. Unless that is a plain write, or RESTORE of
   // one of `scenario_keys`, the keys that it may write are unchecked for the rest of the run.
@@ -56,22 +54,9 @@ class Values {
 
   // Returns the slots of all keys in `registers`, ascending.
   std::vector<protocol::Slot> list_slots() const;
-  // Checks the reply to a successful GET.
-  std::optional<Violation> check_read(const std::string& key, const protocol::Reply& reply,
-                                      bool is_final);
-  // Returns a violation if `key` must exist, but no member stores it.
-  std::optional<Violation> check_stored(const std::string& key,
-                                        const properties::ClusterSnapshot& members, bool is_final);
-  // Checks a reply to PTTL for a key that should never expire.
-  std::optional<Violation> check_ttl(const std::string& key,
-                                     const std::optional<protocol::Reply>& ttl) const;
-  // No client can read `key`, which `check` needs. That is a violation, unless the state of the
-  // slot explains it. The caller then knows whether that state has been reported.
-  Judgement judge_failed_read(const char* check, const std::string& key,
-                              const properties::ClusterSnapshot& members, bool is_final);
-  // Evaluates the property no-lost-writes by reading every key in `registers` with `reader`.
-  Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
-                     bool is_final);
+  // Whether a successful GET may have this reply. REQUIRES: `key` is unchecked, or has a register.
+  bool accepts(const std::string& key, const protocol::Reply& reply) const;
+  bool has_denied_access() const { return has_denied_access_; }
 
   std::set<std::string> scenario_keys;  // the initial keys, and those of the clients
   // Clients record their writes here, by key.
@@ -79,13 +64,9 @@ class Values {
   // By key, the first wrong value that was seen during the run, and that a later write may hide.
   std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
-  bool reads_past_damage = true;       // false: read_all() ends at the first permanent violation
+  Judgement before_writes;             // of the values that scripts and operators have replaced
 
  private:
-  void read_key(const std::string& key, RoutingClient& reader,
-                const properties::ClusterSnapshot& members, bool is_final, Judgement& result);
-
-  History& history_;
   std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
   std::optional<std::string> writer_of_any_key_;       // such as EVAL
   bool has_denied_access_ = false;

@@ -27,12 +27,12 @@ bool writes_nodes_conf(const oper::Command& command) {
 }  // namespace
 
 ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
-                       sim::Duration max_pause, std::function<void()> after_reply)
+                       sim::Duration max_pause, Handlers handlers)
     : context_(context),
       members_(std::move(members)),
       random_(random),
       max_pause_(max_pause),
-      after_reply_(std::move(after_reply)),
+      handlers_(std::move(handlers)),
       driver_(*this, list_processes(members_)) {}
 
 ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
@@ -81,7 +81,7 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
   const sim::Duration pause =
       context_.request.ordinary ? sample_ordinary_pause(member) : sample_random_pause(member);
   context_.loop.schedule(pause, [this, &member, take] {
-    context_.on_actor_step(member.name);  // A fault may now disable the step.
+    if (handlers_.before_step) handlers_.before_step(member.name);  // It may disable the step.
     take();
   });
 }
@@ -108,7 +108,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
                      member.name + " does not receive this reply");
     }
     on_reply(is_lost ? std::nullopt : reply);
-    after_reply_();
+    handlers_.after_reply();
   };
   if (context_.request.ordinary && member.sent.emplace(node, command.args).second) {
     member.last_new_command = context_.cluster.now();

@@ -28,9 +28,13 @@ class ActorGroup final : private cluster::ActorHost {
   };
   using Members = std::map<sim::ActorId, Member>;
 
-  // `after_reply` is called after an actor has processed a reply or a failed call.
+  struct Handlers {
+    std::function<void(const std::string&)> before_step = {};  // optional; gets the actor's name
+    std::function<void()> after_reply = {};  // an actor has processed a reply or a failed call
+  };
+
   ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
-             std::function<void()> after_reply);
+             Handlers handlers);
 
   // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
   void update() { driver_.schedule_enabled_steps(); }
@@ -57,7 +61,7 @@ class ActorGroup final : private cluster::ActorHost {
   Members members_;
   sim::Random random_;
   sim::Duration max_pause_;
-  std::function<void()> after_reply_;
+  Handlers handlers_;
   cluster::ActorDriver driver_;
 };
 

@@ -27,17 +27,18 @@ std::optional<Goal> find_effect_goal(const oper::Step& step) {
 bool has_joined_nodes(const ServerContext& context, const oper::Step& step) {
   const protocol::Args args = context.binding.resolve(step.send->args);
   return is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) &&
-         context.timeline.has_met(step.to.value, args);
+         context.recorder.has_met(step.to.value, args);
 }
 
 // Whether the step's destination, or a node of its shard, has taken the slot during the run.
-bool has_moved_slot(const Timeline& timeline, const oper::Step& step) {
-  const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
+bool has_moved_slot(const ReasonRecorder& recorder, const oper::Step& step) {
+  const ReasonRecorder::Node* const destination =
+      recorder.find_node(find_conditional_destination(step));
   if (destination == nullptr) return false;
   const protocol::Slot slot = step.send->slots.front().first;
   // A step that returns the slot to its first owner needs no change.
   if (is_claimed(destination->first_view, slot)) return true;
-  return std::ranges::any_of(timeline.changes(), [&](const Change& change) {
+  return std::ranges::any_of(recorder.changes(), [&](const RecordedReason& change) {
     return change.takes_slot(slot) &&
            (change.node == destination->name || change.shard == destination->shard);
   });
@@ -154,7 +155,8 @@ std::string find_gap_of_file(const CampaignOptions& options, const CampaignResul
 
 }  // namespace
 
-void record_operator_results(ServerContext& context, const ActorGroup& actors) {
+RunOutcome judge_operators(const ServerContext& context, const ActorGroup& actors,
+                           RunOutcome outcome) {
   for (const sim::ActorId id : context.compiled.roles->operators) {
     const auto& actor = dynamic_cast<const oper::Operator&>(actors.actor(id));
     const std::string& name = context.compiled.system->name(id);
@@ -163,17 +165,19 @@ void record_operator_results(ServerContext& context, const ActorGroup& actors) {
       if (!goal) continue;
       const bool is_achieved = goal->kind == Goal::nodes_joined
                                    ? has_joined_nodes(context, step)
-                                   : has_moved_slot(context.timeline, step);
-      if (is_achieved) context.outcome.achieved.insert(*goal);
+                                   : has_moved_slot(context.recorder, step);
+      if (is_achieved) outcome.achieved.insert(*goal);
     }
-    if (actor.is_done()) context.outcome.achieved.insert({Goal::operator_finished, name});
+    if (actor.is_done()) outcome.achieved.insert({Goal::operator_finished, name});
     if (actor.is_done() || actor.is_aborted()) continue;
-    std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
+    std::string text =
+        name + (actor.is_running() ? " waits forever for a node or a condition" : " stopped");
     if (actor.phase() < actor.plan().size())  // The phase is the index of its current step.
       text += " at step " + actor.plan()[actor.phase()].label.value;
     if (actor.is_refused()) text += ": " + context.summarize(actor.format_error());
-    context.outcome.errors.insert(text);
+    outcome.errors.insert(text);
   }
+  return outcome;
 }
 
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {

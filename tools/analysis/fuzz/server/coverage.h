@@ -8,8 +8,9 @@
 
 namespace slotlab::fuzz::server {
 
-// At the end of a run, records the goals that the operators have achieved, and their errors.
-void record_operator_results(ServerContext& context, const ActorGroup& actors);
+// Returns `outcome` with the goals that the operators have achieved, and with their errors.
+RunOutcome judge_operators(const ServerContext& context, const ActorGroup& actors,
+                           RunOutcome outcome);
 // Returns why a campaign has tested too little to pass, such as "no run completed step 3", or "".
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result);
 

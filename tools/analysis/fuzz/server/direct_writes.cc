@@ -30,14 +30,14 @@ std::vector<cluster::Exchange> read_on_serving_nodes(cluster::Cluster& cluster,
 
 }  // namespace
 
-DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
-                           cluster::Monitor& monitor)
+DirectWrites::DirectWrites(cluster::Cluster& cluster, cluster::History& history)
     : cluster_(cluster),
-      values_(monitor.values()),
-      history_(monitor.history()),
-      client_keys_(scenario::list_client_keys(scenario)) {
-  if (const auto key = scenario::find_shared_key(scenario))
-    judgement_.unchecked.emplace(kNoLostWrites, "the clients' key " + printable(key->value));
+      history_(history),
+      client_keys_(scenario::list_client_keys(history.scenario)) {
+  if (const auto key = scenario::find_shared_key(history.scenario)) {
+    values_.before_writes.unchecked.emplace(kNoLostWrites,
+                                            "the clients' key " + printable(key->value));
+  }
 }
 
 // Checks the value that a write on `node` is about to replace. Of several nodes that serve the key,
@@ -50,7 +50,8 @@ cluster::Judgement DirectWrites::check_value(const std::string& node, const std:
   const cluster::Exchange* on_node = find_by(reads, &cluster::Exchange::node, node);
   const cluster::Exchange& get = on_node ? *on_node : reads.front();
   history_.record_reply(get);  // The severity of a wrong value depends on which node returned it.
-  const auto violation = values_.check_read(key, *get.reply, /*is_final=*/false);
+  history_.record_read(key, *get.reply);
+  const auto violation = check_read(history_, key, *get.reply);
   if (!violation) return {};
   if (pending_writes_[key] > 0) return unknown;  // Another command may have just changed it.
   return {.violations = {*violation}};
@@ -89,7 +90,7 @@ std::vector<std::string> DirectWrites::record_reply(const Request& request,
     if ((reply && reply->is_error()) || (!value && !has_deleted(key, reply))) continue;
     const cluster::Judgement early_check = find_or_default(request.early_checks, key);
     // Without a reply, the final read may still see the old value, and so replace the early check.
-    if (reply || !early_check.violations.empty()) judgement_.merge(early_check);
+    if (reply || !early_check.violations.empty()) values_.before_writes.merge(early_check);
     if (reply) {
       values_.registers[key] = client::Register(value);
       if (value) written.push_back(key);

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/cluster/monitor/monitor.h"
+#include "tools/cluster/monitor/checks.h"
 
 namespace slotlab::fuzz::server {
 
@@ -22,26 +22,22 @@ class DirectWrites {
     std::map<std::string, cluster::Judgement> early_checks = {};
   };
 
-  // Records the expected values in `monitor`. `cluster` and `monitor` must outlive this object.
-  DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
-               cluster::Monitor& monitor);
+  // Records the expected values in `history`. Both arguments must outlive this object.
+  DirectWrites(cluster::Cluster& cluster, cluster::History& history);
 
   // Call before a write is sent to `node`, and later pass the result to record_reply().
   Request record_request(const std::string& node, scenario::KeyWrite write);
   // Returns the keys that now have a new value.
   std::vector<std::string> record_reply(const Request& request,
                                         const std::optional<protocol::Reply>& reply);
-  // The results of the checks before writes. The monitor checks the final values.
-  const cluster::Judgement& judgement() const { return judgement_; }
 
  private:
   cluster::Judgement check_value(const std::string& node, const std::string& key);
   bool has_deleted(const std::string& key, const std::optional<protocol::Reply>& reply);
 
   cluster::Cluster& cluster_;
-  cluster::Values& values_;
-  cluster::History& history_;  // tells whether a fault excuses a loss
-  cluster::Judgement judgement_;
+  cluster::History& history_;
+  cluster::Values& values_ = history_.values;
   std::set<std::string> client_keys_;          // Their values are left to the scenario's clients.
   std::map<std::string, int> pending_writes_;  // by key, the commands that await their reply
 };

@@ -1,7 +1,7 @@
 #include "tools/analysis/fuzz/server/execution.h"
 
-#include "models/scenario/default_checks.h"
-#include "tools/analysis/fuzz/server/property_checks.h"
+#include "models/scenario/fault_syntax.h"
+#include "tools/analysis/fuzz/server/run_verdict.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -35,20 +35,15 @@ ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& ro
 Execution::Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause)
     : context_(context),
       actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
-              context.make_random("pauses"), max_actor_pause, [this] { on_progress(); }),
+              context.make_random("pauses"), max_actor_pause,
+              {.before_step = [this](const std::string& actor) { before_step(actor); },
+               .after_reply = [this] { record_progress(); }}),
       faults_(context, actors_),
       participants_(context, actors_) {
-  context.on_script_step = [this] { on_progress(); };
-  context.on_actor_step = [this](const std::string& actor) {
-    if (context_.outcome.step_times.contains(actor))  // It is one of the scenario's operators.
-      record_phase(actor).last_command = context_.elapsed();
-    faults_.before_step(actor);
-  };
-  context.on_fault = [this] {
-    sample_sometimes_properties(context_);
-    context_.monitor.sample_premises();  // the P of each check "P leads to Q"
+  context.set_fault_handler([this] {
+    sample(list_sampled_goals(history_));
     actors_.update();
-  };
+  });
 }
 
 void Execution::start() {
@@ -76,24 +71,89 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
   wait_until_idle();
 }
 
-void Execution::judge() { check_end_state(context_, participants_, sampled_violations_); }
-
-// Runs after each step of the script, and after each reply to an operator or a client.
-void Execution::on_progress() {
+// Also runs after each reply to an operator or a client.
+void Execution::record_progress() {
   for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
   faults_.on_step();
-  participants_.rate_wrong_reads();  // sets their severity before a later fault can excuse them
-  sample_sometimes_properties(context_);
-  context_.monitor.sample_premises();  // the P of each check "P leads to Q"
-  for (const properties::Violation& each : sample_invariants(context_)) {
-    if (!contains(sampled_violations_, each.property, &properties::Violation::property))
-      sampled_violations_.push_back(each);
+  participants_.record_wrong_reads();
+  std::vector<scenario::CheckSpec> checks = list_sampled_goals(history_);
+  append_range(checks, list_sampled_invariants(history_, context_.request));
+  sample(checks);
+}
+
+void Execution::before_step(const std::string& actor) {
+  if (step_times_.contains(actor))  // It is one of the scenario's operators.
+    record_phase(actor).last_command = context_.elapsed();
+  faults_.before_step(actor);
+}
+
+void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
+  if (checks.empty()) return;
+  const auto needs_nodes = [](const scenario::CheckSpec& check) {  // A snapshot is costly.
+    return !check.then.empty() ||
+           properties::find_property(check.property.value)->input != properties::Input::actors;
+  };
+  cluster::Evidence now = std::ranges::any_of(checks, needs_nodes) ? context_.monitor.observe()
+                                                                   : cluster::Evidence{history_};
+  now.task = participants_.describe_task(now.members, checks);
+  history_.samples = add_sample(now, checks);
+}
+
+std::optional<cluster::Evidence> Execution::observe_end(
+    const cluster::SlotRanges& interrupted_slots) {
+  const auto observe = [&] {
+    cluster::Evidence end = context_.monitor.observe_end();
+    end.task = participants_.describe_task(end.members, history_.checks);
+    end.task.interrupted_slots = interrupted_slots;
+    return end;
+  };
+  const auto advance = [&](sim::Duration time) {
+    context_.advance(time);
+    return !context_.must_stop();
+  };
+  const cluster::Quiescence state =
+      context_.monitor.await_quiescence({.advance = advance,
+                                         .is_healthy = [&] { return is_healthy(observe()); },
+                                         .is_provisional = context_.request.is_provisional});
+  if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
+  cluster::Evidence end = observe();
+  // A cluster that keeps changing can fail a check, but cannot pass one.
+  if (state == cluster::Quiescence::changing && is_healthy(end)) return std::nullopt;
+  sample(list_sampled_goals(history_));
+  return participants_.read_end_state(std::move(end));
+}
+
+RunOutcome Execution::summarize() const {
+  RunOutcome outcome;
+  outcome.violations = context_.violations();
+  outcome.unchecked_keys = history_.values.describe_unchecked_keys();
+  outcome.duration = context_.elapsed();
+  outcome.step_times = step_times_;
+  for (const std::string& goal : history_.samples.evaluated)
+    outcome.achieved.insert({Goal::goal_evaluated, goal});
+  for (const std::string& goal : history_.samples.reached)
+    outcome.achieved.insert({Goal::state_reached, goal});
+  for (const auto& [rule, fault] : faults_.injected()) {
+    outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
+    outcome.operations.emplace_back(scenario::fault_keyword(fault));
   }
+  return outcome;
+}
+
+RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
+  if (!end && context_.must_stop()) return summarize();
+  const EndVerdict verdict =
+      end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
+  for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
+  RunOutcome outcome = summarize();
+  outcome.unchecked = verdict.unchecked;
+  outcome.is_complete = verdict.is_complete;
+  return outcome;
 }
 
 // Returns the times of the actor's present phase. The phases that it has just reached start now.
 StepTimes& Execution::record_phase(const std::string& actor) {
-  std::vector<StepTimes>& times = context_.outcome.step_times[actor];
+  std::vector<StepTimes>& times = step_times_[actor];
   const std::size_t phase = actors_.find_member(actor).actor->phase();
   if (phase >= times.size()) times.resize(phase + 1, {context_.elapsed(), context_.elapsed()});
   return times[phase];
@@ -109,17 +169,6 @@ bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& clus
   return scenario.views.empty() && !may_migrate_replica(scenario) &&
          properties::evaluate_property(properties::kUniqueEpochs, cluster.snapshot()).verdict ==
              sim::Verdict::holds;
-}
-
-sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
-                             std::optional<sim::Severity> fail_on) {
-  const bool is_named = !scenario::has_default_checks(scenario) &&
-                        contains(scenario.checks, check, &scenario::CheckSpec::name);
-  if (fail_on || !is_named) return fail_on.value_or(sim::Severity::permanent);
-  const bool is_expected = std::ranges::any_of(scenario.expects, [&](const auto& each) {
-    return each.check.value == check && each.expectation == scenario::Expectation::violated;
-  });
-  return is_expected ? sim::Severity::documented : sim::Severity::transient;
 }
 
 }  // namespace slotlab::fuzz::server

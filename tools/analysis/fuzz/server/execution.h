@@ -20,20 +20,30 @@ class Execution {
   void start();  // schedules the first steps and faults
   // Advances time until they have ended, and `is_other_work_done` holds if it is set.
   void finish_work(const std::function<bool()>& is_other_work_done = {});
-  void judge();  // see check_end_state()
+  void record_progress();  // call after each step of that other work
+  // Advances time until the cluster is quiescent, and then reads its state and keys. Returns
+  // nullopt if it is not. `interrupted_slots` is as in cluster::Task.
+  // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
+  std::optional<cluster::Evidence> observe_end(const cluster::SlotRanges& interrupted_slots = {});
+
+  // The outcome has no events and logs. The first function leaves out the final checks.
+  RunOutcome summarize() const;
+  RunOutcome judge(const std::optional<cluster::Evidence>& end);
 
   const ActorGroup& actors() const { return actors_; }
   bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
 
  private:
-  void on_progress();
+  void before_step(const std::string& actor);
+  void sample(const std::vector<scenario::CheckSpec>& checks);
   StepTimes& record_phase(const std::string& actor);
 
   RunContext& context_;
+  cluster::History& history_ = context_.monitor.history();
   ActorGroup actors_;
   RandomFaults faults_;
-  RunParticipants participants_;
-  std::vector<properties::Violation> sampled_violations_;  // the first of each invariant
+  Participants participants_;
+  std::map<std::string, std::vector<StepTimes>> step_times_;  // see RunOutcome
 };
 
 scenario::Scenario remove_random_faults(scenario::Scenario scenario);

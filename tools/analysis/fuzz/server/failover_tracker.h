@@ -2,7 +2,7 @@
 // (`manual`), with FORCE or TAKEOVER, or with the votes that were left from an earlier election.
 #pragma once
 
-#include "tools/analysis/fuzz/server/change.h"
+#include "tools/analysis/fuzz/server/observed_node.h"
 
 namespace slotlab::fuzz::server {
 

@@ -117,6 +117,12 @@ void RandomFaults::trigger_remaining() {
   for (Injection& injection : injections_) trigger(injection);
 }
 
+bool RandomFaults::is_permanent(const sim::Fault& fault) const {
+  return std::ranges::any_of(injected_, [&](const InjectedFault& each) {
+    return each.fault == fault && !each.rule.recovers;
+  });
+}
+
 void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
   ++scheduled_;
   context_.loop.schedule(delay, [this, task] {
@@ -203,14 +209,10 @@ void RandomFaults::inject(Injection& injection) {
   for (const sim::Fault& fault : choose_faults(injection)) {
     const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
     if (!is_injected) continue;
-    context_.outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
-    context_.outcome.operations.emplace_back(scenario::fault_keyword(fault));
-    if (targets_actor) continue;  // an abort or a lost reply has no recovery
-    if (rule.recovers) {
+    injected_.push_back({rule, fault});
+    // An abort or a lost reply has no recovery.
+    if (rule.recovers && !targets_actor)
       schedule(duration, [this, fault] { context_.recover(fault); });
-    } else {
-      permanent_.push_back(fault);
-    }
   }
 }
 

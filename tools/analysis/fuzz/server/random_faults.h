@@ -17,6 +17,11 @@ sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::W
 // Returns the ordinary condition that says how long a fault of this kind lasts.
 scenario::Delay select_length(sim::FaultKind kind);
 
+struct InjectedFault {
+  scenario::FaultSpec rule;
+  sim::Fault fault;
+};
+
 class RandomFaults {
  public:
   // Plans 1 to FaultSpec::max_count injections per rule, independently of the other rules. A rule
@@ -32,8 +37,8 @@ class RandomFaults {
   void trigger_remaining();
   // Returns true if no injection or recovery is scheduled.
   bool is_idle() const { return scheduled_ == 0; }
-  // Whether the fault was injected by a rule without recovery.
-  bool is_permanent(const sim::Fault& fault) const { return contains(permanent_, fault); }
+  const std::vector<InjectedFault>& injected() const { return injected_; }
+  bool is_permanent(const sim::Fault& fault) const;  // It was injected by a rule without recovery.
 
  private:
   struct Injection {
@@ -58,7 +63,7 @@ class RandomFaults {
   RunContext& context_;
   ActorGroup& actors_;
   std::list<Injection> injections_;  // a list, because scheduled tasks refer to its elements
-  std::vector<sim::Fault> permanent_;
+  std::vector<InjectedFault> injected_;
   std::uint64_t steps_ = 0;    // calls of on_step() so far
   std::size_t scheduled_ = 0;  // pending injections and recoveries
 };

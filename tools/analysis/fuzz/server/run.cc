@@ -48,35 +48,46 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
 class ScriptedExecution {
  public:
   ScriptedExecution(ServerContext& context, const sim::World& model, sim::Duration max_actor_pause)
-      : context_(context), execution_(context, model, max_actor_pause), script_(context) {}
+      : context_(context),
+        execution_(context, model, max_actor_pause),
+        script_(context, [this] { execution_.record_progress(); }) {}
 
-  void run() {
-    run_and_check();
-    context_.outcome = judge_script(scenario::script_steps(context_.scenario), script_.history(),
-                                    std::move(context_.outcome));
+  RunOutcome run() {
+    const bool is_judged = run_to_end();
+    const std::optional<cluster::Evidence> end = is_judged ? observe_end() : std::nullopt;
+    context_.update_reasons();
+    const RunOutcome outcome =
+        is_judged ? judge_operators(context_, execution_.actors(), execution_.judge(end))
+                  : execution_.summarize();
+    return judge_script(scenario::script_steps(context_.scenario), script_.history(), outcome);
   }
 
  private:
-  void run_and_check() {
+  // Returns whether the final state is to be checked.
+  bool run_to_end() {
     execution_.start();
     script_.start();
     execution_.finish_work([&] { return script_.is_idle(); });
-    if (context_.must_stop()) return;
+    if (context_.must_stop()) return false;
     // After a script has stopped at an error, the final state is not checked if there is a verdict
     // already, or an active fault, which the remaining steps might have ended.
     const auto is_permanent = [&](const auto& fault) { return execution_.is_permanent(fault); };
-    const bool can_judge = context_.outcome.violations.empty() &&
+    const bool can_judge = context_.violations().empty() &&
                            std::ranges::all_of(context_.active_faults(), is_permanent);
-    if (script_.has_stopped() && !can_judge) return;
+    if (script_.has_stopped() && !can_judge) return false;
     // A node that the script crashed stays down. All other faults of the script end now.
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {  // recover() erases
       if (fault.kind != sim::FaultKind::crash && !is_permanent(fault)) context_.recover(fault);
     }
     script_.await_effects();
-    if (context_.must_stop()) return;
-    execution_.judge();
+    return !context_.must_stop();
+  }
+
+  std::optional<cluster::Evidence> observe_end() {
+    std::optional<cluster::Evidence> end = execution_.observe_end(script_.interrupted_slots());
+    if (end) end->task = script_.add_results(std::move(end->task));
     script_.check_effects();
-    record_operator_results(context_, execution_.actors());
+    return end;
   }
 
   ServerContext& context_;
@@ -97,9 +108,7 @@ RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledSce
   ServerContext context(scenario, compiled, servers, {.takes_optional_steps = false});
   ScriptedExecution execution(context, model, /*max_actor_pause=*/sim::milliseconds(1));
   context.advance(context.node_timeout());  // in which all nodes reconnect and hear from each other
-  execution.run();
-  context.outcome.duration = context.elapsed();
-  return std::move(context.outcome);
+  return execution.run();
 }
 
 // The model supplies only the initial state, the operators and the clients. It is built without the
@@ -149,21 +158,24 @@ RunOutcome Runner::execute(const scenario::Scenario& scenario, const RunRequest&
   const std::uint64_t earlier_work = cluster_.simulation().event_count();
   ServerContext context(scenario, compiled_, cluster_, request);
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
-  ScriptedExecution(context, sim::World(compiled_.system), sim::microseconds(max_pause_us)).run();
+  ScriptedExecution execution(context, sim::World(compiled_.system),
+                              sim::microseconds(max_pause_us));
+  RunOutcome outcome = execution.run();
   if (!cluster_.failures().empty()) {
     // Report only the server's failure: any other violation is likely to be a consequence of it.
-    context.outcome.violations.clear();
-    context.outcome.unchecked.clear();
-    context.add_violation({describe_server_failure(cluster_.failures().front())});
+    RunViolation failure{describe_server_failure(cluster_.failures().front())};
+    failure.rename_nodes(
+        [&](const auto& id) { return context.binding.replace_ids_with_names(id); });
+    outcome.violations = {failure};
+    outcome.unchecked.clear();
   }
-  explain_violations(context);
-  context.outcome.unchecked_keys = context.monitor.values().describe_unchecked_keys();
-  context.outcome.duration = context.elapsed();
+  for (RunViolation& each : outcome.violations) each = explain_violation(context, each);
+  outcome.events = context.events();
   work_ += cluster_.simulation().event_count() - earlier_work;
   for (const std::string& node : scenario.node_names()) {
-    if (request.records) context.outcome.logs[node] = cluster_.log(node);
+    if (request.records) outcome.logs[node] = cluster_.log(node);
   }
-  return std::move(context.outcome);
+  return outcome;
 }
 
 }  // namespace slotlab::fuzz::server

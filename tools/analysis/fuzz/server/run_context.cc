@@ -46,7 +46,6 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       request(run_request),
       loop(nodes),
       monitor(nodes, run_scenario, properties::kServerFuzz, run_scenario.checks),
-      direct_writes(nodes, run_scenario, monitor),
       start_(nodes.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -78,7 +77,7 @@ bool RunContext::must_stop() const {
 
 void RunContext::advance(sim::Duration time, const std::function<bool()>& until) {
   loop.run(time, [&] {
-    update_timeline();
+    update_reasons();
     return must_stop() || (until && until());
   });
 }
@@ -114,14 +113,14 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
                                                const scenario::KeyWrite& write) {
   NodeBefore before{.was_up = is_up(node)};
   if (write.may_write() && is_member(node)) {
-    before.write = direct_writes.record_request(node, write);
+    before.write = direct_writes_.record_request(node, write);
   } else if (write.may_write()) {
     before.key_count = query_key_count(cluster, node).value_or(0);
   }
   monitor.record_command(node, args);
   on_request(node, args);
   if (is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/1)) {
-    if (auto slot = protocol::parse_slot(args[2])) open_slots.record_setslot(*slot, cluster.now());
+    if (auto slot = protocol::parse_slot(args[2])) last_setslots_[*slot] = cluster.now();
   }
   return before;
 }
@@ -144,7 +143,7 @@ void RunContext::track_admin_command(const cluster::Exchange& exchange, const No
 // Records which keys a command has written, so that the monitor can later detect their loss.
 void RunContext::track_writes(const cluster::Exchange& exchange, const NodeBefore& before) {
   const std::string& node = exchange.node;
-  for (const std::string& key : direct_writes.record_reply(before.write, exchange.reply))
+  for (const std::string& key : direct_writes_.record_reply(before.write, exchange.reply))
     on_write(node, key, /*element=*/"");
   // Outside the tested cluster, it only matters whether writes have left any keys on the node.
   if (!before.key_count) return;
@@ -163,7 +162,7 @@ bool RunContext::is_member(const std::string& node) {
 }
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
-  if (const auto violation = monitor.record_reply(exchange)) add_violation({*violation});
+  if (const auto violation = monitor.record_reply(exchange)) record_violation({*violation});
   const auto write = cluster::parse_element_write(exchange.args);  // set only for a workload
   if (write && exchange.succeeded()) {
     on_write(exchange.node, exchange.args[1], write->element);
@@ -219,7 +218,7 @@ bool RunContext::inject(const sim::Fault& fault) {
          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
         describe_injection(fault));
   on_injection(fault);
-  on_fault();
+  on_fault_();
   return true;
 }
 
@@ -244,16 +243,21 @@ bool RunContext::is_partitioned(const std::string& a, const std::string& b) cons
   });
 }
 
-void RunContext::trace(sim::EventId id, const std::string& label) {
-  if (request.records) outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
+std::optional<sim::Instant> RunContext::find_last_setslot(protocol::Slot slot) const {
+  const sim::Instant* const time = find_or_null(last_setslots_, slot);
+  return time ? std::optional(*time) : std::nullopt;
 }
 
-void RunContext::add_violation(RunViolation violation) {
+void RunContext::trace(sim::EventId id, const std::string& label) {
+  if (request.records) events_.push_back({cluster.now(), std::move(id), printable(label)});
+}
+
+void RunContext::record_violation(RunViolation violation) {
   if (contains(scenario.skipped_checks, violation.property)) return;
   const auto is_alike = [&](const RunViolation& other) { return other.is_like(violation); };
-  if (std::ranges::any_of(outcome.violations, is_alike)) return;
+  if (std::ranges::any_of(violations_, is_alike)) return;
   violation.rename_nodes([&](const std::string& id) { return binding.replace_ids_with_names(id); });
-  outcome.violations.push_back(std::move(violation));
+  violations_.push_back(std::move(violation));
 }
 
 std::string RunContext::summarize(const std::string& text) const {

@@ -1,12 +1,11 @@
-// The state of one run in virtual time. Its script, operators, clients and random faults all act on
-// the nodes through RunContext, so that these three miss nothing:
-//   the monitor    decides whether the properties hold
-//   the trace      has the events that the user is shown, in RunOutcome::events
-//   the timeline   of a ServerContext explains a violation
+// The nodes of one run in virtual time. Its script, operators, clients and random faults all act on
+// them through RunContext, which only records what happens:
+//   the monitor    has the history that the checkers judge
+//   the events     are the trace that the user is shown
+//   the reasons    of a ServerContext explain a violation
 #pragma once
 
 #include <functional>
-#include <list>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,31 +15,10 @@
 #include "tools/analysis/fuzz/server/run_request.h"
 #include "tools/analysis/fuzz/server/sampling.h"
 #include "tools/cluster/monitor/monitor.h"
-#include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
 
 using cluster::is_call_of;
-
-// A slot that was open on `node` when a tool (`redis-cli --cluster`) reported success.
-struct LeftOpenSlot {
-  std::string node;
-  protocol::Slot slot = 0;
-  std::string tool;  // "step 2 (--cluster rebalance)"
-  std::string last_output;
-};
-
-// Who is responsible if a slot is still migrating or importing at the end.
-struct OpenSlotBlame {
-  protocol::SlotRanges excused;  // their migration was cut short
-  std::vector<LeftOpenSlot> left_by_tools;
-  std::map<protocol::Slot, sim::Instant> last_setslot;  // by the script or an operator
-
-  void record_setslot(protocol::Slot slot, sim::Instant now) {  // its sender takes over from a tool
-    last_setslot[slot] = now;
-    std::erase_if(left_by_tools, [&](const LeftOpenSlot& open) { return open.slot == slot; });
-  }
-};
 
 class RunContext {
  public:
@@ -59,18 +37,15 @@ class RunContext {
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
   bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 
-  sim::Severity select_fail_on(const std::string& check) const {
-    return server::select_fail_on(scenario, check, request.fail_on);
-  }
   // Returns true if a server has failed or the run has reached RunRequest::horizon.
   bool must_stop() const;
   // Runs the event loop until `time` has elapsed, `until` holds, or must_stop() is true.
   void advance(sim::Duration time, const std::function<bool()>& until = {});
 
-  // Sends a command, and passes it and its reply to the monitor, the timeline and the trace.
+  // Sends a command, and passes it and its reply to the monitor, the recorder and the trace.
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
             std::uint32_t connection, cluster::ReplyHandler handler);
-  // For a client that does not use call(): passes a reply to the monitor and the timeline.
+  // For a client that does not use call(): passes a reply to the monitor and the recorder.
   void observe_reply(const cluster::Exchange& exchange);
 
   // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
@@ -82,13 +57,19 @@ class RunContext {
   bool was_faulty(const std::string& node, sim::Instant since) const;     // at any time until now
   bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
 
-  virtual void update_timeline() {}  // also adds its new changes to the trace
+  // Called after each fault and recovery, since they may change which nodes are reachable.
+  void set_fault_handler(std::function<void()> handler) { on_fault_ = std::move(handler); }
+  std::optional<sim::Instant> find_last_setslot(protocol::Slot slot) const;  // that was sent
+
+  virtual void update_reasons() {}  // also adds its new changes to the trace
   // Returns the slots that some member has ever seen with an owner, as far as that is known.
   virtual protocol::SlotRanges list_assigned_slots(const properties::ClusterSnapshot&) const {
     return {};
   }
   virtual void trace(sim::EventId id, const std::string& label);  // only if request.records
-  void add_violation(RunViolation violation);  // unless it is skipped or like an earlier one
+  const std::vector<sim::TraceEvent>& events() const { return events_; }
+  void record_violation(RunViolation violation);  // unless it is skipped or like an earlier one
+  const std::vector<RunViolation>& violations() const { return violations_; }
   // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
   // keys in that way, and have joined the cluster since.
   std::vector<std::string> list_members_with_untracked_keys();
@@ -101,18 +82,10 @@ class RunContext {
   const RunRequest request;
   cluster::EventLoop loop;
   cluster::Monitor monitor;
-  DirectWrites direct_writes;  // tells the monitor what the commands of call() have written
-  oper::Binding binding;       // the current ID and address of each node name
-  std::list<cluster::Workload> workloads;
-  OpenSlotBlame open_slots;
-  RunOutcome outcome;
-
-  std::function<void()> on_script_step;                   // a step of the script has ended
-  std::function<void(const std::string&)> on_actor_step;  // it is about to take one
-  std::function<void()> on_fault;                         // reachability may have changed
+  oper::Binding binding;  // the current ID and address of each node name
 
  protected:
-  // These do nothing without a timeline.
+  // These do nothing without a recorder.
   virtual void on_request(const std::string& /*node*/, const protocol::Args&) {}
   virtual void on_reply(const cluster::Exchange&) {}
   virtual void on_write(const std::string& /*node*/, const std::string& /*key*/,
@@ -123,6 +96,7 @@ class RunContext {
   void record_fault(const sim::Fault& fault);  // in active_faults()
 
   std::optional<sim::Instant> last_fault_;
+  std::function<void()> on_fault_;
 
  private:
   struct NodeBefore {  // the receiver of a command, at the time when that is sent
@@ -139,6 +113,10 @@ class RunContext {
   void update_node_timeout(const std::string& option, const std::string& value);
   bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
 
+  DirectWrites direct_writes_{cluster, monitor.history()};
+  std::vector<sim::TraceEvent> events_;
+  std::vector<RunViolation> violations_;
+  std::map<protocol::Slot, sim::Instant> last_setslots_;
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;

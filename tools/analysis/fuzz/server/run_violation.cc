@@ -5,7 +5,6 @@
 
 #include <set>
 
-#include "models/protocol/reason_text.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -35,9 +34,9 @@ cause::History remove_foreign_nodes(ServerContext& context, cause::History histo
 // fact.
 std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
                                                        const properties::Violation& violation) {
-  Timeline& timeline = context.timeline;
+  ReasonRecorder& recorder = context.recorder;
   const bool is_assertion = violation.kind == properties::Violation::Kind::failed_assertion;
-  if (const auto damage = is_assertion ? timeline.find_damage() : std::nullopt) {
+  if (const auto damage = is_assertion ? recorder.find_damage() : std::nullopt) {
     const properties::Violation& found = damage->violation;
     const cause::Chain chain = cause::find_chain(damage->history, found);
     const std::string fact = found.key.empty() ? fmt::format("the failover from {} to {} is undone",
@@ -45,7 +44,7 @@ std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
                                                : "no running owner has the key " + found.key;
     if (!chain.kinds.empty()) return {chain, "In this run, " + fact + ". "};
   }
-  cause::History history = timeline.make_history(violation);
+  cause::History history = recorder.make_history(violation);
   if (violation.slots) history = remove_foreign_nodes(context, std::move(history));
   const cause::Chain chain = cause::find_chain(history, violation);
   return {chain, chain.kinds.empty() && !chain.sentences.empty() ? "The last changes: " : ""};
@@ -53,16 +52,13 @@ std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
 
 Cause find_server_cause(ServerContext& context, const properties::Violation& violation) {
   const auto [chain, introduction] = find_server_chain(context, violation);
-  std::vector<std::string> sentences;
-  for (const auto& sentence : chain.sentences)
-    append_if_absent(sentences, describe_reasons(sentence.reasons));
-  Cause found{.text = introduction + join_with_spaces(sentences), .mechanism = name_chain(chain)};
+  Cause found{.text = introduction + describe_chain(chain), .mechanism = name_chain(chain)};
   const std::string& dialect =
-      context.servers.binary(context.timeline.nodes().front().name).dialect;
+      context.servers.binary(context.recorder.nodes().front().name).dialect;
   if (const auto finding = identify_finding(chain, dialect))
     found.entry = fmt::format("docs/findings.md, finding {}", *finding);
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
-  for (const Change& change : context.timeline.changes()) {
+  for (const RecordedReason& change : context.recorder.changes()) {
     if (change.effect == Effect::edit_config) edited.insert(change.node);
   }
   if (!edited.empty()) {
@@ -74,20 +70,18 @@ Cause find_server_cause(ServerContext& context, const properties::Violation& vio
 
 }  // namespace
 
-void explain_violations(ServerContext& context) {
-  context.update_timeline();
-  Timeline& timeline = context.timeline;
-  for (RunViolation& violation : context.outcome.violations) {
-    if (!violation.key.empty()) timeline.record_other_databases(violation.key);
-    violation.cause = find_server_cause(context, violation);
-    if (violation.kind != RunViolation::Kind::lost_element) continue;
-    const std::string& element = violation.values[0];  // a workload's write, which no event shows
-    if (const auto write = timeline.find_write(violation)) {
-      context.trace({sim::EventKind::step, "workload"},
-                    fmt::format("{} lacks write {}, which {} acknowledged at {}", violation.key,
-                                element, write->node, sim::to_text(write->time)));
-    }
+RunViolation explain_violation(ServerContext& context, RunViolation violation) {
+  ReasonRecorder& recorder = context.recorder;
+  if (!violation.key.empty()) recorder.record_other_databases(violation.key);
+  violation.cause = find_server_cause(context, violation);
+  if (violation.kind != RunViolation::Kind::lost_element) return violation;
+  const std::string& element = violation.values[0];  // a workload's write, which no event shows
+  if (const auto write = recorder.find_write(violation)) {
+    context.trace({sim::EventKind::step, "workload"},
+                  fmt::format("{} lacks write {}, which {} acknowledged at {}", violation.key,
+                              element, write->node, sim::to_text(write->time)));
   }
+  return violation;
 }
 
 std::string format_cause(const Cause& cause) {

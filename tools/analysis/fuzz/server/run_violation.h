@@ -39,7 +39,9 @@ struct RunViolation : properties::Violation {
 };
 
 class ServerContext;
-void explain_violations(ServerContext& context);  // sets their causes, once the run has ended
+// Returns the violation with its cause, once the run has ended. For a lost write of a workload,
+// this also adds an event to the trace.
+RunViolation explain_violation(ServerContext& context, RunViolation violation);
 
 // Returns the text of a cause for a report, with its entry in the documentation. May be empty.
 std::string format_cause(const Cause& cause);

@@ -14,7 +14,7 @@ constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);  // CLUSTER_MF
 constexpr sim::Duration kOperationTimeout = sim::seconds(70);
 
 bool was_promoted_since(const Step& step, const std::optional<std::string>& node) {  // unset: any
-  return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
+  return std::ranges::any_of(step.context.recorder.changes(), [&](const RecordedReason& change) {
     return change.time >= step.start && change.effect == Effect::promote &&
            (!node || change.node == *node);
   });
@@ -22,7 +22,7 @@ bool was_promoted_since(const Step& step, const std::optional<std::string>& node
 
 bool has_moved_since(const Step& step, protocol::Slot slot,
                      std::optional<unsigned> except_to_shard = {}) {
-  return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
+  return std::ranges::any_of(step.context.recorder.changes(), [&](const RecordedReason& change) {
     return change.time >= step.start && change.takes_slot(slot) &&
            change.trigger != Trigger::failover && change.shard != except_to_shard;
   });
@@ -50,7 +50,7 @@ MigrationJobs list_jobs(ServerContext& context, protocol::Slot slot, const char*
 
 // The first error that any server has logged since the step began is a hint at why it has failed.
 std::string describe_logged_error(const Step& step) {
-  for (const Change& change : step.context.timeline.changes()) {
+  for (const RecordedReason& change : step.context.recorder.changes()) {
     const bool is_error = change.effect == Effect::abort_failover ||
                           change.effect == Effect::reject_key ||
                           (change.effect == Effect::log && change.trigger == Trigger::command);
@@ -81,7 +81,7 @@ StepResult check_assignment(const Step& step, protocol::Slot slot, unsigned shar
   const bool has_moved_to_other_shard = has_moved_since(step, slot, /*except_to_shard=*/shard);
   if (has_moved_to_other_shard) return {};  // That later move has overruled the assignment.
   std::string owner;
-  for (const Timeline::Node* node : step.context.timeline.list_running()) {
+  for (const ReasonRecorder::Node* node : step.context.recorder.list_running()) {
     if (!is_claimed(node->view, slot)) continue;
     if (node->shard == shard) return {};
     owner = node->name;
@@ -91,7 +91,7 @@ StepResult check_assignment(const Step& step, protocol::Slot slot, unsigned shar
 }
 
 StepResult check_meeting(const Step& step, const std::string& node, const protocol::Args& meet) {
-  if (step.context.timeline.has_met(node, meet, step.start)) return {};
+  if (step.context.recorder.has_met(node, meet, step.start)) return {};
   return {"MEET was accepted, but joined no node to " + node};
 }
 
@@ -118,9 +118,9 @@ void ScriptEffects::expect_effect_of(const Step& step, const std::optional<std::
   const std::optional<protocol::Slot> slot = parse_slot_after(args, "CLUSTER SETSLOT");
   if (!slot || args.size() < 4) return;
   // An interrupted migration excuses an open slot, but not once the script has taken the slot over.
-  context_.open_slots.excused = subtract_ranges(context_.open_slots.excused, {{*slot, *slot}});
+  step.script.interrupted_slots = subtract_ranges(step.script.interrupted_slots, {{*slot, *slot}});
   if (args.size() < 5 || !equals_ignore_case(args[3], "NODE")) return;
-  if (const auto* named = context_.timeline.find_node(context_.timeline.find_name(args[4])))
+  if (const auto* named = context_.recorder.find_node(context_.recorder.find_name(args[4])))
     assignments_[*slot] = {&step, named->shard};
 }
 

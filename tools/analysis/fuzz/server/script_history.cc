@@ -17,6 +17,8 @@ RunOutcome judge_script(const std::vector<scenario::ScriptStep>& specs,
                         const ScriptHistory& history, RunOutcome outcome) {
   std::set<Goal>& achieved = outcome.achieved;  // A pass needs each goal in some run.
   outcome.ignored_errors.resize(specs.size());
+  append_range(outcome.operations, history.operations);
+  outcome.unchecked.insert(history.unchecked.begin(), history.unchecked.end());
   const auto add_result = [&](const StepRecord& step, const std::string& prefix) {
     const StepResult& result = step.result;
     achieved.insert(result.achieved.begin(), result.achieved.end());
@@ -31,6 +33,7 @@ RunOutcome judge_script(const std::vector<scenario::ScriptStep>& specs,
   };
   for (const StepRecord& step : history.steps) {
     const scenario::ScriptStep& spec = specs[step.index];
+    if (step.result.log) outcome.logs["step." + std::to_string(step.index + 1)] = *step.result.log;
     // Even a step that may fail must be well-formed, so that a typo does not pass as its failure.
     if (!is_syntax_error(step.result.output))
       achieved.insert({Goal::step_well_formed, name_step(step.index)});

@@ -15,6 +15,7 @@ struct StepResult {
   std::string output = {};  // the error text of the server or tool, if any
   std::optional<properties::Violation> violation = {};  // a failed assertion; an error is none
   std::set<Goal> achieved = {};
+  std::optional<std::string> log = {};  // all output of a tool, if the run is recorded
 };
 
 struct StepRecord {
@@ -24,13 +25,15 @@ struct StepRecord {
 };
 
 struct ScriptHistory {
-  std::vector<StepRecord> steps = {};    // in the order in which they have ended
-  std::vector<StepRecord> effects = {};  // of their accepted commands, at the end of the run
+  std::vector<StepRecord> steps = {};        // in the order in which they have ended
+  std::vector<StepRecord> effects = {};      // of their accepted commands, at the end of the run
+  std::vector<std::string> operations = {};  // see RunOutcome
+  std::set<std::string> unchecked = {};      // likewise
   bool has_reached_end = false;
   bool has_pending_effect = false;  // see ScriptEffects::await()
 };
 
-// Returns `outcome` with the goals that the script has achieved, and with its errors.
+// Returns `outcome` with the operations, goals, errors and logs of the script.
 RunOutcome judge_script(const std::vector<scenario::ScriptStep>& specs,
                         const ScriptHistory& history, RunOutcome outcome);
 

@@ -94,7 +94,7 @@ StepResult end_migration(const Step& step, const scenario::MigrateAction& migrat
   step.script.manual_migrations.erase(migrate.slots.first);
   constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
   const bool has_closed_slot = has_succeeded && migrate.last_step >= kClosingStep;
-  if (!has_closed_slot) step.context.open_slots.excused.push_back(migrate.slots);
+  if (!has_closed_slot) step.script.interrupted_slots.push_back(migrate.slots);
   if (has_succeeded) result.achieved.insert({Goal::migration_completed, kManualMigration});
   return result;
 }
@@ -122,7 +122,7 @@ void execute(const Step& step, const scenario::MigrateAction& migrate, const Res
   // The name of the random stream omits the step number, which shrinking a script changes.
   const sim::Random random = step.context.make_random(fmt::format("{} {}", slot, migrate.to));
   step.script.operators.emplace_back(step.context, std::move(members), random, kMaxCommandPause,
-                                     after_reply);
+                                     ActorGroup::Handlers{.after_reply = after_reply});
   step.script.operators.back().update();  // schedules the first command
 }
 

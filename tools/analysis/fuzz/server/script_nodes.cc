@@ -89,7 +89,7 @@ struct FaultStep {
   // Polls until the node has exited after SIGTERM, and kills it once the grace period is over.
   void wait_for_exit() const {
     if (context.cluster.now() >= step.start + kGracePeriod && try_kill()) {
-      context.outcome.unchecked.insert(
+      step.script.history.unchecked.insert(
           fmt::format("the shutdown of {}, which was killed 30 s after SIGTERM", node));
     }
     if (!context.is_down(node)) {
@@ -164,8 +164,8 @@ void execute(const Step& step, const scenario::EditAction& edit, const ResultHan
   servers.simulation().write_file(servers.host(edit.node), "nodes.conf", text);
   step.count_operation("edit");
   step.trace("edits nodes.conf of " + edit.node);
-  step.context.timeline.record_edit(edit.node);
-  step.context.update_timeline();  // copies the timeline's new changes to the trace
+  step.context.recorder.record_edit(edit.node);
+  step.context.update_reasons();  // copies the recorder's new changes to the trace
   end({});
 }
 

@@ -27,7 +27,7 @@ void ScriptRunner::start() {
 
 void ScriptRunner::schedule_step(std::size_t index) {
   if (index == specs_.size()) {
-    history_.has_reached_end = true;
+    state_.history.has_reached_end = true;
     return;
   }
   ++active_steps_;
@@ -52,14 +52,14 @@ void ScriptRunner::save_log_positions(std::size_t step_number) {
 
 void ScriptRunner::end_step(const Step& step, const StepResult& result) {
   --active_steps_;
-  if (result.violation) context_.add_violation({*result.violation});
-  context_.on_script_step();
-  history_.steps.push_back(make_record(step, result));
-  history_.steps.back().result.error = context_.summarize(result.error);
+  if (result.violation) context_.record_violation({*result.violation});
+  after_step_();
+  state_.history.steps.push_back(make_record(step, result));
+  state_.history.steps.back().result.error = context_.summarize(result.error);
   if (step.spec.background) return;
   if (result.error.empty() || step.spec.ignores_errors) return schedule_step(step.index + 1);
   has_stopped_ = true;
-  context_.open_slots.excused = protocol::kEverySlot;  // any slot may now stay open
+  state_.interrupted_slots = protocol::kEverySlot;  // any slot may now stay open
 }
 
 StepRecord ScriptRunner::make_record(const Step& step, StepResult result) const {
@@ -70,11 +70,20 @@ StepRecord ScriptRunner::make_record(const Step& step, StepResult result) const 
   return {step.index, std::move(result), was_hit};
 }
 
-void ScriptRunner::await_effects() { history_.has_pending_effect = !state_.effects.await(); }
+void ScriptRunner::await_effects() { state_.history.has_pending_effect = !state_.effects.await(); }
 
 void ScriptRunner::check_effects() {
   for (const auto& [step, result] : state_.effects.check())
-    history_.effects.push_back(make_record(*step, result));
+    state_.history.effects.push_back(make_record(*step, result));
+}
+
+cluster::Task ScriptRunner::add_results(cluster::Task task) {
+  // The sender of a later SETSLOT takes over from the tool.
+  task.left_open = filter_to_vector(state_.left_open, [&](const cluster::LeftOpenSlot& open) {
+    return context_.find_last_setslot(open.slot) < open.time;
+  });
+  for (cluster::Workload& each : state_.workloads) task.workloads.push_back(each.check_values());
+  return task;
 }
 
 StepResult Step::trace_failure(const std::string& reason) const {
@@ -99,8 +108,8 @@ void execute(const Step& step, const scenario::WorkloadAction& spec, const Resul
   step.count_operation("workload");
   const auto observer = std::bind_front(&ServerContext::observe_reply, &step.context);
   // The duration names the random stream: unlike a number, it survives the removal of other steps.
-  cluster::Workload& workload = step.context.workloads.emplace_back(
-      step.context.loop, spec, std::to_string(step.context.workloads.size() + 1),
+  cluster::Workload& workload = step.script.workloads.emplace_back(
+      step.context.loop, spec, std::to_string(step.script.workloads.size() + 1),
       step.context.make_random(fmt::format("workload {}", spec.duration.us)), observer);
   step.trace("starts a workload");
   workload.start([&step, &workload, end] {

@@ -14,6 +14,11 @@ namespace slotlab::fuzz::server {
 // What the steps of a script leave for each other.
 struct ScriptState {
   ScriptEffects effects;  // those that accepted commands must have by the end of the run
+  ScriptHistory history = {};
+  std::list<cluster::Workload> workloads = {};
+  // These two say who is responsible if a slot is still migrating or importing at the end.
+  protocol::SlotRanges interrupted_slots = {};
+  std::vector<cluster::LeftOpenSlot> left_open = {};
   // Where a `log` step with `since: N` starts to search, by N and node: the end of the log at
   // the start of step N or, if that step found a line itself, the end of that line.
   std::map<std::size_t, std::map<std::string, cluster::LogReader>> log_positions = {};
@@ -38,7 +43,7 @@ struct Step {
   StepResult trace_failure(const std::string& reason) const;  // "step 3 has no effect: REASON"
   void trace(const std::string& text) const;                  // adds the event "step 3 TEXT"
   std::size_t number() const { return index + 1; }
-  void count_operation(std::string kind) const { context.outcome.operations.push_back(kind); }
+  void count_operation(std::string kind) const { script.history.operations.push_back(kind); }
   std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
 };
 
@@ -58,14 +63,19 @@ void execute(const Step& step, const scenario::WorkloadAction& spec, const Resul
 
 class ScriptRunner {
  public:
-  explicit ScriptRunner(ServerContext& context) : context_(context) {}
+  ScriptRunner(ServerContext& context, std::function<void()> after_step)
+      : context_(context), after_step_(std::move(after_step)) {}
 
   void start();  // schedules the first step; the caller then advances the context's time
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
   bool has_stopped() const { return has_stopped_; }    // at an error
   void await_effects();  // Atomic migrations and manual failovers outlast their steps.
   void check_effects();  // An accepted command may never take effect.
-  const ScriptHistory& history() const { return history_; }
+  const ScriptHistory& history() const { return state_.history; }
+  const protocol::SlotRanges& interrupted_slots() const { return state_.interrupted_slots; }
+  // Returns `task` with the slots that tools have left open, and the final values of the workloads.
+  // Reading those advances time.
+  cluster::Task add_results(cluster::Task task);
 
  private:
   void schedule_step(std::size_t index);  // starts it after its delay, or ends the script
@@ -75,11 +85,11 @@ class ScriptRunner {
   void save_log_positions(std::size_t step_number);
 
   ServerContext& context_;
+  std::function<void()> after_step_;
   const std::vector<scenario::ScriptStep>& specs_ = scenario::script_steps(context_.scenario);
   std::uint32_t connection_ = context_.loop.allocate_connection();  // of all foreground steps
   ScriptState state_{ScriptEffects(context_)};
   std::list<Step> steps_;  // all that have started; a list, because callbacks refer to them
-  ScriptHistory history_;
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;
 };

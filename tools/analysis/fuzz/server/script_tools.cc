@@ -57,8 +57,8 @@ struct ToolRun {
     if (subcommand == "del-node") removed_node = context.find_node_name(/*id=*/args.back());
     if (subcommand == "call" && args.size() > 3)  // --cluster call ADDRESS COMMAND...
       expect_effect_on_all_nodes(protocol::Args(args.begin() + 3, args.end()));
-    // The timeline reports nodes that meet by accident, so it must know which the tool may join.
-    context.timeline.record_tool_start(step.name, subcommand, named_nodes);
+    // The recorder reports nodes that meet by accident, so it must know which the tool may join.
+    context.recorder.record_tool_start(step.name, subcommand, named_nodes);
     args.emplace_back("--cluster-yes");
     step.count_operation(subcommand.ends_with("-node") ? "membership" : subcommand);
     context.trace({.kind = sim::EventKind::step, .actor = step.name, .args = args},
@@ -74,7 +74,7 @@ struct ToolRun {
     scenario::KeyWrite write = scenario::classify_write(command);
     if (write.kind == scenario::KeyWrite::plain) write.kind = scenario::KeyWrite::other;
     write.command += " by --cluster call";
-    context.monitor.values().record_request(write);
+    context.monitor.history().values.record_request(write);
     step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
     if (const auto* peer = find_meet_peer(context.cluster, command))
       named_nodes.push_back(peer->name);
@@ -96,14 +96,14 @@ struct ToolRun {
         has_timed_out ? "the tool timed out"
                       : fmt::format("the tool exited with status {}: {}", code, last_line);
     step.trace("ends, " + outcome);
-    if (context.request.records)  // this run keeps its events and logs
-      context.outcome.logs[fmt::format("step.{}", step.number())] = output;
     record_membership(code, output);
     if (moves_slots) end_slot_moves(/*reports_success=*/code == 0, last_line);
     // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. That status still makes it
     // responsible for open slots, but the step has not done its work.
-    if (code == 0 && !contains_any(output, {"slot migration failed"})) return end({});
-    end({outcome, last_line});
+    const bool has_succeeded = code == 0 && !contains_any(output, {"slot migration failed"});
+    StepResult result = has_succeeded ? StepResult{} : StepResult{outcome, last_line};
+    if (context.request.records) result.log = output;
+    end(result);
   }
 
   void record_membership(int code, const std::string& output) const {
@@ -111,7 +111,7 @@ struct ToolRun {
     // The tool announces each MEET and FORGET. If it gives up before that, it has changed nothing.
     const bool may_have_sent_meet = !has_given_up || contains_any(output, {"CLUSTER MEET"});
     const bool may_have_sent_forget = !has_given_up || contains_any(output, {"FORGET"});
-    context.timeline.record_tool_end(step.name, subcommand, may_have_sent_meet);
+    context.recorder.record_tool_end(step.name, subcommand, may_have_sent_meet);
     if (subcommand == "del-node" && may_have_sent_forget)
       context.monitor.record_removal(removed_node);
     // The named nodes must now be in one cluster. For a `call`, that matters only after a MEET.
@@ -136,8 +136,8 @@ struct ToolRun {
     if (!reports_success) return is_fix || was_open ? Blame::undecided : Blame::excused;
     // Another tool or a SETSLOT may have opened the slot while this tool ran.
     if (step.script.overlapping_tools.contains(step.name)) return Blame::undecided;
-    const sim::Instant* last_setslot = find_or_null(context.open_slots.last_setslot, slot);
-    if (last_setslot && *last_setslot >= step.start) return Blame::undecided;
+    const std::optional<sim::Instant> last_setslot = context.find_last_setslot(slot);
+    if (last_setslot >= step.start) return Blame::undecided;
     // `fix` must close every slot, if it can reach the nodes.
     const bool had_fault = !context.active_faults().empty() || context.last_fault() >= step.start;
     if (is_fix) return had_fault ? Blame::undecided : Blame::this_tool;
@@ -150,11 +150,12 @@ struct ToolRun {
   void end_slot_moves(bool reports_success, const std::string& last_line) const {
     step.script.slot_moving_tools.erase(step.name);
     const std::string tool = fmt::format("{} (--cluster {})", step.name, subcommand);
-    OpenSlotBlame& record = context.open_slots;
     for (const auto& [node, slot] : list_open_slots(context.cluster)) {
       const Blame blame = assign_blame(slot, reports_success);
-      if (blame == Blame::this_tool) record.left_by_tools.push_back({node, slot, tool, last_line});
-      if (blame == Blame::excused) record.excused.push_back({.first = slot, .last = slot});
+      if (blame == Blame::this_tool)
+        step.script.left_open.push_back({node, slot, tool, last_line, context.cluster.now()});
+      if (blame == Blame::excused)
+        step.script.interrupted_slots.push_back({.first = slot, .last = slot});
     }
   }
 };

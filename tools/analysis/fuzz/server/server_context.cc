@@ -4,11 +4,11 @@
 
 namespace slotlab::fuzz::server {
 
-// Lets the timeline look for changes on the servers, and reacts to each new one.
-void ServerContext::update_timeline() {
-  timeline.update();
-  while (traced_changes_ < timeline.changes().size()) {
-    const Change change = timeline.changes()[traced_changes_++];
+// Lets the recorder look for changes on the servers, and reacts to each new one.
+void ServerContext::update_reasons() {
+  recorder.update();
+  while (traced_changes_ < recorder.changes().size()) {
+    const RecordedReason change = recorder.changes()[traced_changes_++];
     if (change.effect == Effect::restart) update_id(change.node);  // its ID may be new
     if (change.effect == Effect::take_slot || change.effect == Effect::promote) {
       record_keys_of_exiting_nodes();  // one of them may have gained keys
@@ -17,7 +17,7 @@ void ServerContext::update_timeline() {
     if (!text.empty()) trace({sim::EventKind::step, change.node}, summarize(text));
     // A node has accepted a peer from another cluster, although no command requested that.
     if (change.effect == Effect::meet && change.trigger != Trigger::command) {
-      add_violation(
+      record_violation(
           {{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
     }
   }
@@ -44,14 +44,14 @@ void ServerContext::record_exit(const std::string& node) {
   record_fault({.kind = sim::FaultKind::crash, .actor = node});
   last_fault_ = cluster.now();
   trace({sim::EventKind::step, node}, node + " exits");
-  timeline.record_exit(node);
-  on_fault();
+  recorder.record_exit(node);
+  on_fault_();
 }
 
 protocol::SlotRanges ServerContext::list_assigned_slots(
     const properties::ClusterSnapshot& members) const {
   protocol::SlotRanges never_owned = protocol::kEverySlot;
-  for (const Timeline::Node& node : timeline.nodes()) {
+  for (const ReasonRecorder::Node& node : recorder.nodes()) {
     if (never_owned.empty() || !cluster::is_member(node.name, members)) continue;
     never_owned = intersect_ranges(never_owned, node.never_owned);
   }
@@ -60,13 +60,13 @@ protocol::SlotRanges ServerContext::list_assigned_slots(
 
 void ServerContext::on_reply(const cluster::Exchange& exchange) {
   const auto& [node, args, reply] = exchange;
-  timeline.record_reply(node, args, reply && reply->is_error());
+  recorder.record_reply(node, args, reply && reply->is_error());
   if (is_call_of(args, "MIGRATE")) record_keys_of_exiting_nodes();  // its target may be exiting
 }
 
 void ServerContext::trace(sim::EventId id, const std::string& label) {
   RunContext::trace(std::move(id), label);
-  if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
+  if (!request.breakpoint || request.breakpoint->event != events().size()) return;
   // The user has asked to stop at this event, in order to attach a debugger to the servers.
   request.breakpoint->on_stop(printable(label), servers.list_debug_targets());
 }

@@ -1,8 +1,8 @@
-// The part of a run's state that needs server binaries: their timeline, signals and debuggers.
+// The part of a run's state that needs server binaries: their recorder, signals and debuggers.
 #pragma once
 
+#include "tools/analysis/fuzz/server/reason_recorder.h"
 #include "tools/analysis/fuzz/server/run_context.h"
-#include "tools/analysis/fuzz/server/timeline.h"
 
 namespace slotlab::fuzz::server {
 
@@ -12,34 +12,34 @@ class ServerContext final : public RunContext {
                 cluster::ProcessCluster& nodes, const RunRequest& run_request)
       : RunContext(run_scenario, model, nodes, run_request),
         servers(nodes),
-        timeline(nodes, run_scenario, monitor.history().keys()) {}
+        recorder(nodes, run_scenario, monitor.history().keys()) {}
 
   // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
   bool terminate(const std::string& node);
   void record_exit(const std::string& node);
 
-  void update_timeline() override;
+  void update_reasons() override;
   protocol::SlotRanges list_assigned_slots(
       const properties::ClusterSnapshot& members) const override;
   void trace(sim::EventId id, const std::string& label) override;
 
   cluster::ProcessCluster& servers;  // the same object as `cluster`
-  Timeline timeline;                 // has the changes of roles, owners and keys
+  ReasonRecorder recorder;           // has the changes of roles, owners and keys
 
  private:
   void on_request(const std::string& node, const protocol::Args& args) override {
-    timeline.record_request(node, args);
+    recorder.record_request(node, args);
   }
   void on_reply(const cluster::Exchange& exchange) override;
   void on_write(const std::string& node, const std::string& key,
                 const std::string& element) override {
-    timeline.record_write(node, key, element);
+    recorder.record_write(node, key, element);
   }
-  void on_injection(const sim::Fault& fault) override { timeline.record_fault(fault); }
+  void on_injection(const sim::Fault& fault) override { recorder.record_fault(fault); }
   void record_keys_of_exiting_nodes();
 
   std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited
-  std::size_t traced_changes_ = 0;       // how many of the timeline's changes are in the trace
+  std::size_t traced_changes_ = 0;       // how many of the recorder's changes are in the trace
 };
 
 }  // namespace slotlab::fuzz::server

@@ -3,7 +3,7 @@
 // accidental. A merge that was asked for is harmful too, if both clusters own the same slot.
 #pragma once
 
-#include "tools/analysis/fuzz/server/change.h"
+#include "tools/analysis/fuzz/server/observed_node.h"
 
 namespace slotlab::fuzz::server {
 

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "sim/base/text.h"
-#include "tools/analysis/fuzz/server/timeline.h"
+#include "tools/analysis/fuzz/server/reason_recorder.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -31,10 +31,11 @@ std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
 
 }  // namespace
 
-class Timeline::ViewComparer {
+class ReasonRecorder::ViewComparer {
  public:
-  ViewComparer(Timeline& timeline, Node& node, const SharedView& before, const Evidence& evidence)
-      : timeline_(timeline), node_(node), before_(before), evidence_(evidence) {}
+  ViewComparer(ReasonRecorder& recorder, Node& node, const SharedView& before,
+               const Evidence& evidence)
+      : recorder_(recorder), node_(node), before_(before), evidence_(evidence) {}
 
   void record() {
     add_losses();
@@ -58,26 +59,26 @@ class Timeline::ViewComparer {
   // The node's own entry in each view.
   const protocol::NodeLine& old() const { return before_->myself(); }
   const protocol::NodeLine& current() const { return node_.view->myself(); }
-  std::string name(const std::string& id) const { return timeline_.find_name(id); }
+  std::string name(const std::string& id) const { return recorder_.find_name(id); }
   Node* find_by_id(const std::string& id) {
-    return find_by(timeline_.nodes_, &Node::name, name(id));
+    return find_by(recorder_.nodes_, &Node::name, name(id));
   }
 
   void add(protocol::Reason reason) {
     if (evidence_.is_from_disk) reason.trigger = Trigger::disk;
-    timeline_.add(node_, std::move(reason));
+    recorder_.add(node_, std::move(reason));
   }
 
   // Returns the first of these subcommands of CLUSTER that awaits its reply, or "".
   std::string find_command(std::initializer_list<std::string> subcommands) const {
-    for (const protocol::Args& args : timeline_.get_server(node_).pending) {
+    for (const protocol::Args& args : recorder_.get_server(node_).pending) {
       if (args.size() > 1 && contains(subcommands, to_upper(args[1]))) return to_upper(args[1]);
     }
     return {};
   }
   bool is_setslot(protocol::Slot slot, std::string_view action) const {
     if (action == "NODE" && evidence_.assigned.contains(slot)) return true;
-    return std::ranges::any_of(timeline_.get_server(node_).pending, [&](const auto& args) {
+    return std::ranges::any_of(recorder_.get_server(node_).pending, [&](const auto& args) {
       return is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/2) &&
              protocol::parse_slot(args[2]) == slot && equals_ignore_case(args[3], action);
     });
@@ -86,13 +87,13 @@ class Timeline::ViewComparer {
   void observe_keys(Node* node, const SlotRanges& slots) {
     if (node == nullptr) return;
     const Trigger trigger = node == &node_ ? evidence_.removal.value_or(Trigger{}) : Trigger{};
-    timeline_.observe_keys(*node, slots, {.trigger = trigger});
+    recorder_.observe_keys(*node, slots, {.trigger = trigger});
   }
 
   void add_promotion() {
     if (!evidence_.failover && current().slots.empty()) {  // no failover, as after CLUSTER RESET
       add({.effect = Effect::detach, .peer = name(old().master_id)});
-      node_.shard = ++timeline_.shard_count_;
+      node_.shard = ++recorder_.shard_count_;
       return;
     }
     const Trigger trigger = evidence_.failover.value_or(Trigger::unknown);
@@ -152,7 +153,7 @@ class Timeline::ViewComparer {
     for (const auto& [id, slots] : group_by_owner(lost, *node_.view)) {
       Node* const owner = find_by_id(id);
       // During `fix`, update() may have skipped the new owner, whose gain must come first.
-      if (owner != nullptr && timeline_.running_fixes_ > 0) timeline_.update(*owner);
+      if (owner != nullptr && recorder_.running_fixes_ > 0) recorder_.update(*owner);
       protocol::Reason loss{
           .effect = Effect::give_up_slot,
           .peer = name(id),
@@ -202,13 +203,14 @@ class Timeline::ViewComparer {
     if (const Node* const master = find_by_id(current().master_id)) node_.shard = master->shard;
   }
 
-  Timeline& timeline_;
+  ReasonRecorder& recorder_;
   Node& node_;
   const SharedView& before_;
   const Evidence& evidence_;
 };
 
-void Timeline::record_differences(Node& node, const SharedView& before, const Evidence& evidence) {
+void ReasonRecorder::record_differences(Node& node, const SharedView& before,
+                                        const Evidence& evidence) {
   ViewComparer(*this, node, before, evidence).record();
 }
 

@@ -4,7 +4,7 @@
 //
 // Two clusters merge when a node of one learns of a node of the other. To tell an accident from a
 // deliberate merge, `merges_` records each request to meet: a CLUSTER MEET, or a run of a tool.
-#include "tools/analysis/fuzz/server/timeline.h"
+#include "tools/analysis/fuzz/server/reason_recorder.h"
 
 #include <utility>
 
@@ -45,7 +45,7 @@ std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const s
 
 }  // namespace
 
-std::string describe_change(const Change& change) {
+std::string describe_change(const RecordedReason& change) {
   using enum Effect;
   if (!change.message.empty() && change.effect != skip_election)
     return change.node + " logs: " + change.message;
@@ -56,8 +56,8 @@ std::string describe_change(const Change& change) {
   return change.node + " " + describe_reason(change);
 }
 
-Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
-                   const std::vector<std::string>& keys)
+ReasonRecorder::ReasonRecorder(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
+                               const std::vector<std::string>& keys)
     : cluster_(cluster),
       keys_(keys),
       // A handshake gets the node timeout, but at least 1 s. SOURCE: Redis 8.8.0, clusterCron.
@@ -80,11 +80,11 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
   }
 }
 
-Timeline::Server& Timeline::get_server(const Node& node) {
+ReasonRecorder::Server& ReasonRecorder::get_server(const Node& node) {
   return servers_[static_cast<std::size_t>(&node - nodes_.data())];
 }
 
-std::vector<const Timeline::Node*> Timeline::list_running() const {
+std::vector<const ReasonRecorder::Node*> ReasonRecorder::list_running() const {
   std::vector<const Node*> running;
   for (const Node& node : nodes_) {
     if (node.view && cluster_.status(node.name) == sim::Status::up) running.push_back(&node);
@@ -92,13 +92,13 @@ std::vector<const Timeline::Node*> Timeline::list_running() const {
   return running;
 }
 
-const AcknowledgedWrite* Timeline::find_write(const properties::Violation& violation) const {
+const AcknowledgedWrite* ReasonRecorder::find_write(const properties::Violation& violation) const {
   // A client may add a unique element to a key with each write, which identifies a lost write.
   const bool has_element = violation.kind == properties::Violation::Kind::lost_element;
   return find_or_null(writes_, std::pair(violation.key, has_element ? violation.values[0] : ""));
 }
 
-cause::History Timeline::make_history(const properties::Violation& violation) const {
+cause::History ReasonRecorder::make_history(const properties::Violation& violation) const {
   const protocol::Slot slot =
       violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
   const auto name_owner = [&](const SharedView& view) {
@@ -120,7 +120,7 @@ cause::History Timeline::make_history(const properties::Violation& violation) co
   }
   const std::size_t first_change = history.size();
   // Each change gets an even number, so that a write fits between two.
-  for (const Change& change : changes_) history.emplace_back(change).event *= 2;
+  for (const RecordedReason& change : changes_) history.emplace_back(change).event *= 2;
   const std::string& check = violation.detected_by();
   const AcknowledgedWrite* const write = find_write(violation);
   if (write && check != properties::kNoKeyLoss && check != properties::kNoOrphanedKeys) {
@@ -146,7 +146,7 @@ cause::History Timeline::make_history(const properties::Violation& violation) co
   return history;
 }
 
-bool Timeline::has_lost(const std::string& key) const {
+bool ReasonRecorder::has_lost(const std::string& key) const {
   const protocol::Slot slot = protocol::key_slot(key);
   const auto serves_key = [&](const Node* node) {
     const protocol::NodeLine& self = node->view->myself();
@@ -155,7 +155,7 @@ bool Timeline::has_lost(const std::string& key) const {
     const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node->name, {key});
     return !stored || stored->contains(key);
   };
-  const auto is_deletion = [&](const Change& change) {
+  const auto is_deletion = [&](const RecordedReason& change) {
     return change.effect == Effect::remove_key && change.trigger == Trigger::command &&
            contains(change.keys, key);
   };
@@ -163,9 +163,9 @@ bool Timeline::has_lost(const std::string& key) const {
          std::ranges::none_of(changes_, is_deletion);
 }
 
-std::optional<RecordedDamage> Timeline::find_damage() {
+std::optional<RecordedDamage> ReasonRecorder::find_damage() {
   std::map<std::string, std::string> successors;  // by the master that they have replaced
-  for (const Change& change : changes_) {
+  for (const RecordedReason& change : changes_) {
     if (change.effect == Effect::promote) successors[change.peer] = change.node;
     if (change.effect == Effect::promote || change.effect == Effect::follow)
       successors.erase(change.node);
@@ -192,12 +192,12 @@ std::optional<RecordedDamage> Timeline::find_damage() {
   return RecordedDamage{loss, make_history(loss)};
 }
 
-void Timeline::add(const Node& node, protocol::Reason reason) {
+void ReasonRecorder::add(const Node& node, protocol::Reason reason) {
   reason.node = node.name;
-  changes_.push_back({{std::move(reason), event_}, now(), node.shard});
+  changes_.push_back({std::move(reason), event_, now(), node.shard});
 }
 
-SharedView Timeline::set_view(Node& node, SharedView view) {
+SharedView ReasonRecorder::set_view(Node& node, SharedView view) {
   names_by_id_[view->myself().id] = node.name;
   for (const protocol::NodeLine& line : view->nodes) {
     if (node.never_owned.empty() || line.slots.empty()) continue;
@@ -207,8 +207,8 @@ SharedView Timeline::set_view(Node& node, SharedView view) {
   return std::exchange(node.view, std::move(view));
 }
 
-void Timeline::observe_keys(Node& node, const protocol::SlotRanges& slots,
-                            protocol::Reason removal) {
+void ReasonRecorder::observe_keys(Node& node, const protocol::SlotRanges& slots,
+                                  protocol::Reason removal) {
   const auto is_in_slots = [&](const auto& key) {
     return protocol::contains_slot(slots, protocol::key_slot(key));
   };
@@ -228,8 +228,8 @@ void Timeline::observe_keys(Node& node, const protocol::SlotRanges& slots,
   if (!removal.keys.empty()) add(node, removal);
 }
 
-bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
-                       sim::Instant since) const {
+bool ReasonRecorder::has_met(const std::string& node, const protocol::Args& meet,
+                             sim::Instant since) const {
   const std::string address = meet[2] + ":" + meet[3];
   const SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
   if (view && contains(view->nodes, address, &protocol::NodeLine::address)) return true;
@@ -237,7 +237,7 @@ bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
   return find_or_default(known_until_, std::pair(node, address)) > since;
 }
 
-void Timeline::update() {
+void ReasonRecorder::update() {
   // `redis-cli --cluster fix` assigns uncovered slots one by one in random order, which makes
   // nodes.conf long and changes it each time. Such a file is therefore parsed only at intervals.
   constexpr std::size_t kLongConfigBytes = 4096;
@@ -249,7 +249,7 @@ void Timeline::update() {
   }
 }
 
-void Timeline::update(Node& node) {
+void ReasonRecorder::update(Node& node) {
   Server& server = get_server(node);
   const std::uint64_t activations = cluster_.simulation().activation_count(server.host);
   if (activations == server.activations) return;  // the process has not run since the last update
@@ -264,7 +264,7 @@ void Timeline::update(Node& node) {
   record_view_changes(node);
 }
 
-void Timeline::record_fault(const sim::Fault& fault) {
+void ReasonRecorder::record_fault(const sim::Fault& fault) {
   if (fault.recovery || find_node(fault.actor) == nullptr) return;
   Node& node = get_node(fault.actor);
   ++event_;
@@ -279,19 +279,19 @@ void Timeline::record_fault(const sim::Fault& fault) {
   get_server(node).evidence.is_from_disk = false;
 }
 
-void Timeline::record_exit(const std::string& name) {
+void ReasonRecorder::record_exit(const std::string& name) {
   ++event_;
   add(get_node(name), {Effect::crash, Trigger::command});
 }
 
-void Timeline::record_edit(const std::string& name) {
+void ReasonRecorder::record_edit(const std::string& name) {
   ++event_;
   add(get_node(name), {Effect::edit_config});
   record_view_changes(get_node(name), /*is_edit=*/true);
 }
 
-void Timeline::record_write(const std::string& name, const std::string& key,
-                            const std::string& element) {
+void ReasonRecorder::record_write(const std::string& name, const std::string& key,
+                                  const std::string& element) {
   if (Node& node = get_node(name); node.keys.insert(key).second) {
     ++event_;
     const protocol::Slot slot = protocol::key_slot(key);
@@ -300,7 +300,7 @@ void Timeline::record_write(const std::string& name, const std::string& key,
   writes_[{key, element}] = {name, now(), changes_.size()};
 }
 
-void Timeline::record_other_databases(const std::string& key) {
+void ReasonRecorder::record_other_databases(const std::string& key) {
   ++event_;
   for (const Node& node : nodes_) {
     if (!node.view || !node.view->myself().master) continue;
@@ -317,7 +317,7 @@ void Timeline::record_other_databases(const std::string& key) {
   }
 }
 
-void Timeline::record_request(const std::string& name, const protocol::Args& args) {
+void ReasonRecorder::record_request(const std::string& name, const protocol::Args& args) {
   Node& node = get_node(name);
   ++event_;
   if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);  // These are not its effect.
@@ -326,7 +326,8 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
     merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
 }
 
-void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
+void ReasonRecorder::record_reply(const std::string& name, const protocol::Args& args,
+                                  bool is_error) {
   Node& node = get_node(name);
   ++event_;
   if (is_call_of(args, "MIGRATE", /*min_operands=*/3)) record_moved_keys(node, args);
@@ -340,14 +341,14 @@ void Timeline::record_reply(const std::string& name, const protocol::Args& args,
     merges_.end_request(name + " " + join_with_spaces(args), is_error, now());
 }
 
-void Timeline::record_tool_start(const std::string& tool, const std::string& subcommand,
-                                 const std::vector<std::string>& nodes) {
+void ReasonRecorder::record_tool_start(const std::string& tool, const std::string& subcommand,
+                                       const std::vector<std::string>& nodes) {
   if (subcommand == "fix") ++running_fixes_;
   merges_.begin_request(tool, nodes);
 }
 
-void Timeline::record_tool_end(const std::string& tool, const std::string& subcommand,
-                               bool has_sent_meet) {
+void ReasonRecorder::record_tool_end(const std::string& tool, const std::string& subcommand,
+                                     bool has_sent_meet) {
   merges_.end_request(tool, /*is_refused=*/!has_sent_meet, now());
   if (subcommand != "fix") return;
   for (Node& node : nodes_) update(node);  // during `fix`, update() may have skipped some
@@ -355,7 +356,7 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
 }
 
 // SOURCE, for both functions: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
-void Timeline::read_evidence(std::string_view line, Evidence& evidence) {
+void ReasonRecorder::read_evidence(std::string_view line, Evidence& evidence) {
   struct LoggedTrigger {
     const char* text;
     std::optional<Trigger> Evidence::* change;
@@ -384,7 +385,7 @@ void Timeline::read_evidence(std::string_view line, Evidence& evidence) {
   }
 }
 
-void Timeline::read_log_line(Node& node, std::string_view line) {
+void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
   const auto add_line = [&](Effect effect, Trigger trigger = {}) {
@@ -441,7 +442,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   }
 }
 
-void Timeline::record_restart(Node& node) {
+void ReasonRecorder::record_restart(Node& node) {
   Server& server = get_server(node);
   server.failover.record_restart();
   // At a new address, the node may be mistaken for a member of another cluster and join it. That is
@@ -453,7 +454,7 @@ void Timeline::record_restart(Node& node) {
                {.trigger = std::exchange(server.evidence.removal, {}).value_or(Trigger::disk)});
 }
 
-SharedView Timeline::read_view(Node& node) {
+SharedView ReasonRecorder::read_view(Node& node) {
   Server& server = get_server(node);
   std::optional<std::string> config = cluster_.simulation().read_file(server.host, "nodes.conf");
   if (!config || *config == server.config) return nullptr;
@@ -466,7 +467,7 @@ SharedView Timeline::read_view(Node& node) {
   }
 }
 
-void Timeline::record_view_changes(Node& node, bool is_edit) {
+void ReasonRecorder::record_view_changes(Node& node, bool is_edit) {
   const SharedView view = read_view(node);
   if (!view) return;
   const SharedView before = set_view(node, view);
@@ -491,7 +492,7 @@ void Timeline::record_view_changes(Node& node, bool is_edit) {
 }
 
 // Tests each peer that is new in the node's view for a merge of two clusters.
-void Timeline::record_merges(const Node& node, const SharedView& before, bool is_edit) {
+void ReasonRecorder::record_merges(const Node& node, const SharedView& before, bool is_edit) {
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
@@ -501,7 +502,7 @@ void Timeline::record_merges(const Node& node, const SharedView& before, bool is
 }
 
 // Keys that a MIGRATE has moved are not lost when the source gives up the slot.
-void Timeline::record_moved_keys(Node& source, const protocol::Args& migrate) {
+void ReasonRecorder::record_moved_keys(Node& source, const protocol::Args& migrate) {
   Node* const target =
       find_by(nodes_, &Node::name, cluster_.find_name(migrate[1] + ":" + migrate[2]));
   for (const std::string& key : migrate) {  // any argument that names a key of the source

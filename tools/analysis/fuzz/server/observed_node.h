@@ -6,12 +6,11 @@
 #include <string>
 
 #include "models/properties/snapshot.h"
-#include "models/protocol/slot_ranges.h"
-#include "sim/time/instant.h"
 #include "tools/analysis/cause/history.h"
 
 namespace slotlab::fuzz::server {
 
+using cause::RecordedReason;
 using protocol::Effect;
 using protocol::Trigger;
 using SharedView = std::shared_ptr<const properties::LocalView>;  // a CLUSTER NODES table
@@ -29,17 +28,7 @@ struct ObservedNode {
   protocol::SlotRanges never_owned = protocol::kEverySlot;  // unassigned in all its views
 };
 
-// Its trigger is Trigger::unknown unless the server's log or a command in progress shows it.
-struct Change : cause::RecordedReason {
-  sim::Instant time = {};
-  unsigned shard = 0;  // of the node
-
-  bool takes_slot(protocol::Slot slot) const {
-    return effect == Effect::take_slot && protocol::contains_slot(slots, slot);
-  }
-};
-
 // For example "B takes slot 7 on SETSLOT NODE". Empty if a trace has another event that shows it.
-std::string describe_change(const Change& change);
+std::string describe_change(const RecordedReason& change);
 
 }  // namespace slotlab::fuzz::server

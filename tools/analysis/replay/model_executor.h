@@ -75,13 +75,13 @@ inline bool has_failed_master(const node::NodeState& state) {
   return master != nullptr && master->fail;
 }
 
-class ModelRun {
+class ModelExecutor {
  public:
   // Allows all runs of `system`. In addition, any MIGRATE may time out, which ends a deadlock.
   // REQUIRES: the first actors of `system` are nodes, and there is at least one.
-  explicit ModelRun(const sim::System& system);
-  ModelRun(const ModelRun&) = delete;
-  ModelRun& operator=(const ModelRun&) = delete;
+  explicit ModelExecutor(const sim::System& system);
+  ModelExecutor(const ModelExecutor&) = delete;
+  ModelExecutor& operator=(const ModelExecutor&) = delete;
 
   // Executes an event and returns its activations in order. REQUIRES: `action` is enabled.
   std::vector<Activation> take(sim::Action action);

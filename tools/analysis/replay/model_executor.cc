@@ -1,13 +1,13 @@
-#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/model_executor.h"
 
 #include "sim/base/assert.h"
 
 namespace slotlab::replay {
 
 // Behaves like the node that it contains, and appends an Activation for each handler.
-class ModelRun::RecordingNode final : public sim::Process {
+class ModelExecutor::RecordingNode final : public sim::Process {
  public:
-  RecordingNode(ModelRun& run, ActorId id, const node::Node& initial)
+  RecordingNode(ModelExecutor& run, ActorId id, const node::Node& initial)
       : run_(run), id_(id), node_(initial) {}
   const node::Node& contained() const { return node_; }
 
@@ -73,12 +73,12 @@ class ModelRun::RecordingNode final : public sim::Process {
     run_.activations_.push_back(std::move(activation));
   }
 
-  ModelRun& run_;
+  ModelExecutor& run_;
   ActorId id_;
   node::Node node_;
 };
 
-ModelRun::ModelRun(const sim::System& system) {
+ModelExecutor::ModelExecutor(const sim::System& system) {
   // Copy the system, and add a step budget that allows the nodes 255 MIGRATE timeouts in total.
   sim::SystemSpec spec = system.spec();
   const auto budget = static_cast<std::uint8_t>(spec.step_budgets.size());  // its index
@@ -106,7 +106,7 @@ ModelRun::ModelRun(const sim::System& system) {
                                         std::move(processes));
 }
 
-std::vector<Activation> ModelRun::take(sim::Action action) {
+std::vector<Activation> ModelExecutor::take(sim::Action action) {
   world_->take(action, sim::TraceLevel::none);
   return std::exchange(activations_, {});
 }

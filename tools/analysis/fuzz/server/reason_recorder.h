@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/analysis/fuzz/server/change.h"
 #include "tools/analysis/fuzz/server/failover_tracker.h"
-#include "tools/analysis/fuzz/server/timeline_merges.h"
+#include "tools/analysis/fuzz/server/merge_detector.h"
+#include "tools/analysis/fuzz/server/observed_node.h"
 #include "tools/cluster/monitor/monitor.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -32,13 +32,13 @@ struct RecordedDamage {
   cause::History history;  // ends where the damage shows
 };
 
-class Timeline {
+class ReasonRecorder {
  public:
   using Node = ObservedNode;
 
-  // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
-  Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
-           const std::vector<std::string>& keys);
+  // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the recorder.
+  ReasonRecorder(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
+                 const std::vector<std::string>& keys);
 
   // Call after every event of the simulation. Cheap if nothing has changed. While
   // `redis-cli --cluster fix` runs, it reads a node with a long nodes.conf only every 50 ms.
@@ -63,7 +63,7 @@ class Timeline {
   // Whether `node` has known a peer at the address in `CLUSTER MEET host port` after `since`.
   bool has_met(const std::string& node, const protocol::Args& meet, sim::Instant since = {}) const;
 
-  const std::vector<Change>& changes() const { return changes_; }  // oldest first
+  const cause::History& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
   std::vector<const Node*> list_running() const;  // the running nodes whose view is known
   // These return null or "" if nothing is found. `id` may be a former ID of a node.
@@ -100,7 +100,7 @@ class Timeline {
     FailoverTracker failover = {};
     std::vector<protocol::Args> pending = {};  // the commands that await a reply
   };
-  class ViewComparer;  // timeline_views.cc
+  class ViewComparer;  // view_comparer.cc
 
   sim::Instant now() const { return cluster_.now(); }
   Node& get_node(std::string_view name) { return *find_by(nodes_, &Node::name, name); }
@@ -126,7 +126,7 @@ class Timeline {
   const std::vector<std::string>& keys_;
   std::vector<Node> nodes_;
   std::map<std::string, std::string> names_by_id_;
-  std::vector<Change> changes_;
+  cause::History changes_;
   std::size_t event_ = 0;  // counts the observations; see RecordedReason::event
   std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;  // by key and element
   unsigned shard_count_ = 0;

@@ -47,6 +47,7 @@ struct Record {
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   std::vector<replay::Intervention> interventions = {};  // commands that a replay has added
   std::optional<RunEnd> end = {};                        // unset if the run is complete
+  std::optional<RunEnd> first_error = {};  // of a timed run: an error reply, or a wait in vain
   std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 
   // Records that the side cannot execute the latest event.
@@ -85,14 +86,14 @@ struct RunOptions {
   std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
 };
 
-class TestRun;
-using TestRunPtr = std::shared_ptr<const TestRun>;
+class TestCase;
+using TestCasePtr = std::shared_ptr<const TestCase>;
 
-class TestRun {
+class TestCase {
  public:
-  TestRun(std::string run_name, std::string run_dialect)
+  TestCase(std::string run_name, std::string run_dialect)
       : name(std::move(run_name)), dialect(std::move(run_dialect)) {}
-  virtual ~TestRun() = default;
+  virtual ~TestCase() = default;
 
   virtual bool is_timed() const = 0;  // true for a TimedRun, and false for a ReplayedRun
   virtual const scenario::Scenario& scenario() const = 0;
@@ -103,8 +104,8 @@ class TestRun {
                                const RunOptions& options) const = 0;
   // Returns a shorter run that satisfies `accept`, or null if none is found. The events after
   // number `event` do not matter.
-  virtual TestRunPtr shrink(std::size_t event,
-                            const std::function<bool(const TestRun&)>& accept) const = 0;
+  virtual TestCasePtr shrink(std::size_t event,
+                             const std::function<bool(const TestCase&)>& accept) const = 0;
 
   std::string group() const { return name.substr(0, name.find('/')); }
 

@@ -1,4 +1,4 @@
-#include "tools/analysis/fuzz/server/timeline_merges.h"
+#include "tools/analysis/fuzz/server/merge_detector.h"
 
 #include "sim/base/ranges.h"
 

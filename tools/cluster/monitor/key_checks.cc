@@ -1,0 +1,149 @@
+// Checks the values, copies and TTLs of keys against what the history says was written.
+#include <algorithm>
+
+#include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
+#include "tools/cluster/monitor/checks.h"
+
+namespace slotlab::cluster {
+namespace {
+
+// Whether the state of this slot explains why its keys cannot be read: it has no running owner, the
+// cluster is down, or it is open and a repair may still follow.
+bool is_slot_unserved(const Evidence& evidence, protocol::Slot slot) {
+  bool has_running_owner = false;
+  for (const NodeSnapshot& node : evidence.members.nodes) {
+    if (node.status != sim::Status::up || !node.view) continue;
+    if (!node.view->state_ok) return true;
+    if (node.view->claims(slot)) has_running_owner = true;
+  }
+  const auto open =
+      properties::evaluate_property(properties::kNoOpenSlots, evidence.members, {{slot, slot}});
+  return !has_running_owner || (evidence.history.is_tool_test() && is_violated(open));
+}
+
+// No client can read `key`, which `check` needs. That is a violation, unless the state of the slot
+// explains it. The caller then knows whether that state has been reported.
+Judgement judge_failed_read(const Evidence& evidence, const char* check, const std::string& key) {
+  if (evidence.history.values.has_denied_access())
+    return {.unchecked = {Unchecked{check, "a node denies access to a key"}}};
+  if (is_slot_unserved(evidence, protocol::key_slot(key)))
+    return {.unchecked = {Unchecked{check, "no node serves a key", key}}};
+  Violation violation{.property = check, .kind = Violation::Kind::unreadable_key, .key = key};
+  violation.set_rating(evidence.history.rate_loss(key, kKeyExists, evidence.lost_nodes));
+  return {.violations = {violation}};
+}
+
+}  // namespace
+
+std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
+  bool is_known = true;
+  for (const properties::NodeSnapshot& node : members.nodes) {
+    // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
+    if (node.status == sim::Status::permanently_down || node.in_sync.value_or(false)) continue;
+    const auto* const keys = find_or_null(node.keys, protocol::key_slot(key));
+    if (keys && std::ranges::binary_search(*keys, key)) return true;
+    if (!keys || !node.error.empty()) is_known = false;
+  }
+  return is_known ? std::optional(false) : std::nullopt;
+}
+
+std::optional<Violation> check_read(const History& history, const std::string& key,
+                                    const protocol::Reply& reply,
+                                    const std::set<std::string>& lost_nodes) {
+  if (history.values.accepts(key, reply)) return std::nullopt;
+  const bool is_nil = reply.type == protocol::Reply::Type::nil;
+  const KeyContents valid = history.values.registers.at(key).possible_values();
+  std::string expected;
+  for (const KeyContent& value : valid) {
+    expected += (expected.empty() ? "" : " or ") + (value ? quote_input(*value) : "nil");
+  }
+  Violation violation{.property = properties::kNoLostWrites,
+                      .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
+                      .key = key,
+                      .values = {quote_input(reply.text), expected}};
+  if (valid.size() == 1) violation.expected_value = *valid.begin();
+  violation.set_rating(history.rate_wrong_read(key, valid, lost_nodes));
+  return violation;
+}
+
+std::optional<Violation> check_stored(const Evidence& evidence, const std::string& key) {
+  const History& history = evidence.history;
+  const bool must_exist = !history.values.registers.at(key).possible_values().contains(kKeyAbsent);
+  if (!must_exist || has_copy(key, evidence.members).value_or(true)) return std::nullopt;
+  Violation violation{
+      .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
+  violation.set_rating(history.rate_loss(key, kKeyExists, evidence.lost_nodes));
+  return violation;
+}
+
+std::optional<Violation> check_ttl(const History& history, const std::string& key,
+                                   const std::optional<protocol::Reply>& ttl) {
+  if (history.values.is_unchecked(key)) return std::nullopt;
+  if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;  // no TTL, or no key
+  return Violation{
+      .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
+}
+
+Judgement check_final_value(const Evidence& evidence, const std::string& key) {
+  Judgement result;
+  const Values& values = evidence.history.values;
+  if (values.wrong_reads.contains(key)) result.add(values.wrong_reads.at(key));
+  if (!values.registers.at(key).is_exact())  // It may have missed a wrong read.
+    result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
+  if (const std::optional<protocol::Reply>& reply = evidence.values.at(key)) {
+    result.add(check_read(evidence.history, key, *reply, evidence.lost_nodes));
+    return result;
+  }
+  // No node serves the key. It still counts as lost if it must exist and no node stores it. As in
+  // the model, a loss that a fault excuses is not reported while some node is not running, because
+  // that node may still have the key.
+  const std::optional<Violation> loss = check_stored(evidence, key);
+  const auto is_up = [](const NodeSnapshot& node) { return node.status == sim::Status::up; };
+  if (loss && (loss->excuse.empty() || std::ranges::all_of(evidence.members.nodes, is_up))) {
+    result.add(loss);
+  } else {
+    result.merge(judge_failed_read(evidence, properties::kNoLostWrites, key));
+  }
+  return result;
+}
+
+Judgement check_final_values(const Evidence& evidence) {
+  Judgement result;
+  for (const auto& [key, reply] : evidence.values) result.merge(check_final_value(evidence, key));
+  return result;
+}
+
+Judgement check_final_ttls(const Evidence& evidence) {
+  Judgement result;
+  for (const auto& [key, ttl] : evidence.ttls) {
+    result.add(check_ttl(evidence.history, key, ttl));
+    if (!ttl) result.merge(judge_failed_read(evidence, properties::kNoKeyLoss, key));
+  }
+  return result;
+}
+
+// Each write of a workload adds an element to a key. A crash or failover may excuse its loss.
+Judgement check_workload(const Evidence& evidence, const ValueCheck& workload) {
+  const History& history = evidence.history;
+  const Unchecked changed{properties::kWorkloadValues, "the script may have changed a key"};
+  Judgement result;
+  for (const std::string& key : workload.unreadable_keys) {
+    result.merge(history.values.is_unchecked(key)
+                     ? Judgement{.unchecked = {changed}}
+                     : judge_failed_read(evidence, properties::kWorkloadValues, key));
+  }
+  for (Violation anomaly : workload.anomalies) {
+    if (history.values.is_unchecked(anomaly.key)) {
+      result.unchecked.insert(changed);
+      continue;
+    }
+    if (anomaly.kind == Violation::Kind::lost_element)
+      anomaly.set_rating(history.rate_loss(anomaly.key, anomaly.values[0], evidence.lost_nodes));
+    result.add(anomaly);
+  }
+  return result;
+}
+
+}  // namespace slotlab::cluster

@@ -70,7 +70,7 @@ bool SyncProxy::must_advance_offset(ActorId master) {
 void SyncProxy::sync_partially(ActorId replica, ActorId master) {
   const std::string reply = start_sync(replica, master);
   if (reply.starts_with("+CONTINUE"))
-    return servers_.send(data_.find_replication(replica, master)->replica_end(), reply);
+    return servers_.send(require_link(replica, master).replica_end(), reply);
   load_snapshot(replica, master, reply);
   acknowledge_snapshot(replica, master);
 }
@@ -128,13 +128,20 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
   return link;
 }
 
+// A server can lack a link that the model has, because `compare` goes on after a difference.
+DataConnection& SyncProxy::require_link(ActorId replica, ActorId master) {
+  if (DataConnection* link = data_.find_replication(replica, master)) return *link;
+  throw Divergence{replica, other_field("connection", "connection to", model_.name(master)),
+                   "opened", "none"};
+}
+
 void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string& snapshot) {
-  DataConnection* link = data_.find_replication(replica, master);
-  servers_.send(link->replica_end(), snapshot);
+  DataConnection& link = require_link(replica, master);
+  servers_.send(link.replica_end(), snapshot);
   const auto has_loaded = [&] {
     // The keys survive a crash only once the replica has rewritten its AOF.
     const Reply info = servers_.execute(replica, {"INFO", "persistence"});
-    return servers_.peek_input(link->replica_end()).find("ACK") != std::string::npos &&
+    return servers_.peek_input(link.replica_end()).find("ACK") != std::string::npos &&
            protocol::find_info_field(info.text, "aof_rewrite_in_progress") == "0" &&
            protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
@@ -145,22 +152,22 @@ void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string
 
 void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
                                          const std::string& snapshot) {
-  DataConnection* link = data_.find_replication(replica, master);
-  servers_.send(link->replica_end(), snapshot);
+  DataConnection& link = require_link(replica, master);
+  servers_.send(link.replica_end(), snapshot);
   const auto has_failed = [&] {
-    servers_.peek_input(link->replica_end());
-    return !servers_.is_open(link->replica_end());
+    servers_.peek_input(link.replica_end());
+    return !servers_.is_open(link.replica_end());
   };
   const Field field = other_field("snapshot", "snapshot from", model_.name(master));
   if (!servers_.tick_until(replica, has_failed))
     throw Divergence{replica, field, "rejected", "loaded"};
-  servers_.close(link->master_end());
+  servers_.close(link.master_end());
 }
 
 void SyncProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
   servers_.tick(master);  // reaps the child process that wrote the snapshot
-  DataConnection* link = data_.find_replication(replica, master);
-  forward(link->replica_end(), link->master_end());
+  DataConnection& link = require_link(replica, master);
+  forward(link.replica_end(), link.master_end());
 }
 
 // In the model, the PINGs of its old master can put a replica ahead of the new one, which then

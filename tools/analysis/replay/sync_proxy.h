@@ -35,6 +35,7 @@ class SyncProxy {
  private:
   std::string start_sync(ActorId replica, ActorId master);             // returns the master's reply
   DataConnection* reconnect_replica(ActorId replica, ActorId master);  // stops before PSYNC
+  DataConnection& require_link(ActorId replica, ActorId master);       // ERRORS: Divergence
   void load_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void send_unreadable_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void acknowledge_snapshot(ActorId replica, ActorId master);

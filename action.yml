@@ -84,5 +84,9 @@ runs:
           fi
           gcovr -x "$RUNNER_TEMP/cov.xml"
           diff-cover "$RUNNER_TEMP/cov.xml" --compare-branch "$commit"
+          echo "With the lines that have a branch which no run has taken:"
+          sed -Ei 's/hits="[0-9]+"( branch="true" condition-coverage="[0-9]{1,2}%)/hits="0"\1/g' \
+            "$RUNNER_TEMP/cov.xml"
+          diff-cover "$RUNNER_TEMP/cov.xml" --compare-branch "$commit"
         fi
         exit $status

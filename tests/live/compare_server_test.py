@@ -193,6 +193,26 @@ def test_command_names_a_step_of_a_script_that_fails_on_both_sides(slotlab, writ
     assert "event 2" in text and "SETSLTO" in text and "own/good" not in text
 
 
+def test_command_does_not_pass_a_reply_that_it_cannot_compare(slotlab, tmp_path, write_file):
+    """The changed field is in one reply with the counters of random gossip."""
+    new = patch_server("redis-server", "cluster_size:", "cluster_sizx:", tmp_path)
+    path = write_file('runs: {info: "sleep 3000; A: CLUSTER INFO"}', "own.runs")
+    args = (new, "--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect(3, "CLUSTER INFO varies with the seed", "compare", *args)
+
+
+def test_command_refuses_a_scenario_that_always_stops_early(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3}
+operator:
+  steps:
+    - {step: 1, to: A, send: CLUSTER SETSLOT 7 IMPORTING B}
+    - {step: 2, to: B, send: CLUSTER BUMPEPOCH}
+""")
+    args = ("redis-server", "--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect_error("stops at step 1", "compare", *args)
+
+
 def test_command_adds_a_scenario(slotlab, tmp_path):
     """The scenario's operator sends MIGRATE, which sends this command to the target."""
     new = patch_server("redis-server", "\0RESTORE-ASKING\0", "\0RESTORE-ASKINX\0", tmp_path)

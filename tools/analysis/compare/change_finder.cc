@@ -163,6 +163,13 @@ void ChangeFinder::attribute_run(const TestCasePtr& run, const RunComparison& re
       effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
     } else {  // It occurs only with some seeds.
       is_unstable = true;
+      // The author has asked for this very reply, and a random part may hide a change in the rest.
+      const bool is_asked = run->group() == "own" && mismatch.field.kind == FieldKind::reply;
+      if (is_asked) {
+        result_.incomplete_runs[run->name] = {
+            describe_random_end(mismatch).place,
+            "the " + mismatch.field.name + " varies with the seed"};
+      }
       if (mismatch.ends_run()) result_.incomplete_runs[run->name] = describe_random_end(mismatch);
     }
   }

@@ -74,7 +74,7 @@ void observe_model_outputs(const replay::ModelExecutor& model, const Activation&
 
 }  // namespace
 
-// Returns the kind of event for a command, such as "cluster-setslot". Declared in test_run.h.
+// Returns the kind of event for a command, such as "cluster-setslot". Declared in test_case.h.
 std::string classify_command(const std::vector<std::string>& words) {
   const std::string name = to_lower(words.front());
   if (name == "cluster" && words.size() > 1) return name + "-" + to_lower(words[1]);

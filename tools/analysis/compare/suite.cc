@@ -3,9 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "models/operator/operator.h"
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
@@ -75,6 +77,18 @@ std::string find_recorded_dialect(const Transcript& transcript, const std::strin
   throw InputError(fmt::format("{}: no dialect matches server {}; add --against with one of: {}",
                                transcript.file, quote_input(server),
                                fmt::join(protocol::dialect_names(), ", ")));
+}
+
+// Returns where an error reply keeps an operator from its later steps in this walk, or "".
+std::string describe_early_stop(const Walk& walk) {
+  sim::World world(walk.target.system);
+  for (const sim::Action action : walk.actions) world.take(action, sim::TraceLevel::none);
+  for (const sim::ActorId id : walk.target.roles->operators) {
+    const auto& op = dynamic_cast<const oper::Operator&>(world.actor(id));
+    if (op.is_refused() && op.phase() + 1 < op.plan().size())
+      return fmt::format("step {}: {}", op.plan()[op.phase()].label.value, op.format_error());
+  }
+  return "";
 }
 
 }  // namespace
@@ -170,12 +184,19 @@ std::vector<TestCasePtr> make_own_runs(const SuiteOptions& options, const OwnRun
     if (options.selects(name))
       runs.push_back(std::make_shared<TimedRun>(name, options.dialect, each));
   }
-  for (std::size_t i = 0; own.scenario && i < kScenarioWalks; ++i) {
+  if (!own.scenario) return runs;
+  std::set<std::string> stops;
+  for (std::size_t i = 0; i < kScenarioWalks; ++i) {
     const std::uint64_t seed = options.seed + i;
     const std::string name = fmt::format("own/{}", seed);
-    if (!options.selects(name)) continue;
-    runs.push_back(std::make_shared<ReplayedRun>(
-        name, options.dialect, generate_walk(seed, options.dialect, *own.scenario)));
+    Walk walk = generate_walk(seed, options.dialect, *own.scenario);
+    stops.insert(describe_early_stop(walk));
+    if (options.selects(name))
+      runs.push_back(std::make_shared<ReplayedRun>(name, options.dialect, std::move(walk)));
+  }
+  if (!stops.contains("")) {
+    throw InputError("--run: no run of the scenario reaches its last step; one stops at " +
+                     *stops.begin());
   }
   return runs;
 }

@@ -215,8 +215,8 @@ std::string format_early_ends(const char* label,
 // Says how to see the changed lines that no run has executed, since SAME says nothing about those.
 std::string format_coverage_hint(const Comparison& result) {
   if (result.has_saved_coverage) {
-    return "Coverage:   to list unreached lines: gcovr -x cov.xml && diff-cover cov.xml "
-           "--compare-branch BASE\n";
+    return "Coverage:   list unreached lines: gcovr -x cov.xml && diff-cover cov.xml "
+           "--compare-branch OLD_COMMIT\n";
   }
   if (!result.has_two_binaries() || result.status != Status::passed) return "";
   return "Coverage:   to see which changed lines these runs execute, repeat with a 'make gcov' "

@@ -100,6 +100,18 @@ clients: {sessions: {reader: {program: ["GET {b}1"], reads-from: A1}}}
         assert "returns nil" in finding["outcome"] and "does not reply ASK" in finding["cause"]
 
 
+def test_cause_names_each_migration_of_the_slot(slotlab, write_file):
+    """The operator that stops is not that of the atomic migration."""
+    path = write_file("""title: t
+cluster: {masters: 3}
+operators:
+  first: {migrate: 7, from: A, to: B, may-abort: true}
+  second: {wait-for: first, steps: [{step: x, to: C, send: CLUSTER MIGRATION IMPORT 7 7}]}
+""")
+    setting = "In a migration from A to B and an atomic migration from A to C"
+    slotlab.expect(1, setting, "check", path, "--delays", 0)
+
+
 def look_up(ranges, slot):
     return next((node for first, last, node in ranges if first <= slot <= last), None)
 

@@ -117,24 +117,7 @@ class ChainSearch {
   }
 
   void explain_hang() {
-    for (const std::string& node : index_.nodes()) {
-      const Entry last = find_last_if(history_, [&](const RecordedReason& each) {
-        const bool ends = each.effect == remove_key && each.trigger == Trigger::migrate;
-        return each.node == node &&
-               (ends || contains(std::array{send_keys, fail_migrate, crash}, each.effect));
-      });
-      if (last == nullptr || last->effect != send_keys) continue;
-      const auto is_opposite = [&](const auto& link) {
-        return link.first->effect == send_keys && link.first->node == last->peer &&
-               link.first->peer == node;
-      };
-      add(last, Weight::essential);
-      if (const auto* const opposite = find_first_if(links_, is_opposite))
-        compare(std::max(last, opposite->first), lack_reply);
-      add(find_last_if(history_,
-                       [&](auto& e) { return e.effect == pause_writes && e.node == last->peer; }),
-          Weight::essential);
-    }
+    for (const std::string& node : index_.nodes()) add_if_blocked(node, Weight::essential);
     if (has_essential()) return;
     add(last_of_any({refuse}), Weight::essential);
     for (const std::string& node : index_.nodes()) {
@@ -317,6 +300,8 @@ class ChainSearch {
   void add_facts_of_epoch(Entry entry, Weight weight) {
     add(index_.find_beside(entry, {promote}), weight);
     if (entry->trigger != Trigger::command) add(index_.find_beside(entry, {take_slot}), weight);
+    if (entry->trigger == Trigger::not_importing)
+      add(index_.find_last(entry->node, {end_import}, entry->event), lower(weight));
     const Entry replacement = find_replacement(entry->node, entry->event);
     if (entry->trigger == Trigger::import && replacement &&
         index_.find_last(entry->node, {follow, detach}, entry->event) < replacement) {
@@ -587,6 +572,26 @@ class ChainSearch {
       add(index_.find_last(change->node, {resume_writes}, write_->event), Weight::essential);
   }
 
+  // Adds a MIGRATE of the node that never returns, and why its target does not reply.
+  void add_if_blocked(const std::string& node, Weight weight) {
+    const Entry last = find_last_if(history_, [&](const RecordedReason& each) {
+      const bool ends = each.effect == remove_key && each.trigger == Trigger::migrate;
+      return each.node == node &&
+             (ends || contains(std::array{send_keys, fail_migrate, crash}, each.effect));
+    });
+    if (last == nullptr || last->effect != send_keys) return;
+    const auto is_opposite = [&](const auto& link) {
+      return link.first->effect == send_keys && link.first->node == last->peer &&
+             link.first->peer == node;
+    };
+    add(last, weight);
+    if (const auto* const opposite = find_first_if(links_, is_opposite))
+      compare(std::max(last, opposite->first), lack_reply);
+    add(find_last_if(history_,
+                     [&](auto& e) { return e.effect == pause_writes && e.node == last->peer; }),
+        weight);
+  }
+
   // Adds the MIGRATE that has brought the key to a node.
   void add_arrival(const std::string& node, std::size_t event) {
     const Entry stored = index_.find_key(node, event);
@@ -662,6 +667,7 @@ class ChainSearch {
       if (write_->trigger == Trigger::command)
         add(index_.find_last(node, {resume_writes}, write_->event), Weight::essential);
       add(last_of_any({fail_migrate}), Weight::useful);
+      add_if_blocked(node, Weight::useful);
     }
     if (server.empty() || holds(server, end()) || has_role(server, follow)) return;
     const Entry gain = keep_if_change(index_.find_owner(server, end()));
@@ -689,6 +695,7 @@ class ChainSearch {
         !index_.is_migrating(read->node, end()) && !index_.find_key(read->node, end());
     if (read->trigger != Trigger::replica) {
       const Entry closing = index_.find_last(read->node, {end_migration}, end());
+      if (replies_nil && has_trigger(closing, {Trigger::command})) add(closing, Weight::useful);
       const Link* const promotion =
           find_or_null(links_, index_.find_last(read->node, {promote}, end()));
       const bool has_lost_state =

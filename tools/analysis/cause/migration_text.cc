@@ -82,25 +82,39 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   return std::nullopt;
 }
 
-// Returns the migration of history.slot() that a report names. An atomic command starts a whole
-// migration, so the last one counts. A SETSLOT may continue or undo one, so only the first counts.
-std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
-  if (!history.has_slots()) return std::nullopt;
+// Returns the migrations of history.slot(), in the order of time. An atomic command starts a whole
+// migration. A SETSLOT may continue or undo one, so it counts only for a new operator and node.
+std::vector<StartedMigration> list_migrations(const RunHistory& history) {
+  if (!history.has_slots()) return {};
   const protocol::SlotClass slot = history.slot();
-  std::optional<StartedMigration> found;
-  for (std::size_t node = 0; !found && node < history.node_count(); ++node) {
+  std::vector<StartedMigration> found;
+  for (std::size_t node = 0; found.empty() && node < history.node_count(); ++node) {
     const RunHistory::NodeState& state = history.state(0, node);
     if (!state.is_master() || !state.is_open(slot)) continue;
     const protocol::NodeId to = state.config.migrating_to[slot];
     const protocol::NodeId from = state.config.importing_from[slot];
-    found = to != protocol::kNoNode ? StartedMigration{history.name(node), history.name(to)}
-                                    : StartedMigration{history.name(from), history.name(node)};
+    found.push_back(to != protocol::kNoNode
+                        ? StartedMigration{history.name(node), history.name(to)}
+                        : StartedMigration{history.name(from), history.name(node)});
   }
   for (std::size_t position = 1; position <= history.size(); ++position) {
     const auto migration = parse_migration_command(history, position, slot);
-    if (migration && (migration->is_atomic || !found)) found = migration;
+    const auto continues = [&](const StartedMigration& each) {
+      return each.op == migration->op || each.source == migration->destination ||
+             each.destination == migration->destination;
+    };
+    if (migration && (migration->is_atomic || std::ranges::none_of(found, continues)))
+      found.push_back(*migration);
   }
   return found;
+}
+
+// Returns the last atomic migration, or else the first.
+std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
+  const std::vector<StartedMigration> all = list_migrations(history);
+  if (all.empty()) return std::nullopt;
+  const auto* const atomic = find_last_if(all, [](const auto& each) { return each.is_atomic; });
+  return atomic ? *atomic : all.front();
 }
 
 }  // namespace
@@ -114,10 +128,13 @@ bool starts_atomic_migration(const RunHistory& history, std::size_t position) {
 bool has_migration(const RunHistory& history) { return find_main_migration(history).has_value(); }
 
 std::string describe_setting(const RunHistory& history) {
-  const auto migration = find_main_migration(history);
-  if (!migration) return {};
-  return fmt::format("in {} migration from {} to {}, ", migration->is_atomic ? "an atomic" : "a",
-                     migration->source, migration->destination);
+  std::vector<std::string> phrases;
+  for (const StartedMigration& each : list_migrations(history)) {
+    append_if_absent(phrases,
+                     fmt::format("{} migration from {} to {}", each.is_atomic ? "an atomic" : "a",
+                                 each.source, each.destination));
+  }
+  return phrases.empty() ? "" : "in " + join(phrases, " and ") + ", ";
 }
 
 std::string describe_other_migration(const RunHistory& history, std::size_t first_op,
@@ -129,9 +146,9 @@ std::string describe_other_migration(const RunHistory& history, std::size_t firs
     for (protocol::SlotClass slot = 0; slot < history.roles().slots.count(); ++slot) {
       const auto other = parse_migration_command(history, position, slot);
       if (!other) continue;
-      std::string subject = properties::format_slot_class(history.roles(), slot);
-      if (slot == history.slot()) subject = "the slot also";
-      const char* const moves = other->is_atomic ? "moves atomically" : "moves";
+      if (slot == history.slot()) return "two operators work on the slot at once";
+      const std::string subject = properties::format_slot_class(history.roles(), slot);
+      const char* const moves = other->is_atomic ? "starts to move atomically" : "starts to move";
       return fmt::format("{} {} from {} to {} at the same time", subject, moves,
                          mention(other->source), mention(other->destination));
     }
@@ -142,9 +159,9 @@ std::string describe_other_migration(const RunHistory& history, std::size_t firs
 // Adds a role to the first mention of each node: "B's replica B1", or "the third master C".
 std::string introduce_nodes(const RunHistory& history, const std::string& text) {
   std::set<std::string> known;  // need no introduction: source, destination and their masters
-  const auto migration = find_main_migration(history);
-  if (migration) {
-    for (const std::string& name : {migration->source, migration->destination}) {
+  const std::vector<StartedMigration> migrations = list_migrations(history);
+  for (const StartedMigration& migration : migrations) {
+    for (const std::string& name : {migration.source, migration.destination}) {
       known.insert(name);
       const auto node = history.find_node(name);
       if (node) known.insert(history.name(history.state(0, *node).self().master));
@@ -156,8 +173,8 @@ std::string introduce_nodes(const RunHistory& history, const std::string& text) 
     if (!node || known.contains(name)) return std::string();
     const node::NodeRecord& self = history.state(0, *node).self();
     if (self.master != protocol::kNoNode) return history.name(self.master) + "'s replica";
-    // A replica that knows no master has no role to name, and "third" presumes a migration.
-    if (self.replica || !migration) return std::string();
+    // A replica that knows no master has no role to name, and "third" presumes one migration.
+    if (self.replica || migrations.size() != 1) return std::string();
     const std::string role = has_named_third_master ? "master" : "third master";
     has_named_third_master = true;
     return (starts_sentence ? "The " : "the ") + role;

@@ -137,9 +137,11 @@ def test_condition_that_skips_the_move_in_every_run(answer):
     assert "moved the slot in step 5" in answer(text.replace(":ok", ":OK"), 3)
 
 
-def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file):
+@pytest.mark.parametrize("options", [(), ("--quiet",)])
+def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file, options):
     path = write_file(script("to: B, send: HSET c x 1", "to: A, send: INCR f"))
-    lines = slotlab.output("check", path, "--server", live_options.server, "--runs", 1).splitlines()
+    args = ("check", path, "--server", live_options.server, "--runs", 1, *options)
+    lines = slotlab.output(*args).splitlines()
     assert lines[0].startswith(NONE)
     assert lines[1] == "Unchecked keys: 'c' after HSET, 'f' after INCR"
 

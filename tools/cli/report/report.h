@@ -70,6 +70,7 @@ std::string format_sample_banner(Status status, const std::string& damage,
 // Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
 // Returns the line that names them below the verdict, or "" if there are none.
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases);
+std::string format_unchecked_keys(const std::set<std::string>& phrases);  // only that line
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 

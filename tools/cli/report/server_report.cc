@@ -258,6 +258,7 @@ CaseReport make_server_report(const ServerAnswer& answer) {
     const bool has_passed = report.status == ExitStatus::success;
     report.result->text = format_sample_banner(
         result.status(), "", {make_sentence(has_passed ? report.statistics : report.summary)});
+    if (result.runs) report.result->text += format_unchecked_keys(result.runs->unchecked_keys);
   }
   return report;
 }

@@ -43,7 +43,9 @@ bool is_suppressed(const NetworkSpec& network, const std::string& from, const st
   });
 }
 
-std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bool migrations) {
+std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
+                                      const std::optional<LiveOptions>& live, bool migrations) {
+  const bool is_live = live.has_value(), retransmits = live && live->retransmits;
   std::vector<sim::LinkSpec> links;
   const NetworkSpec& network = scenario.network;
   const auto id = [](std::size_t i) { return sim::ActorId{static_cast<std::uint8_t>(i)}; };
@@ -70,14 +72,15 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
             is_suppressed(network, scenario.nodes[from].name.value, scenario.nodes[to].name.value);
         const std::uint16_t heartbeat_limit =
             suppressed ? std::uint16_t{0} : network.max_heartbeats_in_flight;
-        links.push_back({.from = id(from),
-                         .to = id(to),
-                         .stream = stream,
-                         .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
-                         .capacity = is_data ? data_capacity : network.link_capacity(),
-                         .coalesce = !is_data && !is_live,
-                         .survives_partition = is_data || stream == protocol::kReplication,
-                         .survives_sender_crash = is_migration});
+        links.push_back(
+            {.from = id(from),
+             .to = id(to),
+             .stream = stream,
+             .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
+             .capacity = is_data ? data_capacity : network.link_capacity(),
+             .coalesce = !is_data && !is_live,
+             .survives_partition = retransmits || is_data || stream == protocol::kReplication,
+             .survives_sender_crash = is_migration});
       }
     }
   }
@@ -406,7 +409,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
     spec.names.push_back(live->extra_actors[i].first);
     spec.actors.push_back(live->extra_actors[i].second);
   }
-  spec.links = make_links(scenario, layout.is_live,
+  spec.links = make_links(scenario, options.live,
                           compiled.node_settings->migrations != node::AtomicMigration::none);
   spec.faults = make_faults(layout, *compiled.roles);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));

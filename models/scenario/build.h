@@ -30,6 +30,7 @@ struct LiveOptions {
   // Additional named actors, numbered after all others.
   std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> extra_actors = {};
   std::shared_ptr<const node::ServedSettings> served = {};
+  bool retransmits = false;  // Packets of the cluster bus arrive when a partition heals.
 };
 
 struct BuildOptions {

@@ -21,8 +21,9 @@ void LinkClocks::sync(LinkId id, Instant now) {
     schedule_.cancel(clock.due);
   }
   while (clock.arrivals.size() < waiting) {
+    const Instant sent = saturating_add(now, world_.link(id)[clock.arrivals.size()]->send_delay());
     clock.arrivals.push_back(
-        saturating_add(now, random_duration(random_, options_.latency_min, options_.latency_max)));
+        saturating_add(sent, random_duration(random_, options_.latency_min, options_.latency_max)));
   }
   if (clock.arrivals.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;

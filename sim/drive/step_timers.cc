@@ -80,7 +80,7 @@ void StepTimers::arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_s
   for (const StepCode code : timers.taken) {
     const EnabledStep* enabled = find_by(enabled_steps, &EnabledStep::code, code);
     if (enabled == nullptr || find(id, code) != nullptr) continue;
-    if (!world_.system().permits_step(world_.environment(), id, *enabled)) continue;
+    if (!world_.permits_step(id, *enabled)) continue;
     arm(*timers.armed.insert(find_position(id, code), {.enabled = *enabled}), id, Duration{}, now);
   }
 }
@@ -90,7 +90,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
   old_.swap(armed);
   armed.clear();
   for (const EnabledStep& enabled : enabled_steps) {
-    if (world_.system().permits_step(world_.environment(), id, enabled)) armed.push_back({enabled});
+    if (world_.permits_step(id, enabled)) armed.push_back({enabled});
   }
   if (!std::ranges::is_sorted(armed, {}, by_code)) std::ranges::sort(armed, {}, by_code);
   // Merge the two lists, which are sorted by code. Unchanged steps keep their timers.

@@ -170,9 +170,9 @@ class TimedDriver::Impl {
       if (action.kind() == ActionKind::deliver) links_.sync(action.a(), now_);
       for (const LinkId id : event.sent_on) links_.sync(id, now_);
       for (const ActorId id : touched_) steps_.refresh(id, now_);
-      wake_unblocked();
       faults_.refresh_windows(touched_, now_);
     }
+    refresh_blocked();
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
     if (options_.quiescence_period && (detect_changes() || fault || consumed_budget)) {
       steps_.begin_round();
@@ -188,12 +188,14 @@ class TimedDriver::Impl {
     faults_.refresh_all(now_);
   }
 
-  // Schedules the queued messages of actors that are no longer blocked.
-  void wake_unblocked() {
+  // While an actor is blocked, messages to it wait, and the timers of its peers find it silent.
+  void refresh_blocked() {
     for (const ActorId id : touched_) {
       const bool blocked = world_.process(id).is_blocked();
-      if (blocked_[index(id)] && !blocked) links_.sync_all(now_);
+      if (blocked_[index(id)] == blocked) continue;
       blocked_[index(id)] = blocked;
+      if (!blocked) links_.sync_all(now_);
+      steps_.refresh_all(now_);
     }
   }
 

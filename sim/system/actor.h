@@ -38,6 +38,8 @@ class Message {
   virtual bool uses_capacity() const { return true; }
   // Returns true if the message is a reply that timelines omit, such as an acknowledgement.
   virtual bool is_routine_reply() const { return false; }
+  // Returns the time until the message leaves its sender. Only the timed driver uses it.
+  virtual Duration send_delay() const { return {}; }
 };
 // Returns the message's encoding prefixed with its type name, which distinguishes messages of
 // different types with equal encodings.
@@ -50,12 +52,15 @@ using StepCode = std::uint32_t;
 // The condition on the environment under which a step can be taken.
 enum class Guard : std::uint8_t {
   none,          // only requires that the actor is up and not paused
-  can_send,      // the link to `peer` on `stream` is connected and below its in-flight limit
-  can_connect,   // like `can_send`, and the reverse direction is open (new TCP connection)
+  can_send,      // the link to `peer` on `stream` takes messages, and is below its limit
+  can_connect,   // like `can_send`, and both directions are open (new TCP connection)
   reachable,     // `peer` is up and not paused, and neither direction is partitioned
   unreachable,   // the negation of `reachable`: `dead` or `unresponsive`
   dead,          // `peer` has crashed, so connections to it are reset
   unresponsive,  // `peer` has not crashed but is not `reachable`
+  // `peer` is `unreachable` or blocked. This is for timed runs: a search cannot tell a brief block
+  // from a long one, and takes it for `unreachable`.
+  silent,
 };
 
 constexpr bool needs_capacity(Guard guard) {

@@ -100,8 +100,10 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
   switch (enabled.guard) {
     case Guard::none:
       return true;
-    case Guard::can_send:
-      return is_connected(env, actor, enabled.peer);
+    case Guard::can_send: {
+      const LinkId id = link(actor, enabled.peer, enabled.stream);
+      return id != kNoLink && can_enqueue(env, spec_.links[id]);
+    }
     case Guard::can_connect:
       return is_connected(env, actor, enabled.peer) && is_connected(env, enabled.peer, actor);
     case Guard::reachable:
@@ -109,6 +111,7 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
              (enabled.also_reachable == kNoActor ||
               is_reachable(env, actor, enabled.also_reachable));
     case Guard::unreachable:
+    case Guard::silent:  // See World::permits_step().
       return !is_reachable(env, actor, enabled.peer);
     case Guard::dead:
       return !is_alive(env, enabled.peer);

@@ -85,11 +85,16 @@ std::optional<std::size_t> World::find_drop_reply_rule(ActorId caller) const {
   return std::nullopt;
 }
 
+bool World::permits_step(ActorId id, EnabledStep step) const {
+  if (step.guard == Guard::silent && process(step.peer).is_blocked()) step.guard = Guard::none;
+  return system_->permits_step(environment_, id, step);
+}
+
 void World::append_steps(ActorId id, std::vector<Action>& out) const {
   if (!system_->is_up(environment_, id)) return;
   const bool may_drop_reply = find_drop_reply_rule(id).has_value();
   for (const EnabledStep& enabled : enabled_steps(id)) {
-    if (!system_->permits_step(environment_, id, enabled) || !has_capacity(id, enabled)) continue;
+    if (!permits_step(id, enabled) || !has_capacity(id, enabled)) continue;
     out.push_back(make_step_action(id, enabled.code));
     if (may_drop_reply && enabled.guard == Guard::reachable) {
       out.push_back(make_step_action(id, enabled.code, ActionKind::drop_reply));
@@ -101,7 +106,7 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
 bool World::is_step_enabled(ActorId id, StepCode code, bool drop_reply) const {
   if (!system_->is_up(environment_, id)) return false;
   const EnabledStep* enabled = find_by(enabled_steps(id), &EnabledStep::code, code);
-  if (!enabled || !system_->permits_step(environment_, id, *enabled)) return false;
+  if (!enabled || !permits_step(id, *enabled)) return false;
   if (!has_capacity(id, *enabled)) return false;
   if (!drop_reply) return true;
   return enabled->guard == Guard::reachable && find_drop_reply_rule(id).has_value();

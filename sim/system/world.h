@@ -36,6 +36,8 @@ class World : public SystemView {
   std::vector<Action> enabled_actions() const;
   std::vector<Action> enabled_faults() const;  // only the faults and recoveries
   bool is_enabled(Action action) const;
+  // Like System::permits_step(), but also knows whether the peer of Guard::silent is blocked.
+  bool permits_step(ActorId id, EnabledStep step) const;
 
   // The result of one action, used for output and by the timed driver.
   struct Event {

@@ -62,7 +62,8 @@ void enable_suspicions(const NodeState& state, const NodeSettings& settings, Ena
     const Duration min_delay = settings.node_timeout;
     EnabledStep dead = timer(make_step(StepKind::suspect, node, kUnreachable), min_delay,
                              min_delay + half(settings.node_timeout) + kCron);
-    dead.guard = Guard::unreachable;
+    // A node that is blocked in MIGRATE answers no PING.
+    dead.guard = settings.timed_guards ? Guard::silent : Guard::unreachable;
     dead.peer = peer;
     out.push_back(dead);
     EnabledStep slow = timer(make_step(StepKind::suspect, node, kReachable), min_delay,

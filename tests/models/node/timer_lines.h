@@ -17,11 +17,11 @@ namespace slotlab::node {
 using Lines = std::vector<std::string>;
 
 inline std::string format_step_guard(const sim::EnabledStep& step, const NodeSettings& settings) {
-  const char* const guard_names[] = {"",     "reachable",   "unreachable", "partitioned",
-                                     "dead", "has capacity"};
-  const sim::Guard guards[] = {sim::Guard::none,        sim::Guard::reachable,
-                               sim::Guard::unreachable, sim::Guard::unresponsive,
-                               sim::Guard::dead,        sim::Guard::can_send};
+  const char* const guard_names[] = {"",     "reachable",    "unreachable", "partitioned",
+                                     "dead", "has capacity", "silent"};
+  const sim::Guard guards[] = {
+      sim::Guard::none, sim::Guard::reachable, sim::Guard::unreachable, sim::Guard::unresponsive,
+      sim::Guard::dead, sim::Guard::can_send,  sim::Guard::silent};
   const auto at = std::ranges::find(guards, step.guard) - std::begin(guards);
   if (at == 0) return {};
   const std::string& peer = settings.directory.identities[sim::index(step.peer)].name;

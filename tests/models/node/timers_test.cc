@@ -50,7 +50,7 @@ TEST(TimerBounds, MasterWithTimedGuards) {
   Harness a(A, failover_options(), true);
   enable_many_timers(a);
   EXPECT_EQ(failover_timer_lines(a),
-            (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
+            (Lines{"suspects A1: 15000 to 22600 ms, A1 silent",
                    "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
                    "unfair, budgeted",
                    "expires the failure report from B about C: 30000 to 30100 ms",

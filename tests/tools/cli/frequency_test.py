@@ -236,3 +236,33 @@ timed-runs: {keys: 100, batch: BATCH}
 def test_failure_names_an_option_that_the_model_ignores(slotlab, write_file):
     path = write_file(QUARTER + "servers: {options: {hz: 100}}\n")
     slotlab.expect(1, "ignores the scenario's option hz", "check", path, "--runs", 2)
+
+
+SHORT_TIMEOUT = """title: t
+cluster: {masters: 3, replicas: 1}
+servers: {node-timeout-ms: 1500}
+operators:
+  move: {migrate: 7, from: A, to: B}
+"""
+
+
+# The source blocks in MIGRATE and is replaced, or a restarted master executes step 4 before it has
+# heard that it is replaced. SOURCE: the same questions with --server, on Redis 8.8.0.
+@pytest.mark.parametrize(
+    "question, kind, share",
+    [("--partition B --keys 50", "KEYS", 0.25), ("--restart B --between 3,4", "WRITES", 0.2)],
+)
+def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, share):
+    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 40)
+    assert result["damage"][kind]["low"] <= share <= result["damage"][kind]["high"]
+
+
+def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
+    """A failover of the destination hides keys only if some have moved."""
+    path = write_file(SHORT_TIMEOUT + "  f: {steps: [{step: f, to: B1, send: CLUSTER FAILOVER}]}\n")
+    assert 0 < count(estimate(slotlab, path, "--keys", 100, "--runs", 20), "KEYS") < 20
+
+
+def test_runs_that_stop_early_are_counted(slotlab):
+    args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
+    slotlab.expect(0, "the procedure does not finish: 3 of them", "check", *args)

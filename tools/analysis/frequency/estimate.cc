@@ -38,6 +38,7 @@ void add_run(const OrdinaryRun& run, Estimate& estimate) {
     ++estimate.runs_without_fault;
   } else {
     ++estimate.runs;
+    if (!run.is_finished) ++estimate.unfinished_runs;
     ++estimate.counts[run.damage];
     estimate.window = estimate.window + run.window;
     auto& lengths = estimate.step_lengths;

@@ -33,6 +33,7 @@ struct Estimate {
   sim::Duration window = {};                     // the mean; see OrdinaryRun
   std::vector<sim::Duration> step_lengths = {};  // likewise
 
+  std::uint64_t unfinished_runs = 0;  // of `runs`: an operator has stopped, or waits forever
   std::uint64_t runs_without_fault = 0;
   std::string unchecked = {};  // why a run has no verdict or was not made, as a clause, or ""
   std::map<Damage, OrdinaryRun> first_runs = {{Damage::none, {}}};  // counted or not

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/operator/operator.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
@@ -125,6 +126,39 @@ struct StartedCluster {
   bool adds_latency = false;
 };
 
+const oper::Operator& get_operator(const fuzz::server::Execution& execution, sim::ActorId id) {
+  return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
+}
+
+// Operators that wait for no other can meet in any way. The one that takes longest on its own
+// starts at once, and each other at a random instant of that time. `prepare` returns the initial
+// cluster.
+std::map<std::string, sim::Duration> plan_starts(const StartedCluster& started,
+                                                 const std::function<cluster::Cluster&()>& prepare,
+                                                 fuzz::server::RunRequest request) {
+  const std::vector<scenario::OperatorSpec>& operators = started.scenario.operators;
+  std::map<std::string, sim::Duration> starts, lengths;
+  for (const std::string& name : list_independent_operators(started.scenario))
+    starts[name] = scenario::kMaxScriptDuration;  // not within the runs below
+  if (starts.size() < 2) return {};
+  for (std::size_t i = 0; i < operators.size(); ++i) {
+    request.ordinary->starts = starts;
+    if (request.ordinary->starts.erase(operators[i].name.value) == 0) continue;
+    fuzz::server::RunContext context(started.scenario, started.compiled, prepare(), request);
+    fuzz::server::Execution execution(context, sim::World(started.compiled.system));
+    const oper::Operator& alone = get_operator(execution, started.compiled.roles->operators[i]);
+    execution.start();
+    context.advance(context.node_timeout(), [&] { return !alone.is_running(); });
+    lengths[operators[i].name.value] = context.elapsed();
+  }
+  const auto [longest, length] =
+      *std::ranges::max_element(lengths, {}, [](const auto& each) { return each.second; });
+  starts.erase(longest);
+  sim::Random random = sim::Random(request.seed).stream("starts");
+  for (auto& [name, start] : starts) start = {random.between(0, length.us)};
+  return starts;
+}
+
 OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
                      std::uint64_t seed) {
   const scenario::Scenario& scenario = started.scenario;
@@ -137,6 +171,7 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
     return nodes;
   };
   fuzz::server::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
+  request.ordinary->starts = plan_starts(started, prepare, request);
   OrdinaryRun run{.seed = seed};
   if (!fuzz::server::list_fault_rules(scenario).empty()) {
     fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
@@ -161,6 +196,9 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
     if (!outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
       run.lacks_fault = true;
   }
+  run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
+    return get_operator(execution, id).is_done();
+  });
   return add_verdict(std::move(run), context, outcome);
 }
 
@@ -172,7 +210,7 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
                                         .settle = false,
                                         .observer = std::move(observer),
                                         .latency = scenario.timing.get(scenario::Delay::latency),
-                                        .delivers_after_crash = true,
+                                        .delivers_sent_data = true,
                                         .keeps_time = true};
   scenario.clients = {};  // The run drives them from outside, as it does on binaries.
   scenario.checks.clear();

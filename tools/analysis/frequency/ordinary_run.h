@@ -48,9 +48,11 @@ struct OrdinaryRun {
   std::string unchecked = {};                           // why the run has no verdict, if so
   sim::Duration window = {};                            // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};         // of the first operator, without faults
+  bool is_finished = false;                             // Every operator has taken its last step.
 
   auto members() {  // for serialization
-    return std::tie(seed, damage, violation, faults, lacks_fault, unchecked, window, step_lengths);
+    return std::tie(seed, damage, violation, faults, lacks_fault, unchecked, window, step_lengths,
+                    is_finished);
   }
 };
 

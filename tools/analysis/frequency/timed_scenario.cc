@@ -60,6 +60,15 @@ std::size_t count_keys_per_slot(const scenario::Scenario& scenario) {
   return count;
 }
 
+std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario) {
+  std::vector<std::string> names;
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    const auto waits = [](const auto& each) { return each.wait_for.has_value(); };
+    if (!waits(op) && std::ranges::none_of(op.steps, waits)) names.push_back(op.name.value);
+  }
+  return names;
+}
+
 TimedScenario::TimedScenario(const CheckTarget& target)
     : scenario_(*target.scenario),
       id_chooser_(make_target(scenario_, target.dialect)),  // in which no node is a bystander

@@ -36,5 +36,7 @@ class TimedScenario {
 };
 
 std::size_t count_keys_per_slot(const scenario::Scenario& scenario);  // the greatest number
+// Returns the names of the operators that never wait for another.
+std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario);
 
 }  // namespace slotlab::frequency

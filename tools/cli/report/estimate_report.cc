@@ -58,6 +58,9 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
   for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
     if (each->first != Damage::none) add(describe_damage(each->first).clause, each->second);
   }
+  // A procedure may have done no damage only because it has stopped early.
+  if (estimate.count_permanent() == 0 && estimate.unfinished_runs > 0)
+    add("the procedure does not finish", estimate.unfinished_runs);
   if (estimate.runs_without_fault > 0) {
     lines.push_back(fmt::format("not counted: {} in which a fault could not occur",
                                 format_count(estimate.runs_without_fault, "run")));
@@ -95,16 +98,6 @@ std::string describe_node_timeout(const Estimate& estimate) {
       return printable(option.value) + "ms";
   }
   return sim::to_text(sim::milliseconds(servers.node_timeout_ms));
-}
-
-// Returns what the model leaves out, if that is known to matter in the scenario.
-std::string describe_omission(const scenario::Scenario& scenario) {
-  if (scenario::starts_atomic_migration(scenario))
-    return "the snapshot of an atomic migration takes no time";
-  const bool can_block = std::ranges::any_of(scenario.faults, [](const scenario::FaultSpec& fault) {
-    return fault.kind == sim::FaultKind::pause || fault.kind == sim::FaultKind::partition;
-  });
-  return can_block ? "a node that is blocked in MIGRATE is never suspected" : "";
 }
 
 // Returns the first lines of a report whose answer comes from the timed runs.
@@ -169,11 +162,13 @@ std::string describe_conditions(const Estimate& estimate) {
     if (!fault.window || !fault.window->before)
       add("after the last step", scenario::Delay::after_last_step);
   }
-  if (scenario.operators.size() > 1) parts.emplace_back("the operators start together");
-  const std::string omission = estimate.server.empty() ? describe_omission(scenario) : "";
-  if (omission.empty()) return join(parts, ", ");
-  return fmt::format("{}; {}, so a server can have other frequencies (see check --server)",
-                     join(parts, ", "), omission);
+  if (frequency::list_independent_operators(scenario).size() > 1)
+    parts.emplace_back("the shorter procedures start at random instants of the longest");
+  if (!estimate.server.empty() || !scenario::starts_atomic_migration(scenario))
+    return join(parts, ", ");
+  return join(parts, ", ") +
+         "; the snapshot of an atomic migration takes no time, so a server can have other "
+         "frequencies (see check --server)";
 }
 
 std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched,
@@ -207,6 +202,7 @@ std::string summarize_estimate(const Estimate& estimate) {
 Json estimate_to_json(const Estimate& estimate) {
   Json json = {{"server", text_or_null(estimate.server)},
                {"runs", estimate.runs},
+               {"unfinished_runs", estimate.unfinished_runs},
                {"runs_without_fault", estimate.runs_without_fault},
                {"unchecked", text_or_null(estimate.unchecked)},
                {"window_us", estimate.window.us},

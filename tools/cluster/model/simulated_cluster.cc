@@ -80,7 +80,8 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            std::function<sim::Instant()> clock) {
   prepare_for_timed_runs(scenario);
   scenario::LiveOptions live{.slots = options.slots,
-                             .extra_actors = {{"client", std::move(external_client)}}};
+                             .extra_actors = {{"client", std::move(external_client)}},
+                             .retransmits = options.delivers_sent_data};
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
         node::ServedSettings{.clock = std::move(clock),
@@ -251,7 +252,7 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   report_role_changes();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
-  if (is_killed && options_.delivers_after_crash) {  // It stops now, and its links drain.
+  if (is_killed && options_.delivers_sent_data) {  // It stops now, and its links drain.
     const sim::Fault stop{.kind = sim::FaultKind::pause, .actor = fault.actor};
     if (const auto pause = sim::find_action(*world_, stop)) report_event(driver_->take(*pause));
     advance(options_.latency.max);

@@ -32,8 +32,8 @@ struct ClusterOptions {
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
   std::optional<std::uint64_t> unix_time_ms = {};
   scenario::TimeRange latency = {sim::microseconds(100), sim::milliseconds(1)};  // between nodes
-  // As after SIGKILL, the messages that a node has sent before its crash still arrive.
-  bool delivers_after_crash = false;
+  // As with TCP, a message still arrives if its sender is killed, or when a partition heals.
+  bool delivers_sent_data = false;
   bool keeps_time = false;  // otherwise the clock stops while no node has a timer or a message
 };
 

@@ -59,6 +59,8 @@ sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
     return sample_uniformly(random_, context_.scenario.timing.get(delay));
   };
   sim::Duration pause = sample_delay(scenario::Delay::command);
+  const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
+  if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
   if (op != nullptr && op->phase() < op->plan().size()) {
     const std::optional<oper::Command>& command = op->plan()[op->phase()].send;

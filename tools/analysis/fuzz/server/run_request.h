@@ -44,7 +44,8 @@ struct PlannedFault {
 // Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
 struct OrdinaryTiming {
   bool adds_latency = false;  // to commands and replies, because the cluster's calls take no time
-  std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
+  std::vector<PlannedFault> faults = {};             // instead of those that the seed would select
+  std::map<std::string, sim::Duration> starts = {};  // by operator; the others start at once
 };
 
 struct RunRequest {

@@ -47,7 +47,8 @@ def test_check_runs_in_an_empty_root(tmp_path, download_dir):
 
 def test_binary_runs_a_server(download_dir):
     server = shutil.which("redis-server")
-    text = call(download_dir / "slotlab", "check", "demo/wrong-order", "--server", server)
+    args = ("check", "demo/wrong-order", "--server", server)
+    text = call(download_dir / "slotlab", *args, status=1)
     assert re.search(r"^Server: +confirmed", text, re.MULTILINE)
 
 

@@ -180,8 +180,14 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     text = text.replace("{crash:", f"{{{fault}:")
     # The model has no such option: it can delay a sync for any time.
     for_model = text.replace("servers: {options: {repl-diskless-sync-delay: 5}}", "")
-    report = run_to_verdict(slotlab, "check", write_file(for_model), "--dialect", release)
-    failed = [each for each in report["properties"] if each["verdict"] not in ("holds", "bounded")]
+    args = ("check", write_file(for_model), "--dialect", release)
+    report = run_to_verdict(slotlab, *args, statuses=(0, 1, 3))
+    # A node can restart between a poll and the failover. The model cannot judge the offsets then
+    # (docs/reference/limits.md), so that is left to the binary.
+    is_omitted = any("offsets happen to be equal" in each for each in report["unchecked"])
+    assert report["status"] != "inconclusive" or is_omitted
+    verdicts = ["holds", "bounded"] + ["inconclusive"] * is_omitted
+    failed = [each for each in report["properties"] if each["verdict"] not in verdicts]
     assert [(each["name"], each["outcome"]) for each in failed] == []
     # A crash seldom leads to a promotion while failover is disabled, and some run must have one.
     runs = 5 * catalog.RUNS

@@ -1,6 +1,6 @@
 #include "models/protocol/reason_text.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <vector>

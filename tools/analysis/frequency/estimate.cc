@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
@@ -70,7 +71,7 @@ double Estimate::share(std::uint64_t count) const {
 
 sim::Duration Estimate::scale_window(double probability) const {
   const double per_slot = static_cast<double>(window.us) / static_cast<double>(slots_in_a_row);
-  return {static_cast<std::uint64_t>(probability * per_slot + 0.5)};
+  return {static_cast<std::uint64_t>(std::llround(probability * per_slot))};
 }
 
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,

@@ -6,6 +6,7 @@
 
 #include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
 #include "tools/analysis/fuzz/server/run.h"

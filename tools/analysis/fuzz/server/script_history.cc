@@ -1,6 +1,7 @@
 #include "tools/analysis/fuzz/server/script_history.h"
 
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/excerpt.h"
 
 namespace slotlab::fuzz::server {
 namespace {

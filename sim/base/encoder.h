@@ -23,18 +23,31 @@ namespace slotlab::sim {
 
 class Encoder {
  public:
-  void bytes(std::string_view text) { bytes_.append(text); }
+  void bytes(std::string_view text) { text.copy(extend(text.size()), text.size()); }
   template <class Integer>
   void number(Integer value) {
+    char* const out = extend(sizeof(Integer));
+#pragma GCC unroll 8  // so that the compiler merges the stores
     for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-      bytes_.push_back(static_cast<char>(static_cast<std::uint64_t>(value) >> (8 * i)));
+      out[i] = static_cast<char>(static_cast<std::uint64_t>(value) >> (8 * i));
     }
   }
-  void clear() { bytes_.clear(); }
-  const std::string& str() const { return bytes_; }
+  void clear() { size_ = 0; }
+  std::string_view view() const { return {buffer_.data(), size_}; }  // valid until the next change
+  std::string str() const { return std::string(view()); }
 
  private:
-  std::string bytes_;
+  // Adds `count` bytes, and returns their address. Appending each byte to a string instead would
+  // take a quarter of the time of a short search.
+  char* extend(std::size_t count) {
+    constexpr std::size_t kMinCapacity = 512;
+    size_ += count;
+    if (size_ > buffer_.size()) buffer_.resize(kMinCapacity + 2 * size_);
+    return buffer_.data() + (size_ - count);
+  }
+
+  std::string buffer_;
+  std::size_t size_ = 0;  // of the part of `buffer_` that is in use
 };
 
 template <class T>
@@ -55,7 +68,10 @@ void encode(Encoder& out, const T& value) {
     encode(out, value.members());
   } else if constexpr (requires { value.encode(out); }) {
     value.encode(out);
-  } else {  // a container: array, vector, string, map, set
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    out.number(static_cast<std::uint32_t>(value.size()));
+    out.bytes(value);
+  } else {  // a container: array, vector, map, set
     if constexpr (!HasFixedSize<T>) {
       out.number(static_cast<std::uint32_t>(value.size()));
     }

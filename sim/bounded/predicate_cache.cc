@@ -34,7 +34,7 @@ void PredicateCache::add(const Predicate& predicate, std::size_t bit) {
   if (component == 0 || group.projection == nullptr) return;
   encoder_.clear();
   group.projection(*tables_.cache.state(static_cast<ActorId>(component - 1), id).actor, encoder_);
-  hashes[id] = XXH3_64bits_withSeed(encoder_.str().data(), encoder_.str().size(), component);
+  hashes[id] = XXH3_64bits_withSeed(encoder_.view().data(), encoder_.view().size(), component);
 }
 
 PropertyBits PredicateCache::evaluate(const Group& group, std::span<const Id> state) const {

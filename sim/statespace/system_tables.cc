@@ -15,7 +15,7 @@ namespace slotlab::sim {
 namespace {
 
 // Hashes a component's canonical encoding, using the component index as the seed.
-Fingerprint hash_component(std::size_t component, const std::string& bytes) {
+Fingerprint hash_component(std::size_t component, std::string_view bytes) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), component);
 }
 
@@ -102,7 +102,7 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   const Id popped = intern(link, {items.begin() + 1, items.end()});
   const auto id = static_cast<Id>(table.channel_states.size());
   std::vector<Fingerprint>& hashes = component_hashes[link_component(link)];
-  hashes.push_back(hash_component(link_component(link), out.str()));
+  hashes.push_back(hash_component(link_component(link), out.view()));
   table.channel_states.push_back({.head = items.front(),
                                   .popped = popped,
                                   .delta = hashes[id] ^ hashes[popped],

@@ -109,8 +109,7 @@ std::vector<ListedStep> list_steps(const Change& change) {
     }
     for (const auto& [node, sent] : commands) {
       steps.push_back(
-          {.text = fmt::format("({}, client -> {}: {})", event == 0 ? "first" : "meanwhile", node,
-                               fmt::join(sent, "; "))});
+          {.text = fmt::format("(test setup, client -> {}: {})", node, fmt::join(sent, "; "))});
     }
   }
   const std::string query = mismatch.query();  // the commands that read the differing value
@@ -126,8 +125,9 @@ std::string describe_mismatch(const compare::Occurrence& occurrence) {
                      mismatch.field.name, mismatch.old_value, mismatch.new_value);
 }
 
-// Formats a difference with its run. Its other mismatches are listed if `verbose`, and otherwise
-// counted. std::exchange() makes a label appear only on the first of its lines.
+// Formats a difference with its run. Its other mismatches are listed if `verbose`. Otherwise, the
+// first effect that a client sees is shown, and the rest are counted. std::exchange() makes a label
+// appear only on the first of its lines.
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool verbose,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
@@ -161,9 +161,15 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
     for (const compare::Occurrence& each : change.variants)
       add("Also in:", describe_mismatch(each));
     for (const compare::Occurrence& each : change.effects) add("Then:", describe_mismatch(each));
-  } else if (const std::size_t more = change.variants.size() + change.effects.size()) {
-    add("Also:",
-        format_count(more, "other value") + ", which --verbose lists and --accept includes");
+  } else {
+    const auto* reply = find_first_if(change.effects, [](const compare::Occurrence& each) {
+      return each.mismatch.field.kind == replay::FieldKind::reply;
+    });
+    if (reply != nullptr) add("Then:", describe_mismatch(*reply));
+    if (const std::size_t more = change.variants.size() + change.effects.size() - (reply ? 1 : 0)) {
+      add("Also:",
+          format_count(more, "other value") + ", which --verbose lists and --accept includes");
+    }
   }
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);

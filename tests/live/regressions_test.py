@@ -44,7 +44,8 @@ def test_pair(slotlab, number, old, new, checks, symptom):
     unchecked = slotlab.json(*args, "--server", install(new))["unchecked"]
     # The correct reply to a step can be an error, and a key with a TTL is left to an `assert`.
     unchecked = [each for each in unchecked if each != "keys: 'b' after SET with options"]
-    unchecked = [each for each in unchecked if "joined no node" not in each]  # as 10942 intends
+    if number == 10942:  # Its MEET is meant to have no effect.
+        unchecked = [each for each in unchecked if "joined no node" not in each]
     assert [each for each in unchecked if symptom not in each] == []
 
 

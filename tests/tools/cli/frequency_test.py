@@ -247,14 +247,16 @@ operators:
 
 
 # The source blocks in MIGRATE and is replaced, or a restarted master executes step 4 before it has
-# heard that it is replaced. SOURCE: the same questions with --server, on Redis 8.8.0.
+# heard that it is replaced. SOURCE: 200 runs of the same questions with --server, on Redis 8.8.0.
 @pytest.mark.parametrize(
-    "question, kind, share",
-    [("--partition B --keys 50", "KEYS", 0.25), ("--restart B --between 3,4", "WRITES", 0.2)],
+    "question, kind, on_server",
+    [("--partition B --keys 50", "KEYS", 50), ("--restart B --between 3,4", "WRITES", 31)],
 )
-def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, share):
-    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 40)
-    assert result["damage"][kind]["low"] <= share <= result["damage"][kind]["high"]
+def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_server):
+    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 200)
+    # Three standard deviations of the difference between two samples of the same distribution.
+    tolerance = 3 * math.sqrt(2 * on_server * (1 - on_server / 200))
+    assert abs(count(result, kind) - on_server) <= tolerance
 
 
 def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):

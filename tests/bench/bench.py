@@ -14,7 +14,6 @@ import pathlib
 import re
 import resource
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -44,7 +43,7 @@ LEVEL_TARGETS = {(n, 0): 15 if n in (6, 8) else 1 for n in range(1, 9)}
 LEVEL_TARGETS |= {(n, 1): 25 for n in (1, 2, 3, 4, 5, 7)}
 MAX_LEVEL_BYTES = 2**30
 PLAIN_CHECK_TARGET = 60  # CPU seconds for a check without options
-FIRST_VIOLATIONS_TARGET = 10  # CPU seconds until it has announced the violations of level 0
+FIRST_VIOLATIONS_TARGET = 10  # CPU seconds until it has found the violations of level 0
 MAX_MISSED_VIOLATIONS = 2  # pairs of shipped scenario and property, with up to 2 delays
 # The greatest share of the baseline's resources that a search with one delay may use.
 BASELINE_TARGETS = {"cpu_seconds": 0.25, "peak_memory_bytes": 0.5}
@@ -120,21 +119,6 @@ def select_properties(report, verdict):
     return {entry["name"] for entry in report["properties"] if entry["verdict"] == verdict}
 
 
-def check_until_announced(program, target, names):
-    """Runs a plain check, and interrupts it once it has announced violations of `names`."""
-    command = [program, "check", target, "--json", "--threads", "1"]
-    with tempfile.TemporaryFile() as output:
-        with subprocess.Popen(command, stdout=output, stderr=subprocess.PIPE, text=True) as process:
-            for line in process.stderr:
-                names = {name for name in names if f" of {name};" not in line}
-                if not names:
-                    process.send_signal(signal.SIGINT)
-                    break
-            process.communicate()
-        output.seek(0)
-        return json.load(output)
-
-
 def bench_ladder(program, long):
     """Measures the searches for clusters with failover. Returns the number of missed targets."""
     files = dict(enumerate(sorted((ROOT / "tests/data/ladder").glob("*.yaml")), start=1))
@@ -157,7 +141,8 @@ def bench_ladder(program, long):
         record(f"{files[number].stem} --delays {delays}", report, seconds, is_complete and fits)
         violated = select_properties(report, "violated")
         if delays == 0 and violated:
-            report = check_until_announced(program, files[number], violated)
+            flags = ("--max-time", f"{FIRST_VIOLATIONS_TARGET - 1}s", "--threads", "1")
+            report = check(program, files[number], *flags, statuses=(0, 1, 3))
             is_found = violated <= select_properties(report, "violated")
             is_reached = any("promoted" in name for name in select_properties(report, "holds"))
             name = f"{files[number].stem}, first violations"

@@ -168,9 +168,17 @@ def test_command_shows_each_difference_that_its_names_accept(slotlab, tmp_path):
     first = patch_server("redis-server", "+NOKEY", "+NoKEY", tmp_path / "1")
     both = patch_server(first, *EARLY_CHANGE, tmp_path / "2")
     args = ("compare", both, "--against", "redis-server", *MIGRATE_OPTIONS)
-    assert "--verbose lists and --accept includes" in slotlab.output(*args, status=1)
-    text = slotlab.output(*args, "--verbose", status=1)
-    assert "+NoKEY" in text and EARLY_CHANGE[1] in " ".join(text.split())
+    for flags in ((), ("--verbose",)):
+        text = slotlab.output(*args, *flags, status=1)
+        assert "+NoKEY" in text and EARLY_CHANGE[1] in " ".join(text.split())
+
+
+def test_command_shows_what_a_difference_means_for_a_client(slotlab, tmp_path):
+    new = patch_server(install_server("valkey-9.1.0"), "replicate\0", "replicatx\0", tmp_path)
+    args = ("--against", install_server("valkey-9.1.0"), "--only", "directed/sync-with-open-slots")
+    text = " ".join(slotlab.output("compare", new, *args, status=1).split())
+    assert "reply to CLUSTER FAILOVER" in text.partition(" Then: ")[2]
+    assert "--verbose lists and --accept includes" in text
 
 
 def test_command_adds_a_script(slotlab, tmp_path, write_file):

@@ -263,8 +263,11 @@ def main():
             print(f"{model}: {report['states']:,} states, expected {states:,}")
             mismatches += 1
     for scenario in SCENARIOS:
-        report, wall = run_best(program, scenario, "--threads", "1")
+        report, wall = run_best(program, scenario, "--max-states", "20M", "--threads", "1")
         print_row(scenario, report, wall)
+        if not report["complete"]:
+            print(f"{scenario}: the search was not exhaustive")
+            mismatches += 1
 
     # Alternate the runs so that background load affects both equally.
     model = "textbook:migrate-core/3-right-1-1-all-equal-safety"

@@ -33,6 +33,10 @@ target_compile_options(slotlab_settings INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # __FILE__ in asserts must not depend on the location of the checkout.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${up}/=)
+# These versions warn whenever a function that returns a reference gets a temporary argument.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_options(slotlab_settings INTERFACE -Wno-dangling-reference)
+endif()
 if(SLOTLAB_SANITIZE)
   target_compile_definitions(slotlab_settings INTERFACE _GLIBCXX_ASSERTIONS)
   target_compile_options(slotlab_settings INTERFACE -fsanitize=address,undefined

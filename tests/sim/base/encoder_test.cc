@@ -1,3 +1,4 @@
+// Tests the canonical encoding, from which states get their fingerprints.
 #include "sim/base/encoder.h"
 
 #include <gtest/gtest.h>

@@ -38,8 +38,9 @@ def pytest_addoption(parser):
 
 
 def pytest_configure():
-    # ./dev links the distribution's redis-server there.
-    os.environ["PATH"] += os.pathsep + str(pathlib.Path(__file__).parents[1] / "build/release")
+    # ./dev links the distribution's Redis there. Some tests need that version.
+    links = pathlib.Path(__file__).parents[1] / "build/redis"
+    os.environ["PATH"] = f"{links}{os.pathsep}{os.environ['PATH']}"
     # Unwind on SIGTERM, so that tests stop the servers that they started.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
 

@@ -1,5 +1,6 @@
 """The CI scripts fail on a skipped test, a failed stage and a missing package manager."""
 
+import os
 import pathlib
 import re
 import shutil
@@ -82,3 +83,23 @@ def test_servers_names_the_missing_package_manager(tmp_path):
     result = run(DEV, "servers", env={"PATH": tmp_path, "HOME": tmp_path})
     assert result.returncode == 1
     assert "install micromamba, mamba or conda" in result.stderr
+
+
+@pytest.mark.parametrize("page, prefix", [("README.md", ""), ("dev", "Next:  ")])
+def test_the_suggested_path_prefers_the_redis_of_the_user(tmp_path, write_file, page, prefix):
+    def write_program(path):
+        write_file("#!/bin/sh\nprintf installed\n", path).chmod(0o755)
+
+    # ./dev finds every package installed, and compiles nothing.
+    write_program("tools/dpkg-query")
+    write_program("tools/cmake")
+    env = {"HOME": tmp_path, "PATH": f"{tmp_path}/tools:{os.environ['PATH']}"}
+    assert run(shutil.copy(DEV, tmp_path), "build", env=env).returncode == 0
+    export = re.search(rf"(?m)^{prefix}(export PATH=\S+)", (ROOT / page).read_text())[1]
+    for name in ("redis-server", "redis-cli"):
+        (link,) = tmp_path.glob(f"build/*/{name}")
+        link.unlink()  # Its target exists only on Debian.
+        for expected in (link, tmp_path / "own" / name):
+            write_program(expected)
+            script = f"PATH=$PWD/own; {export}; type -P {name}"
+            assert run("bash", "-c", script, cwd=tmp_path).stdout == f"{expected}\n"

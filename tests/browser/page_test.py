@@ -203,6 +203,25 @@ def test_the_default_button_follows_the_task_and_solves_only_level_3(page):
     assert offers == {3: "123456", 6: "2", 7: "5", 8: "45", 10: "45", 13: "1"}
 
 
+def test_level_15_offers_the_attack_of_level_8_and_says_that_it_fails(page):
+    go_to(page, level=15)
+    for step, line in (3, "settle"), (4, "crash B"), (5, "settle"):
+        assert page.text("#run-step") == f"Run step {step}"
+        page.click("#run-step")
+        enter(page, line)
+    assert "The attack has failed" in page.text("#feedback")
+    assert_readable(page, 15)
+
+
+def test_level_15_explains_the_removed_rule_and_announces_the_loss(page):
+    go_to(page, level=15, dialect="handover-restore-waits-for-shard")
+    assert "before B1 has a copy" in page.text("#intro") and "now waits" not in page.text("#intro")
+    assert_readable(page, 15)
+    page.click("#run-step")
+    enter(page, "crash B", "settle")
+    assert page.text("#slot-status") == "The key alice is lost" and is_solved(page)
+
+
 def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     page = each_engine
     go_to(page, level=8, do=f"{STEP_4}\ncrash B\nsettle\nA> CLUSTER SETSLOT 749 NODE B")

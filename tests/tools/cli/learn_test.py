@@ -13,6 +13,7 @@ from harness import ROOT, SEED, WRONG_ORDER, serve_page
 
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
 PLAYED = range(1, 14)  # level 14 is a procedure, and level 15 needs another dialect
+STEP_3 = 'A> MIGRATE B "" 0 5000 KEYS alice'  # of level 15
 STEP_4, STEP_5 = (f"{node}> CLUSTER SETSLOT 749 NODE B" for node in "BA")
 RANDOM_LINES = int(os.environ.get("SLOTLAB_CASES", 400))
 
@@ -86,13 +87,19 @@ def test_the_attacks_of_levels_8_and_10_fail_in_level_15(server):
     for attack, owner in ([STEP_4, STEP_5, "crash B"], "B1"), ([STEP_4, "settle", STEP_5], "B"):
         entry = play(server, 15, [migrate, "advance 10ms", *attack, "settle"])
         assert not entry["progress"]["solved"]
+        assert entry["progress"]["mistake"].startswith("The attack has failed")
         assert list_claims(entry, 749) == [owner]
         assert entry["cluster"]["nodes"][0]["slot_version"] == 2
 
 
+def test_level_15_says_that_an_early_crash_is_harmless(server):
+    entry = play(server, 15, [STEP_3, "crash B", "settle"])
+    assert "A keeps the slot and the key" in entry["progress"]["mistake"]
+
+
 def test_level_15_has_an_attack_without_each_rule(server):
     level = describe(server, 15)
-    dialects = [f"handover-{rule}" for rule in level["removable_rules"]]
+    dialects = [f"handover-{rule}" for rule, _ in level["removable_rules"]]
     assert play(server, 15, level["solution"], dialects[0])["progress"]["solved"]
     for dialect in dialects:
         lines = server.call("hint", level=LEVELS[15], dialect=dialect)["lines"]
@@ -128,24 +135,83 @@ def test_a_search_finds_a_dead_end_or_reports_its_budget(server):
     [
         (8, STEP_5, "step 4 comes first"),
         (3, 'A> MIGRATE B "" 0 5000 KEYS alice {alice}:cart', "step 1 comes first"),
-        (8, "A> CLUSTER DELSLOTS 749", "not one of this level's steps"),
+        (8, "A> CLUSTER DELSLOTS 749", "its steps, each on the node"),
         (8, "crash A", "not allowed"),
-        (4, STEP_4, "no command that reconfigures"),
+        (4, STEP_4, "accepts: commands that only read"),
     ],
 )
 def test_a_level_enforces_its_rules(server, number, line, message):
     assert message in server.call("run", level=LEVELS[number], input=line)["error"]["text"]
 
 
-def test_a_deleted_key_is_not_a_migration(server):
-    *steps, last = describe(server, 3)["solution"]
-    assert play(server, 3, [*steps, last])["progress"]["solved"]
-    assert not play(server, 3, [*steps, "B> DEL alice", last])["progress"]["solved"]
+# Each changes keys or the configuration in a way that no level teaches.
+UNTAUGHT = """DEL alice|unlink alice|GETDEL alice|FLUSHALL|FLUSHDB|PEXPIRE alice 1|APPEND alice x
+    |RENAME alice {alice}2|MULTI|CLIENT PAUSE 100000|CONFIG SET cluster-replica-no-failover yes
+    |CLUSTER DELSLOTS 749|CLUSTER ADDSLOTS 749|CLUSTER FLUSHSLOTS|CLUSTER FORGET C|CLUSTER RESET
+    |CLUSTER FAILOVER TAKEOVER|CLUSTER REPLICATE C|ECHO "(error) ASK"|PING OK""".split("|")
+# The levels that teach each command.
+TAUGHT = {
+    "SET alice x": (1, 2, 6, 9, 11, 13),
+    "SET alice x PX 1": (1, 2),
+    "MIGRATE B alice 0 5000 COPY": (14,),
+    "CLUSTER SETSLOT 749 NODE C": (12, 14),
+    "get alice": range(16),
+    "cluster nodes": range(16),
+}
+
+
+@pytest.mark.parametrize("number", range(16))
+def test_a_level_accepts_only_queries_and_what_it_teaches(server, number):
+    for command in *UNTAUGHT, *TAUGHT:
+        op, line = "procedure" if number == 14 else "run", f"A> {command}"
+        response = server.call(op, level=LEVELS[number], input=line, text=line)
+        is_refused = "This level accepts" in response.get("error", {}).get("text", "")
+        assert is_refused == (number not in (0, *TAUGHT.get(command, ()))), command
+
+
+def test_a_solved_level_accepts_any_command(server):
+    play(server, 3, [*describe(server, 3)["solution"], "B> DEL alice"])
+
+
+UNDONE_WRITE = "A> SET alice x; A> SET alice Alice"
+UNSENT_CLAIM = "B> CLUSTER MIGRATION IMPORT 749 749; next; next; next; next; crash B; settle"
+
+
+@pytest.mark.parametrize(
+    "number, script",
+    [
+        (1, 'A> SET alice "B> SET C> SET"'),
+        (2, "A> MGET alice bob; A> SET {alice}2 1; A> MGET {alice}2 {alice}2"),
+        (5, "A> MGET alice {alice}2; A> MGET alice {alice}:cart"),
+        (5, "A> MIGRATE B alice 0 50; A> MGET alice {alice}:cart; B> ASKING; B> MGET alice alice"),
+        (11, f"{UNDONE_WRITE}; crash A; settle; A1> GET alice"),
+        (13, f"{UNSENT_CLAIM}; {UNDONE_WRITE}; restart B; settle"),
+        (15, f"{STEP_3}; settle; {STEP_4}; hold A B1; hold C B1; {STEP_5}; crash B; settle"),
+        (15, f"{STEP_3}; settle; {STEP_4}; hold A B1; hold C B1; crash B; {STEP_5}; settle"),
+    ],
+)
+def test_accepted_commands_cannot_imitate_the_goal(server, number, script):
+    assert not play(server, number, script.split("; "))["progress"]["solved"]
+
+
+@pytest.mark.parametrize("number", [*PLAYED, 15])
+def test_crashes_alone_solve_no_level(server, number):
+    lines = []
+    for line in *(f"crash {node}" for node in ("A", "B", "C", "A1", "B1", "C1")), "settle":
+        if "error" not in server.call("run", level=LEVELS[number], lines=lines, input=line):
+            lines.append(line)
+    assert not play(server, number, lines)["progress"]["solved"]
+
+
+def test_level_15_does_not_let_step_4_abandon_the_key(server):
+    response = server.call("run", level=LEVELS[15], dialect="handover-slot-records", input=STEP_4)
+    assert "step 3 comes first" in response["error"]["text"]
 
 
 def test_the_checker_attacks_a_procedure(server):
     def check(lines):
-        return server.call("procedure", level=LEVELS[14], text="\n".join(lines))
+        with_set = LEVELS[14].replace("commands: [", "commands: [SET ..., PING ..., ")
+        return server.call("procedure", level=with_set, text="\n".join(lines))
 
     level = describe(server, 14)
     wait, steps = level["solution"][0], level["procedure"].splitlines()
@@ -164,6 +230,7 @@ def test_the_checker_attacks_a_procedure(server):
     without_step_2 = [line for line in level["solution"] if "MIGRATING" not in line]
     for lines in without_step_2, [*level["solution"], "B> SET alice junk"]:
         assert "does not get its value" in check(lines)["reason"]
+    assert "no commands" in check(["# nothing"])["error"]["text"]
     assert "ends without" in check([wait])["reason"]
     assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]
     assert check([wait, "", "B> PING until"])["status"] == "failed"
@@ -320,6 +387,8 @@ def test_random_lines_are_executed_or_rejected(server):
         response = server.call("export", lines=lines, **session)
         assert "internal" not in response.get("error", {}).get("text", ""), lines
         accepted += len(lines)
+    # 59 % of 1,500 lines are accepted, and a session has a standard deviation of 9 points. False
+    # alarm: the bound is 14 deviations of 16 sessions away, so far below 1e-9.
     assert accepted > RANDOM_LINES // 4
 
 

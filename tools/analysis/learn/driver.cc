@@ -273,6 +273,12 @@ std::optional<sim::Duration> Driver::find_next_change() const {
   return future.now_ - now_;
 }
 
+bool Driver::has_settled() const {
+  Driver released = *this;
+  released.held_.clear();
+  return !released.find_next_change();
+}
+
 void Driver::run(const Line&, const NextChange&) {
   if (!pass_time(kSettleTime, Until::visible_change))
     throw InputError("nothing changes; the cluster has settled");

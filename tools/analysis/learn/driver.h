@@ -64,6 +64,7 @@ class Driver {
   std::vector<PendingMessage> list_messages();
   // Returns the time until the next visible change, or nullopt if the cluster has settled.
   std::optional<sim::Duration> find_next_change() const;
+  bool has_settled() const;  // whether nothing would change even if all links were released
 
   const Model& model() const { return *model_; }
   const sim::World& world() const { return world_; }

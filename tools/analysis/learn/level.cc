@@ -4,6 +4,7 @@
 
 #include <bit>
 
+#include "models/node/modules.h"
 #include "models/properties/goal.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/write.h"
@@ -36,7 +37,8 @@ std::vector<std::string> read_texts(const MapReader& map, std::string_view key) 
 std::vector<Condition> read_conditions(const MapReader& top, std::string_view key) {
   std::vector<Condition> conditions;
   for (const Value& item : read_items(top, key)) {
-    const MapReader map = item.map({"text", "state", "sent", "reply", "settled", "before"});
+    const MapReader map =
+        item.map({"text", "state", "sent", "reply", "settled", "before", "after"});
     Condition& condition = conditions.emplace_back();
     condition.text = map.require("text").text();
     condition.state = read_text(map, "state");
@@ -44,17 +46,40 @@ std::vector<Condition> read_conditions(const MapReader& top, std::string_view ke
     condition.reply = read_texts(map, "reply");
     if (const auto settled = map.find("settled")) condition.settled = settled->flag();
     if (const auto goal = map.find("before")) condition.before = std::size_t(goal->number(1, 32));
+    if (const auto goal = map.find("after")) condition.after = std::size_t(goal->number(1, 32));
   }
   return conditions;
 }
 
-bool reconfigures_cluster(const oper::Command& command) {
-  static const std::set<std::string> kQueries = {
-      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "HELP", "INFO", "KEYSLOT", "MYID",
-      "NODES",           "SHARDS",        "SLOTS"};
-  const std::string name = to_upper(command.args[0].text);
-  if (name != "CLUSTER") return name == "CONFIG" || name == "DEBUG";
-  return command.args.size() < 2 || !kQueries.contains(to_upper(command.args[1].text));
+// `pattern` has the syntax of Level::commands.
+bool matches_command_pattern(const oper::Command& command, std::string_view pattern) {
+  const std::vector<std::string_view> words = split_whitespace(pattern);
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (words[i] == "...") return true;
+    if (i == command.args.size()) return false;
+    if (words[i] != "*" && !equals_ignore_case(command.args[i].text, words[i])) return false;
+  }
+  return words.size() == command.args.size();
+}
+
+bool is_query_command(const oper::Command& command) {
+  // The server's flag `readonly` marks only the commands that read keys.
+  constexpr std::string_view kOthers =
+      "ASKING,READONLY,READWRITE,PING,ROLE,INFO ...,WAIT ...,COMMAND ...,CONFIG GET ...,"
+      "CLUSTER COUNTKEYSINSLOT ...,CLUSTER GETKEYSINSLOT ...,CLUSTER KEYSLOT ...,CLUSTER HELP,"
+      "CLUSTER INFO,CLUSTER MYID,CLUSTER NODES,CLUSTER REPLICAS ...,CLUSTER SHARDS,CLUSTER SLOTS,"
+      "CLUSTER MIGRATION STATUS ...";
+  const std::string name = to_lower(command.args[0].text);
+  const auto* const spec = find_by(node::command_specs(), &node::CommandSpec::name, name);
+  const auto matches = [&](std::string_view each) {
+    return matches_command_pattern(command, each);
+  };
+  return (spec && spec->has('r')) || std::ranges::any_of(split(kOthers, ','), matches);
+}
+
+std::optional<std::size_t> find_level_step(const Level& level, const Line& line) {
+  const auto normalize_step = [](const LevelStep& each) { return normalize_line(each.line); };
+  return find_index(level.steps, normalize_line(line.text), normalize_step);
 }
 
 }  // namespace
@@ -67,10 +92,11 @@ std::string normalize_line(const std::string& line) {
 
 Level parse_level(std::string_view text, const std::string& file) {
   const scenario::Tree tree = scenario::parse_tree(text, file);
-  const MapReader top = Value(tree, tree.at, file, "the level")
-                            .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals",
-                                  "any-order", "mistakes", "moves", "solution", "hide", "procedure",
-                                  "node", "slot", "commands", "crash-map", "without"});
+  const MapReader top =
+      Value(tree, tree.at, file, "the level")
+          .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals", "any-order",
+                "mistakes", "moves", "solution", "hide", "procedure", "node", "slot", "commands",
+                "steps-in-order", "crash-map", "without"});
   Level level;
   level.title = top.require("title").text();
   level.intro = top.require("intro").text();
@@ -89,18 +115,32 @@ Level parse_level(std::string_view text, const std::string& file) {
   level.solution = read_texts(top, "solution");
   level.hidden = read_texts(top, "hide");
   level.crash_map = read_texts(top, "crash-map");
-  level.removable_rules = read_texts(top, "without");
+  for (const Value& item : read_items(top, "without")) {
+    const MapReader map = item.map({"rule", "intro"});
+    level.removable_rules.push_back({map.require("rule").text(), map.require("intro").text()});
+  }
   level.procedure = read_text(top, "procedure");
   level.node = read_text(top, "node");
   if (const auto slot = top.find("slot")) {
     level.slot = static_cast<protocol::Slot>(slot->number(0, protocol::kSlots - 1));
   }
-  if (const auto commands = top.find("commands")) {
-    level.commands =
-        static_cast<Level::Commands>(commands->choice({"any", "steps", "steps-in-order"}));
-  }
+  level.commands = read_texts(top, "commands");
+  if (const auto flag = top.find("steps-in-order")) level.has_ordered_steps = flag->flag();
   if (const auto flag = top.find("any-order")) level.has_ordered_goals = !flag->flag();
   return level;
+}
+
+void require_taught(const Level& level, const Line& line) {
+  const auto* const sent = std::get_if<RedisCommand>(&line.request);
+  if (sent == nullptr || level.goals.empty()) return;
+  if (is_query_command(sent->command) || find_level_step(level, line)) return;
+  std::vector<std::string> accepted = {"commands that only read"};
+  if (!level.steps.empty()) accepted.emplace_back("its steps, each on the node before the '>'");
+  for (const std::string& pattern : level.commands) {
+    if (matches_command_pattern(sent->command, pattern)) return;
+    accepted.push_back(pattern);
+  }
+  throw InputError("try that in the sandbox. This level accepts: " + join(accepted, "; "));
 }
 
 bool is_solved(const Level& level, const Progress& progress) {
@@ -120,20 +160,11 @@ Referee::Referee(const Level& level, const Model& model) : level_(level) {
 }
 
 void Referee::require_allowed(const Line& line, const Progress& progress) const {
-  const auto* command = std::get_if<RedisCommand>(&line.request);
-  const bool is_restricted =
-      level_.commands != Level::Commands::any && !is_solved(level_, progress);
-  if (command == nullptr || !is_restricted) return;
-  const auto normalize_step = [](const LevelStep& each) { return normalize_line(each.line); };
-  const auto step = find_index(level_.steps, normalize_line(line.text), normalize_step);
-  if (!step) {
-    if (!reconfigures_cluster(command->command)) return;
-    throw InputError(level_.steps.empty()
-                         ? "this level needs no command that reconfigures the cluster"
-                         : "that is not one of this level's steps; check the node before the '>'");
-  }
+  if (is_solved(level_, progress)) return;
+  require_taught(level_, line);
+  const std::optional<std::size_t> step = find_level_step(level_, line);
   const auto first_open = static_cast<std::size_t>(std::countr_one(progress.steps));
-  if (level_.commands == Level::Commands::steps_in_order && *step > first_open) {
+  if (level_.has_ordered_steps && step && *step > first_open) {
     throw InputError(
         fmt::format("this level keeps the documented order: step {} comes first", first_open + 1));
   }
@@ -144,14 +175,17 @@ bool Referee::is_met(const Condition& condition, const Driver& driver,
   const auto matches = [&](const Answer& answer) {
     const std::string line = normalize_line(answer.line);
     const auto is_sent = [&](const auto& part) { return line.find(to_upper(part)) != line.npos; };
-    const auto is_replied = [&](const auto& part) { return answer.reply.find(part) != line.npos; };
+    const auto is_replied = [&](const auto& part) {
+      return answer.reply.starts_with(part) || answer.reply.find('\n' + part) != line.npos;
+    };
+    if (!condition.sent.empty() && !line.starts_with(to_upper(condition.sent[0]))) return false;
     return std::ranges::all_of(condition.sent, is_sent) &&
            std::ranges::all_of(condition.reply, is_replied);
   };
   const bool needs_answer = !condition.sent.empty() || !condition.reply.empty();
   if (needs_answer && std::ranges::none_of(answers, matches)) return false;
   if (!condition.state.empty() && !predicates_.at(condition.state)(driver.world())) return false;
-  return !condition.settled || !driver.find_next_change();
+  return !condition.settled || driver.has_settled();
 }
 
 void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answers,
@@ -172,9 +206,10 @@ void Referee::update(const Driver& driver, const std::vector<Answer>& answers,
   update_steps(driver, answers, progress);
   if (progress.mistake || is_solved(level_, progress)) return;
   for (std::size_t i = 0; i < level_.mistakes.size(); ++i) {
-    const std::size_t before = level_.mistakes[i].before;
-    const bool has_expired = before > 0 && progress.has_goal(before - 1);
-    if (has_expired || !is_met(level_.mistakes[i], driver, answers)) continue;
+    const Condition& mistake = level_.mistakes[i];
+    if (mistake.before > 0 && progress.has_goal(mistake.before - 1)) continue;
+    if (mistake.after > 0 && !progress.has_goal(mistake.after - 1)) continue;
+    if (!is_met(mistake, driver, answers)) continue;
     progress.mistake = i;
     return;
   }

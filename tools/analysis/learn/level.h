@@ -13,13 +13,14 @@ namespace slotlab::learn {
 
 // A goal or a mistake. It is tested after each line of input, and all its given parts must hold.
 struct Condition {
-  std::string text = {};                // for the learner
-  std::string state = {};               // a goal expression; see models/properties/goal.h
-  std::vector<std::string> sent = {};   // substrings of the command just answered; ignores case
-  std::vector<std::string> reply = {};  // substrings of that command's reply
-  bool settled = false;                 // requires that no node will change any more
-  // A mistake applies only until the goal with this 1-based number is reached, or always if 0.
-  std::size_t before = 0;
+  std::string text = {};   // for the learner
+  std::string state = {};  // a goal expression; see models/properties/goal.h
+  // The start of the line just answered, and then other parts of it. Case is ignored.
+  std::vector<std::string> sent = {};
+  std::vector<std::string> reply = {};  // each starts a line of the reply
+  bool settled = false;  // requires that no node will change any more, even by a held message
+  // A mistake applies only before and after the goals with these 1-based numbers; 0 is no limit.
+  std::size_t before = 0, after = 0;
 };
 
 struct LevelStep {
@@ -27,8 +28,12 @@ struct LevelStep {
   std::string done;        // a goal expression; empty: the step is done when `line` succeeds
 };
 
+struct RemovableRule {
+  std::string name;
+  std::string intro;  // replaces Level::intro while the rule is removed
+};
+
 struct Level {
-  enum class Commands : std::uint8_t { any, steps, steps_in_order };
   std::string title, intro, lesson;
   std::string scenario;            // YAML
   std::vector<std::string> setup;  // lines that run before the learner's
@@ -37,13 +42,16 @@ struct Level {
   std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
   std::vector<std::string> moves;   // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
-  std::vector<std::string> hidden;           // parts of the page that the level does not need
-  std::vector<std::string> crash_map;        // the processes whose crash outcomes are shown
-  std::vector<std::string> removable_rules;  // the rules of which the learner may remove one
+  std::vector<std::string> hidden;             // parts of the page that the level does not need
+  std::vector<std::string> crash_map;          // the processes whose crash outcomes are shown
+  std::vector<RemovableRule> removable_rules;  // the rules of which the learner may remove one
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;  // the slot that the page shows
-  Commands commands = Commands::any;   // restricts the commands that reconfigure the cluster
+  // The commands that the level teaches besides its steps, such as "SET alice *". `*` stands for
+  // one argument, and a final `...` for any number.
+  std::vector<std::string> commands;
+  bool has_ordered_steps = false;
   bool has_ordered_goals = true;
 };
 
@@ -52,6 +60,11 @@ std::string normalize_line(const std::string& line);
 
 // ERRORS: throws InputError with the position in `file`.
 Level parse_level(std::string_view text, const std::string& file);
+
+// A goal describes a state, which a command such as DEL could produce directly. So a level with
+// goals accepts only queries, its steps and Level::commands. Its scenario limits the faults.
+// ERRORS: throws InputError for any other Redis command.
+void require_taught(const Level& level, const Line& line);
 
 struct Progress {
   std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed

@@ -142,6 +142,7 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
       const Line line = base.parse(row.substr(0, until));
       const auto* command = std::get_if<RedisCommand>(&line.request);
       if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
+      require_taught(level, line);
       if (numbers.size() == kMaxProcedureSteps) throw InputError("expected at most 20 commands");
       yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node,
                           scenario::format_scalar(command->command.command_text.value));

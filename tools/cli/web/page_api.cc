@@ -56,7 +56,8 @@ Json level_to_page_json(const learn::Level& level) {
   json["lesson"] = level.lesson;
   json["hide"] = level.hidden;  // parts of the page
   json["crash_map"] = level.crash_map;
-  json["removable_rules"] = level.removable_rules;
+  json["removable_rules"] = map_to_vector(
+      level.removable_rules, [](const auto& rule) { return Json::array({rule.name, rule.intro}); });
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;

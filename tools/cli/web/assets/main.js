@@ -57,7 +57,7 @@ function listDialects() {
     return [...new Set([...catalog.dialects, app.info.dialect])].map((name) => [name, name]);
   }
   const base = app.info.base_dialect; // "BASE-RULE" is that dialect without the rule
-  return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
+  return [[base, "All rules"], ...rules.map(([rule]) => [`${base}-${rule}`, `No ${rule}`])];
 }
 
 function drawNewSession() {

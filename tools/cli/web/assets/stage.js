@@ -252,11 +252,13 @@ function findWorstSlot(cluster) {
     slots.find(({ kind }) => kind !== "owned") ?? slots[0];
 }
 
-// Draws the text below the cards: a violated property (not in a level), or the state of the slot.
+// Draws the text below the cards: a violated property, or the state of the slot. A level shows only
+// the violation that the state of the slot does not reveal, which is a lost key.
 function drawOutcome(cluster) {
   const isShown = shows("state") && shows("views") && cluster.slot != null;
   const summary = isShown ? findWorstSlot(cluster) : null;
-  const violation = app.level ? null : cluster.violations[0]?.text;
+  const loss = isShown && cluster.violations.find(({ property }) => property === "no-key-loss");
+  const violation = app.level ? loss && `the key ${loss.text}` : cluster.violations[0]?.text;
   const text = violation ? capitalize(violation)
     : summary && `Slot ${summary.slot} ${stripMarkup(summary.text)}`;
   const kinds = { owned: "good", unowned: "bad", unserved: "bad" };

@@ -66,10 +66,12 @@ function makeLevelPanel(level, progress) {
   const steps = listSteps(level, progress);
   const position = `Level ${app.place.level} of ${LAST_LEVEL}${isSolved() ? " · solved" : ""}`;
   const lesson = [el("h3", {}, "What you have learned"), paragraphs(level.lesson)];
+  const isRemoved = ([rule]) => app.info.dialect === `${app.info.base_dialect}-${rule}`;
+  const intro = level.removable_rules.find(isRemoved)?.[1] ?? level.intro;
   return {
     kicker: isSandbox() ? "Free play" : position,
     title: level.title,
-    intro: isSolved() ? lesson : paragraphs(level.intro),
+    intro: isSolved() ? lesson : paragraphs(intro),
     goals: level.goals.map((text, i) => drawGoal(text, isSolved() || hasBit(progress?.goals, i))),
     steps: steps.map(drawStep),
     actions: listLevelActions(level, steps.find((step) => step.isOffered)),

@@ -18,7 +18,7 @@ lesson: |
 
   `CLUSTER KEYSLOT bob` shows the slot of any key.
 hide: [epochs, time, views]
-commands: steps
+commands: [SET ...]
 scenario: |
   cluster:
     A: {slots: [0-748, 749, 750-5460]}

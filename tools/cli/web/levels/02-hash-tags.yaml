@@ -11,7 +11,7 @@ lesson: |
   Hash tags keep related keys in one slot, and so on one node. A slot is the smallest unit that a
   cluster can move. In the next level you move slot 749 with both of its keys.
 hide: [epochs, time, views]
-commands: steps
+commands: [SET ..., MSET ...]
 node: B
 scenario: |
   cluster:
@@ -23,9 +23,11 @@ setup:
   - B> SET bob Bob
 any-order: true
 goals:
-  - {text: Try to read two keys of different slots, sent: MGET, reply: CROSSSLOT}
-  - {text: "Store a key with the hash tag `{alice}`", sent: [SET, "{alice}"], reply: OK}
-  - {text: Read it and `alice` with one `MGET`, sent: [MGET, "{alice}"], reply: ['1) "', '2) "']}
+  - {text: Try to read two keys of different slots, reply: "(error) CROSSSLOT"}
+  - {text: "Store a key with the hash tag `{alice}`", sent: ["A> ", SET, "{alice}"], reply: OK}
+  - text: Read it and `alice` with one `MGET`
+    sent: ["A> MGET", " alice ", "{alice}"]
+    reply: ['1) "', '2) "']
 moves:
   - B> MGET alice bob
   - A> SET {alice}:cart apples

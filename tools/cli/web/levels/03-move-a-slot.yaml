@@ -14,7 +14,8 @@ lesson: |
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]
-commands: steps-in-order
+commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ...]
+steps-in-order: true
 slot: 749
 scenario: |
   cluster:
@@ -41,11 +42,6 @@ steps:
 goals:
   - {text: B has both keys, state: "B.key(alice) and B.key({alice}:cart)"}
   - {text: All nodes see B as the owner, state: owner(749) = B and no-open-slots}
-mistakes:
-  - text: A key has lost its value. A migration must keep both.
-    state: >-
-      not (A.key(alice) = Alice or B.key(alice) = Alice) or
-      not (A.key({alice}:cart) = apples or B.key({alice}:cart) = apples)
 solution:
   - B> CLUSTER SETSLOT 749 IMPORTING A
   - A> CLUSTER SETSLOT 749 MIGRATING B

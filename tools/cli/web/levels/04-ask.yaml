@@ -13,7 +13,6 @@ lesson: |
 
   Without `ASKING`, B sends clients to A first. So a key is never created on B while A still has it.
 hide: [epochs, time]
-commands: steps
 slot: 749
 scenario: |
   cluster:
@@ -30,8 +29,6 @@ any-order: true
 goals:
   - {text: Get an ASK reply from A, sent: "A> ", reply: "(error) ASK"}
   - {text: Read `alice` from B, sent: "B> GET alice", reply: '"Alice"'}
-mistakes:
-  - {text: "The value of `alice` is gone, so you cannot read it.", state: not B.key(alice) = Alice}
 moves:
   - A> GET alice
   - B> ASKING

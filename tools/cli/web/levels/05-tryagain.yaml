@@ -15,7 +15,7 @@ lesson: |
   After TRYAGAIN, a client waits and repeats the command. So a move that stops halfway blocks such
   commands.
 hide: [epochs, time]
-commands: steps
+commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ...]
 slot: 749
 scenario: |
   cluster:
@@ -28,8 +28,13 @@ setup:
   - B> CLUSTER SETSLOT 749 IMPORTING A
   - A> CLUSTER SETSLOT 749 MIGRATING B
 goals:
-  - {text: Get a TRYAGAIN reply, reply: "(error) TRYAGAIN"}
-  - {text: Then read both keys with one `MGET`, sent: MGET, reply: ['1) "', '2) "']}
+  - text: Split the keys, and get a TRYAGAIN reply
+    reply: "(error) TRYAGAIN"
+    state: B.key(alice) or B.key({alice}:cart)
+  - text: Then read both keys with one `MGET`
+    sent: ["B> MGET", "{alice}:cart"]
+    reply: ['1) "', '2) "']
+    state: B.key(alice) and B.key({alice}:cart)
 mistakes:
   - text: Both keys reached B before any command found them split.
     state: B.key(alice) and B.key({alice}:cart)

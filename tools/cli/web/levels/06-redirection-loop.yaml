@@ -8,7 +8,7 @@ lesson: |
   A sends new keys to B, but B is not importing the slot and sends them back. The client is in a
   **redirection loop** until step 1 arrives. That is why the destination prepares first.
 hide: [epochs, time]
-commands: steps
+commands: [SET * *]
 slot: 749
 scenario: |
   cluster:

@@ -16,7 +16,6 @@ lesson: |
   The nodes refuse clients until a person repairs the cluster. This is why step 4 comes before
   step 5.
 hide: [epochs]
-commands: steps
 slot: 749
 scenario: |
   cluster:

@@ -14,7 +14,7 @@ lesson: |
   The right order shrinks the gap to about a millisecond, but does not close it. The **crash map**
   shows what other failures do.
 hide: [epochs]
-commands: steps-in-order
+steps-in-order: true
 slot: 749
 crash-map: [operator, A, B]
 scenario: |

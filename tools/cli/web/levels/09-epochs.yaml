@@ -9,7 +9,7 @@ intro: |
 lesson: |
   Neither the first claim nor the last one wins, only the greatest config epoch. Step 4 relies on
   that: B raises its epoch above all that it knows, so its claim beats the old claim of A.
-commands: steps
+commands: [SET alice *]
 slot: 749
 scenario: |
   cluster:
@@ -21,9 +21,7 @@ scenario: |
     C: {owners: {749: C}}
 goals:
   - text: Write `alice` on the master that will win
-    sent: SET alice
-    reply: OK
-    state: A.owner(749) = A and C.owner(749) = C
+    state: B.key(alice) and A.owner(749) = A and C.owner(749) = C
   - text: Let the cluster settle, and keep the key
     state: views-agree and B.key(alice)
     settled: true

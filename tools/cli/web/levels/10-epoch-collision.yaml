@@ -11,7 +11,7 @@ lesson: |
   B returned the slot and deleted the keys. Step 5 then made A give it up too.
 
   Move slots only when all masters have different epochs.
-commands: steps-in-order
+steps-in-order: true
 slot: 749
 scenario: |
   cluster:

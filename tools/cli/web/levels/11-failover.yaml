@@ -13,7 +13,7 @@ lesson: |
 
   With the command `WAIT`, a client can wait for the replicas. `MIGRATE` does not wait, so a
   failover of the destination can lose keys that were written long ago.
-commands: steps
+commands: [SET alice *]
 slot: 749
 scenario: |
   cluster:
@@ -29,10 +29,14 @@ setup:
   - A> SET alice Alice
   - settle
 goals:
-  - {text: Change `alice` on A, sent: "A> SET alice", reply: OK, state: not A.key(alice) = Alice}
+  - {text: Change `alice` on A, sent: "A> SET", state: A.key(alice) and not A.key(alice) = Alice}
   - {text: Let A1 replace A, state: A1.role = master}
-  - {text: Read the old value, sent: GET alice, reply: '"Alice"'}
+  - {text: Read the old value, sent: "A1> GET", reply: '"Alice"'}
 mistakes:
+  - text: You wrote the old value yourself. The cluster must lose the new one.
+    sent: "A> SET"
+    state: A.key(alice) = Alice
+    after: 1
   - text: The write has reached A1, so it will survive the failover.
     state: not A1.key(alice) = Alice
   - text: A crashed before it had accepted a write.

@@ -14,6 +14,7 @@ lesson: |
 
   For a real cluster, follow "Complete the migration" in the findings, which is checked on servers.
 hide: [state]
+commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ..., CLUSTER SETSLOT ...]
 slot: 11879
 scenario: |
   cluster:

@@ -28,7 +28,7 @@ scenario: |
     - {crash: B, restart: never}
   max-delays: 1
   check: {always: [slot-has-owner, no-key-loss, no-lost-writes]}
-commands: steps
+commands: [MIGRATE ..., CLUSTER SETSLOT 749 ..., CLUSTER BUMPEPOCH]
 goals:
   - text: Without a crash, B gets the slot, and clients can always read its keys
     state: B.owner(749) = B and A.owner(749) = B and no-open-slots and no-orphaned-keys

@@ -105,7 +105,7 @@ if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
 endif()
 slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
 slotlab_gtest(ownership_test properties_test SlotOwnership.*
-  LABELS slow ENVIRONMENT SLOTLAB_CASES=200)
+  LABELS slow ENVIRONMENT SLOTLAB_CASES=250)
 slotlab_gtest(ownership_controls_test properties_test OwnershipControls.* LABELS slow)
 slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)

@@ -62,12 +62,15 @@ TEST(SlotOwnership, HandoverKeepsEverySlotAndKey) {
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
       "{} more cases were discarded, because they sent a command that is not modelled.\n",
       cases, kClaim, overlaps, migrations, forgets, refined_changes, discarded);
-  if (cases < 200) return;
+  // Of 1,000 cases, the shares are 21, 39 and 18 %, and none is discarded. False alarm (binomial,
+  // at their 95 % bounds): below 1e-7.
+  if (cases < 250) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
   EXPECT_GT(forgets, cases / 20);
 }
 
+// False alarm: below 1e-7 if one case in 3,000 has such a verdict.
 bool is_refuted(const HandoverOptions& options, const std::set<Verdict>& verdicts) {
   sim::Random seeds(get_parameters().seed);
   for (int cases = 1; cases <= 50'000; ++cases) {

@@ -219,7 +219,8 @@ std::optional<ClusterCase> refute_without(Precondition waived, const rc::Gen<Clu
     return verdicts[text] != sim::Verdict::violated;
   };
   rc::detail::TestParams parameters = rc::detail::configuration().testParams;
-  parameters.maxSuccess = 50'000;  // enough for any seed: the rarest needs a few hundred
+  // The rarest refutation needs a few hundred cases. False alarm, at one in 3,000: below 1e-7.
+  parameters.maxSuccess = 50'000;
   rc::detail::checkTestable(claim, rc::detail::TestMetadata{}, parameters);
   if (smallest) std::cout << "Refuted by:\n" << *smallest;
   return smallest;

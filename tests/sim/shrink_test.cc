@@ -78,7 +78,7 @@ TEST(Shrink, PreservesLasso) {
     if (smaller.actions.size() < run.actions.size()) ++shortened;
     EXPECT_EQ(extract_counterexample(space, smaller, kViewsAgree), smaller);
   }
-  EXPECT_GE(shortened, 5u);
+  EXPECT_GE(shortened, 5u);  // 298 of 300 are. False alarm (binomial): below 1e-20.
 }
 
 TEST(Shrink, RejectsLassoThatReachesTheGoalOnItsCycle) {

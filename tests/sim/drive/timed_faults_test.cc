@@ -137,6 +137,7 @@ TEST(TimedFaults, RecoversAfterRandomDelay) {
     EXPECT_LE(result.steps[1].at, Instant{300'500});
     instants.insert(result.steps[1].at);
   }
+  // It takes 10 repeats among 200,001 instants. False alarm: below 1e-20.
   EXPECT_GT(instants.size(), 40u);
 }
 
@@ -177,7 +178,7 @@ TEST(TimedFaults, RandomFaultsDropReplies) {
   FaultRule rule = fault(FaultKind::drop_reply, {id(0)});
   rule.max_count = 2;
   std::map<std::uint32_t, std::size_t> runs_by_losses;
-  for (std::uint64_t seed = 0; seed < 150; ++seed) {
+  for (std::uint64_t seed = 0; seed < 1500; ++seed) {
     TimedOptions options;
     options.seed = seed;
     options.random_faults = true;
@@ -186,9 +187,10 @@ TEST(TimedFaults, RandomFaultsDropReplies) {
     EXPECT_EQ(as<Caller>(world, 0).replies(), 5u);
     ++runs_by_losses[as<Caller>(world, 0).failures()];
   }
-  EXPECT_GT(runs_by_losses[0], 10u);
-  EXPECT_GT(runs_by_losses[1], 10u);
-  EXPECT_GT(runs_by_losses[2], 10u);
+  // Of 20,000 runs, the shares are 60, 28 and 11 %. False alarm (binomial): below 1e-8.
+  EXPECT_GT(runs_by_losses[0], 100u);
+  EXPECT_GT(runs_by_losses[1], 100u);
+  EXPECT_GT(runs_by_losses[2], 100u);
   EXPECT_EQ(runs_by_losses.size(), 3u);
 }
 
@@ -197,7 +199,7 @@ TEST(TimedFaults, RandomFaultsRespectBudgetAndWindow) {
   rule.max_count = 2;
   rule.window = Window{id(0), 2, 3};
   std::map<std::size_t, std::size_t> runs_by_crashes;
-  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+  for (std::uint64_t seed = 0; seed < 1500; ++seed) {
     TimedOptions options;
     options.seed = seed;
     options.random_faults = true;
@@ -216,16 +218,17 @@ TEST(TimedFaults, RandomFaultsRespectBudgetAndWindow) {
     EXPECT_EQ(value, 5u);  // The counter restarted after every crash and finished.
     ++runs_by_crashes[crashes];
   }
-  EXPECT_GT(runs_by_crashes[0], 50u);
-  EXPECT_GT(runs_by_crashes[1], 50u);
-  EXPECT_GT(runs_by_crashes[2], 10u);
+  // Of 20,000 runs, the shares are 61, 28 and 11 %. False alarm (binomial): below 1e-18.
+  EXPECT_GT(runs_by_crashes[0], 250u);
+  EXPECT_GT(runs_by_crashes[1], 250u);
+  EXPECT_GT(runs_by_crashes[2], 50u);
   EXPECT_EQ(runs_by_crashes.size(), 3u);
 }
 
 TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
   std::map<std::string, std::size_t> crashes_by_target;
   std::size_t within_a_millisecond = 0, after_a_second = 0;
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+  for (std::uint64_t seed = 0; seed < 1000; ++seed) {
     TimedOptions options;
     options.seed = seed;
     options.random_faults = true;
@@ -243,11 +246,12 @@ TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
     if (result.end < Instant{1000}) ++within_a_millisecond;
     if (result.end > Instant{1'000'000}) ++after_a_second;
   }
-  EXPECT_GT(crashes_by_target["n0 crashes"], 10u);
-  EXPECT_GT(crashes_by_target["n1 crashes"], 10u);
-  EXPECT_GT(crashes_by_target["n2 crashes"], 10u);
-  EXPECT_GT(within_a_millisecond, 10u);
-  EXPECT_GT(after_a_second, 5u);
+  // Of 20,000 runs, the shares are 16, 16, 17, 20 and 8 %. False alarm (binomial): below 1e-12.
+  EXPECT_GT(crashes_by_target["n0 crashes"], 50u);
+  EXPECT_GT(crashes_by_target["n1 crashes"], 50u);
+  EXPECT_GT(crashes_by_target["n2 crashes"], 50u);
+  EXPECT_GT(within_a_millisecond, 50u);
+  EXPECT_GT(after_a_second, 25u);
 }
 
 }  // namespace timed_faults_test

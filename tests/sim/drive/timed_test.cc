@@ -68,7 +68,9 @@ TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
       previous = arrivals[i];
     }
   }
-  EXPECT_GT(delayed, 10u);  // Ensures that the test exercises FIFO order.
+  // The test must exercise FIFO order. About 170 of 600 messages are delayed. False alarm
+  // (binomial, counting only every fourth as independent): below 1e-9.
+  EXPECT_GT(delayed, 10u);
 }
 
 TEST(TimedDriver, RetriesStepWhileLinkIsFull) {

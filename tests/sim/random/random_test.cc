@@ -70,7 +70,7 @@ TEST(Random, BelowIsUniform) {
   Random random(3);
   std::array<int, 6> count{};
   for (int i = 0; i < 60'000; ++i) ++count[random.below(6)];
-  for (const int c : count) {
+  for (const int c : count) {  // False alarm (binomial): below 3e-7 for all six.
     EXPECT_GT(c, 9'500);
     EXPECT_LT(c, 10'500);
   }
@@ -80,19 +80,19 @@ TEST(Random, BetweenCoversInclusiveRange) {
   Random random(4);
   std::set<std::uint64_t> seen;
   for (int i = 0; i < 200; ++i) seen.insert(random.between(5, 7));
-  EXPECT_EQ(seen, (std::set<std::uint64_t>{5, 6, 7}));
+  EXPECT_EQ(seen, (std::set<std::uint64_t>{5, 6, 7}));  // False alarm: below 1e-34.
   EXPECT_EQ(random.between(9, 9), 9u);
   std::uint64_t high_bits = 0;
   for (int i = 0; i < 64; ++i) high_bits |= random.between(0, UINT64_MAX);
-  EXPECT_EQ(high_bits, UINT64_MAX);
+  EXPECT_EQ(high_bits, UINT64_MAX);  // False alarm: 2^-58.
 }
 
 TEST(Random, BernoulliMatchesProbability) {
   Random random(5);
   int hits = 0;
-  for (int i = 0; i < 30'000; ++i) hits += random.bernoulli(1, 3) ? 1 : 0;
-  EXPECT_GT(hits, 9'600);
-  EXPECT_LT(hits, 10'400);
+  for (int i = 0; i < 150'000; ++i) hits += random.bernoulli(1, 3) ? 1 : 0;
+  EXPECT_GT(hits, 49'000);  // False alarm (binomial): below 1e-7.
+  EXPECT_LT(hits, 51'000);
   for (int i = 0; i < 100; ++i) {
     EXPECT_FALSE(random.bernoulli(0, 3));
     EXPECT_TRUE(random.bernoulli(3, 3));

@@ -1,4 +1,8 @@
-"""Tests the estimate of how often a fault does damage."""
+"""Tests the estimate of how often a fault does damage.
+
+Each test must hold for any seed. It asserts either what is true of every run, or a share with a
+chance of a false alarm below 1e-6.
+"""
 
 import json
 import math
@@ -6,7 +10,7 @@ import subprocess
 
 import pytest
 
-from harness import ROOT, Slotlab, mask_json
+from harness import ROOT, SEED, Slotlab, mask_json
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Each step takes 800 us until it executes, and 200 us more until its reply has arrived. The window
@@ -31,25 +35,46 @@ def slotlab_with_timed_runs(slotlab):
     return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
-def estimate(slotlab, *args, status=1):
-    return slotlab.json("check", *args, "--delays", 0, status=status)["timed_runs"]
+def estimate(slotlab, *args, status=1, seed=SEED):
+    return slotlab.json("check", *args, "--delays", 0, "--seed", seed, status=status)["timed_runs"]
 
 
 def count(timed_runs, *kinds):
     return sum(timed_runs["damage"].get(kind, {"runs": 0})["runs"] for kind in kinds)
 
 
+def sum_binomial(counts, n, p):
+    """Returns the probability that the number of successes in n trials is one of `counts`."""
+    if p in (0, 1):
+        return float(n * p in counts)
+    logs = (math.log(math.comb(n, k)) + k * math.log(p) + (n - k) * math.log1p(-p) for k in counts)
+    return sum(map(math.exp, logs))
+
+
+def assert_share(hits, n, accepted, true):
+    """Asserts that hits / n is in the range `accepted`, and that a false alarm is below 5e-7.
+
+    `true` is the range of a correct program's probability: exact, or a measured 95 % interval.
+    """
+    counts = range(math.ceil(accepted[0] * n), math.floor(accepted[1] * n) + 1)
+    assert max(1 - sum_binomial(counts, n, p) for p in true) < 5e-7, "the sample is too small"
+    assert hits in counts
+
+
 def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconfig):
-    path, runs, samples = write_file(QUARTER), 40, pytestconfig.getoption("scenarios") or 100
-    results = [estimate(slotlab, path, "--runs", runs, "--seed", i * runs) for i in range(samples)]
+    path, runs, samples = write_file(QUARTER), 120, pytestconfig.getoption("scenarios") or 100
+    seeds = range(SEED, SEED + runs * samples, runs)
+    results = [estimate(slotlab, path, "--runs", runs, seed=seed) for seed in seeds]
     assert {result["window_us"] for result in results} == {4000}
     damage = [result["damage"]["permanent"] for result in results]
-    covered = sum(each["low"] <= 0.25 <= each["high"] for each in damage) / samples
-    share = sum(each["runs"] for each in damage) / (runs * samples)
-    print(f"{covered:.3f} of the intervals cover 0.25; {share:.4f} of the runs fail")
-    # The tolerances are three standard deviations.
-    assert covered >= 0.95 - 3 * math.sqrt(0.95 * 0.05 / samples)
-    assert abs(share - 0.25) <= 3 * math.sqrt(0.25 * 0.75 / (runs * samples))
+    for each in damage:  # SOURCE: Clopper and Pearson (1934). Each bound leaves a tail of 2.5 %.
+        tails = {"low": range(each["runs"], runs + 1), "high": range(each["runs"] + 1)}
+        for bound, counts in tails.items():
+            assert sum_binomial(counts, runs, each[bound]) == pytest.approx(0.025, abs=0.001)
+    covered = sum(each["low"] <= 0.25 <= each["high"] for each in damage)
+    assert_share(covered, samples, accepted=(0.81, 1), true=(0.95, 1))
+    failed = sum(each["runs"] for each in damage)
+    assert_share(failed, runs * samples, accepted=(0.23, 0.27), true=(0.25, 0.25))
 
 
 def test_a_window_selects_the_instants(slotlab, write_file):
@@ -62,6 +87,7 @@ def test_a_window_selects_the_instants(slotlab, write_file):
 
 
 def test_a_rare_failure_gets_an_upper_bound(slotlab):
+    """The failure needs the loss of messages that B has sent, and a timed run delivers those."""
     args = ("check", "--crash", "B", "--between", "4,5", "--runs")
     text = slotlab.expect(1, "none of them, less than 4 %; it needs unusual timing", *args, 100)
     assert text.startswith("FAIL  Slot 7 is left without an owner")
@@ -87,6 +113,7 @@ def test_the_conditions_say_that_a_snapshot_takes_no_time(slotlab, method):
 
 def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
     args = [slotlab.path, "check", "--crash", "B", "--between", "4,5", "--runs", "1M"]
+    args += ["--threads", "1"]  # That is about an hour of work.
     with subprocess.Popen(args, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout.readline().startswith("FAIL")
         assert process.poll() is None
@@ -104,19 +131,23 @@ def test_damage_in_a_timed_run_is_the_verdict(slotlab):
 
 def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slotlab):
     """Redis does not replicate the importing state, so a promoted replica hides the moved keys."""
-    args = ("check", "--restart", "B", "--keys", 100, "--runs", 40)
+    # Of 1,000 runs, 161 lose keys and 7 have other damage: at 95 %, over 0.138 and under 0.015.
+    # False alarm, by Chernoff's bound: exp(-300 * (0.138 ** 0.5 - 0.015 ** 0.5) ** 2) < 1e-7.
+    args = ("check", "--restart", "B", "--keys", 100, "--runs", 300)
     text = " ".join(slotlab.output(*args, status=1).split())
     example = text.split("Example:")[1].split("Window:")[0]
     assert "is undone" in text.split("(permanent")[0]
     assert "B1 is promoted in place of B, but without the importing state" in example
     seed = example.split("--seed ")[1].split()[0]
-    assert count(estimate(slotlab, *args[1:-1], 1, "--seed", seed), "KEYS") == 1
+    assert count(estimate(slotlab, *args[1:-1], 1, seed=seed), "KEYS") == 1
 
 
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
     args = ("check", write_file(QUARTER), "--abort", "--between", "2,3")
     assert slotlab.output(*args, "--runs", 5).startswith("PASS")
-    assert slotlab.output(*args, "--runs", "1M", "--max-time", "2s", status=3).startswith("INCONC")
+    # The search has a few states. The runs are minutes of work, however many cores there are.
+    limits = ("--runs", "1M", "--threads", 1, "--max-time", "500ms")
+    assert slotlab.output(*args, *limits, status=3).startswith("INCONCLUSIVE")
 
 
 def test_a_fault_that_the_runs_lack_gets_no_frequency(slotlab):
@@ -137,11 +168,13 @@ def test_documented_losses_are_counted_separately(slotlab):
 
 
 def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
-    args = ("--crash", "B", "--between", "3,4", "--runs", 10)
+    # A window is uniform from 1 to 2 ms. So `5 * one - several` has a mean of 1.5 and a variance of
+    # at most 29 / 12 / 40. False alarm, by the sub-Gaussian bound: 2 * exp(-18) < 1e-7.
+    args = ("--crash", "B", "--between", "3,4", "--runs", 40)
     one, several = estimate(slotlab, *args), estimate(slotlab, *args, "--slots", "0-99")
     assert (one["slots_in_a_row"], several["slots_in_a_row"]) == (1, 4)
     assert 3 * one["window_us"] < several["window_us"] < 5 * one["window_us"]
-    assert count(several, "KEYS") == several["runs"] == 10
+    assert count(several, "KEYS") == several["runs"] == 40
 
 
 def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
@@ -172,13 +205,17 @@ def test_each_dialect_has_its_frequency(slotlab):
 
 
 # SOURCE: real servers in real time; see docs/internals/conformance.md, "Frequencies".
-@pytest.mark.parametrize("dialect, low, high", [("redis-8", 0.42, 0.68), ("valkey-9", 0, 0.06)])
-def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, low, high):
-    args = (RESHARD, "--crash", "A", "--keys", 100, "--dialect", dialect, "--runs", 40)
-    result = slotlab.run("check", *args, "--delays", 0, "--json")
+# They lose keys in 42 to 68 % and in 0 to 6 % of the trials; the model in 108 and 0 of 200 runs.
+@pytest.mark.parametrize(
+    "dialect, accepted, true",
+    [("redis-8", (0.29, 0.79), (0.468, 0.611)), ("valkey-9", (0, 0.09), (0, 0.019))],
+)
+def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, accepted, true):
+    args = (RESHARD, "--crash", "A", "--keys", 100, "--dialect", dialect, "--runs", 200)
+    result = slotlab.run("check", *args, "--delays", 0, "--seed", SEED, "--json")
     timed_runs = json.loads(result.stdout)["timed_runs"]
-    damage = timed_runs["damage"].get("KEYS", {"low": 0, "high": 0.09})
-    assert timed_runs["runs"] == 40 and damage["low"] <= high and low <= damage["high"]
+    assert timed_runs["runs"] == 200
+    assert_share(count(timed_runs, "KEYS"), 200, accepted, true)
 
 
 def test_the_frequency_on_a_binary_is_its_own(slotlab):
@@ -224,7 +261,7 @@ def test_a_tool_uses_the_batch_of_the_timed_runs(slotlab, write_file):
 cluster: {masters: 3, replicas: 1}
 operator: {tool: reshard 7.0, slot: 7, from: A, to: B}
 faults: [{crash: B, restart: never}]
-timed-runs: {keys: 100, batch: BATCH}
+timed-runs: {keys: 100, batch: BATCH, latency: 150us, config-write: 1500us}
 """
     small, large = (
         estimate(slotlab, write_file(text.replace("BATCH", batch)), "--runs", 5)["window_us"]
@@ -248,21 +285,26 @@ operators:
 
 # The source blocks in MIGRATE and is replaced, or a restarted master executes step 4 before it has
 # heard that it is replaced. SOURCE: 200 runs of the same questions with --server, on Redis 8.8.0.
+# The model has this damage in 576 and in 366 of 2,000 runs.
 @pytest.mark.parametrize(
-    "question, kind, on_server",
-    [("--partition B --keys 50", "KEYS", 50), ("--restart B --between 3,4", "WRITES", 31)],
+    "question, kind, on_server, true",
+    [
+        ("--partition B --keys 50", "KEYS", 50 / 200, (0.268, 0.309)),
+        ("--restart B --between 3,4", "WRITES", 31 / 200, (0.166, 0.201)),
+    ],
 )
-def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_server):
-    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 200)
-    # Three standard deviations of the difference between two samples of the same distribution.
-    tolerance = 3 * math.sqrt(2 * on_server * (1 - on_server / 200))
-    assert abs(count(result, kind) - on_server) <= tolerance
+def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_server, true):
+    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 1100)
+    # Three standard deviations of the difference between two samples of the server's size.
+    tolerance = 3 * math.sqrt(2 * on_server * (1 - on_server) / 200)
+    assert_share(count(result, kind), 1100, (on_server - tolerance, on_server + tolerance), true)
 
 
 def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
     """A failover of the destination hides keys only if some have moved."""
     path = write_file(SHORT_TIMEOUT + "  f: {steps: [{step: f, to: B1, send: CLUSTER FAILOVER}]}\n")
-    assert 0 < count(estimate(slotlab, path, "--keys", 100, "--runs", 20), "KEYS") < 20
+    hidden = count(estimate(slotlab, path, "--keys", 100, "--runs", 60), "KEYS")
+    assert_share(hidden, 60, accepted=(0.05, 0.95), true=(0.51, 0.66))  # 117 of 200 runs
 
 
 def test_runs_that_stop_early_are_counted(slotlab):

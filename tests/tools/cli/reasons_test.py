@@ -193,7 +193,7 @@ def test_narration_of_random_sessions(server, pytestconfig, dialect):
     session = {"level": LEVELS[0], "dialect": dialect}
     start = server.call("open", **session)["entries"][0]
     nodes = [node["name"] for node in start["cluster"]["nodes"]]
-    for _ in range(pytestconfig.getoption("scenarios") or 5):
+    for _ in range(pytestconfig.getoption("scenarios") or 10):
         lines, entries = [], [start]
         for _ in range(20):
             entry = server.call("run", lines=lines, input=make_session_line(rng, nodes), **session)
@@ -201,7 +201,7 @@ def test_narration_of_random_sessions(server, pytestconfig, dialect):
                 lines.append(entry["line"])
                 entries.append(entry)
         count += count_true_changes(entries)
-    assert count > 0
+    assert count > 0  # 3 of 120 sessions change nothing. False alarm: below 0.2 ** 10, or 1e-7.
 
 
 def test_scripts_of_the_page_import_only_earlier_ones():

@@ -116,7 +116,7 @@ TEST(RequestReader, HandlesMutatedStreams) {
     ASSERT_EQ(read_all(bytes, random.between(1, 20)), result) << format_quoted({bytes});
     if (!result.error.empty()) ++rejected;
   }
-  EXPECT_GT(rejected, 1'000u);
+  EXPECT_GT(rejected, 1'000u);  // 80 % are. False alarm (binomial): below 1e-100.
 }
 
 TEST(ReplyEncoding, FollowsProtocolVersion) {

@@ -8,8 +8,10 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
+import time
 import urllib.parse
 
 import pytest
@@ -18,6 +20,7 @@ import slotlab_serve
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SEED = int(os.environ.get("SLOTLAB_SEED", 1))  # for generated cases; ./dev takes it from the commit
+HANG_SECONDS = 600  # The limit of a wait. It only ends a test that would otherwise hang.
 
 RIGHT_ORDER = "scenarios/manual/right-order-without-faults.yaml"
 WRONG_ORDER = "scenarios/manual/wrong-order.yaml"
@@ -25,7 +28,7 @@ THREE_NODES = "scenarios/serve/three-nodes.yaml"
 SIX_NODES = "scenarios/serve/six-nodes.yaml"
 TRANSCRIPT = "scenarios/transcripts/bumpepoch-alone.json"
 SMALL_MODEL = "textbook:two-phase-commit/3"
-LARGE_MODEL = "textbook:two-phase-commit/10"
+LARGE_MODEL = "textbook:two-phase-commit/12"  # 2 billion states, so only a limit ends its search
 EQUAL_EPOCHS = "textbook:migrate-core/3-right-0-0-ab-equal"
 
 # Step 1 is refused, so the procedure never reaches the fault's window.
@@ -62,7 +65,7 @@ class Slotlab:
         self.path = str(path)
         self.makes_timed_runs = makes_timed_runs  # They add seconds to each question.
 
-    def run(self, *args, cwd=ROOT, timeout=600, **options):
+    def run(self, *args, cwd=ROOT, timeout=HANG_SECONDS, **options):
         """Returns the completed process with its output as text."""
         asks_question = args[:1] in (("check",), ("crash-points",))
         if asks_question and not self.makes_timed_runs:
@@ -130,7 +133,8 @@ class PageServer:
 
     def fetch(self, path, body=None, **headers):
         """Returns the status and the body. Sends POST if there is a body."""
-        with contextlib.closing(http.client.HTTPConnection(self.address, timeout=600)) as client:
+        client = http.client.HTTPConnection(self.address, timeout=HANG_SECONDS)
+        with contextlib.closing(client):
             client.request("GET" if body is None else "POST", path, body, headers)
             response = client.getresponse()
             return response.status, response.read().decode()
@@ -149,6 +153,29 @@ def serve_page(slotlab):
         finally:
             process.terminate()
         assert process.wait() == 0
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + HANG_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, "the condition never became true"
+        time.sleep(0.01)
+
+
+def read_process_status(process, field):
+    """Returns a field of proc_pid_status(5), without its unit. The process must be running."""
+    assert process.poll() is None
+    text = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+    return re.search(rf"{field}:\s*(\w+)", text)[1]
+
+
+def read_rss(process):
+    """Returns the resident set size in KiB."""
+    return int(read_process_status(process, "VmRSS"))
+
+
+def wait_for_sigint_handler(process):
+    wait_until(lambda: int(read_process_status(process, "SigCgt"), 16) >> (signal.SIGINT - 1) & 1)
 
 
 def assert_rejected(result, *messages):
@@ -215,7 +242,7 @@ def mask_text(text):
 class Connection:
     """A minimal RESP2 client."""
 
-    def __init__(self, address, timeout=10):
+    def __init__(self, address, timeout=HANG_SECONDS):
         host, port = address.split(":")
         self.socket = socket.create_connection((host, int(port)), timeout)
         self.source = self.socket.makefile("rb")
@@ -257,9 +284,20 @@ class Connection:
         self.socket.close()
 
 
+@functools.cache
+def find_seed(slotlab, status):
+    """Returns a seed with which `show WRONG_ORDER` has the exit status 0 or 1.
+
+    Each has a probability above 0.35 (178 and 222 of 400). False alarm: 0.65 ** 50 < 1e-9.
+    """
+    statuses = (slotlab.run("show", WRONG_ORDER, "--seed", seed).returncode for seed in range(50))
+    return next(seed for seed, each in enumerate(statuses) if each == status)
+
+
 def save_counterexample(slotlab, tmp_path, *args):
     path = tmp_path / "found.trace"
-    slotlab.output("show", WRONG_ORDER, "--seed", "32", "--trace", path, *args, status=1)
+    seed = find_seed(slotlab, status=1)
+    slotlab.output("show", WRONG_ORDER, "--seed", seed, "--trace", path, *args, status=1)
     return path
 
 

@@ -10,6 +10,8 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.ui import WebDriverWait
 
+from harness import HANG_SECONDS
+
 CHROMIUM_FLAGS = """--headless --disable-gpu --disable-quic --no-first-run --disable-sync
     --disable-background-networking --disable-component-update --disable-dev-shm-usage
     --hide-scrollbars""".split()
@@ -49,7 +51,7 @@ class Browser(webdriver.Chrome):
         return self.execute_script(script, selector)
 
     def wait(self, condition, message=""):
-        waiter = WebDriverWait(self, 120, 0.05, [StaleElementReferenceException])
+        waiter = WebDriverWait(self, HANG_SECONDS, 0.05, [StaleElementReferenceException])
         return waiter.until(lambda _: condition(), message)
 
     def wait_for_text(self, selector, text):
@@ -82,7 +84,7 @@ def chromium():
     if os.geteuid() == 0:
         options.add_argument("--no-sandbox")  # Chromium refuses to run as root otherwise.
     with Browser(service=Service(driver), options=options) as session:
-        session.set_script_timeout(120)
+        session.set_script_timeout(HANG_SECONDS)
         yield session
 
 

@@ -7,10 +7,16 @@ import json
 import shlex
 import signal
 import subprocess
-import time
 
 import pytest
-from harness import ROOT, WRONG_ORDER, install_server, patch_server
+from harness import (
+    HANG_SECONDS,
+    ROOT,
+    WRONG_ORDER,
+    install_server,
+    patch_server,
+    wait_for_sigint_handler,
+)
 
 # Redis 7.0 does not broadcast an epoch bump or a demotion.
 WRONG_DIALECT = "redis-7.0+epoch-change-broadcast"
@@ -276,8 +282,8 @@ def test_command_is_inconclusive_after_an_interrupt(slotlab):
     command = [slotlab.path, "compare", "redis-server", "--against", "redis-7.0"]
     command += ["--only", "walk", "--walks", "1M"]
     with subprocess.Popen(command, cwd=ROOT, text=True, stdout=subprocess.PIPE) as process:
-        time.sleep(2)
+        wait_for_sigint_handler(process)
         process.send_signal(signal.SIGINT)
-        output = process.communicate(timeout=60)[0]
+        output = process.communicate(timeout=HANG_SECONDS)[0]
     assert process.returncode == 3
     assert "INCONCLUSIVE: interrupted" in output or not output  # empty if it was still starting

@@ -173,9 +173,9 @@ const std::vector<Argv> kCommandLines = {
     {"crash-points", "--max-states", "50", "--permute-steps"},
     {"step", "--do", "state; events; view; check"}};
 
-// Arms or disarms a timer that kills the process after 10 s of CPU time.
+// Arms or disarms a timer that kills the process after 600 s of CPU time.
 void set_cpu_limit(bool on) {
-  const itimerval limit = {.it_interval = {}, .it_value = {.tv_sec = on ? 10 : 0, .tv_usec = 0}};
+  const itimerval limit = {.it_interval = {}, .it_value = {.tv_sec = on ? 600 : 0, .tv_usec = 0}};
   setitimer(ITIMER_PROF, &limit, nullptr);
 }
 

@@ -49,7 +49,7 @@ class Cluster:
     def close(self):
         self.process.stdin.close()  # the server exits at the end of its input
         self.process.stdout.close()
-        return self.process.wait(10)
+        return self.process.wait(600)
 
     def __enter__(self):
         return self

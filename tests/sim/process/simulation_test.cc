@@ -216,7 +216,7 @@ TEST_F(Guests, CannotEscape) {
 
 TEST(Coordinator, CanBeInterruptedWhileAGuestComputes) {
   std::atomic<bool> interrupt = false;
-  Simulation simulation({.hang_cpu_time = seconds(30), .interrupt = &interrupt});
+  Simulation simulation({.hang_cpu_time = seconds(600), .interrupt = &interrupt});
   const std::jthread interrupter([&] {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     interrupt = true;
@@ -239,7 +239,7 @@ TEST(Coordinator, LeavesNothingBehindWhenKilled) {
   const os::TemporaryDirectory in_use;
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (fork() == 0) start_guests_and_get_killed();
-  alarm(120);  // a survivor would block wait()
+  alarm(600);  // a survivor would block wait()
   int ended = 0;
   while (wait(nullptr) > 0) ++ended;
   alarm(0);

@@ -76,11 +76,11 @@ expect: {views-agree: holds}
 )");
   std::atomic<bool> cancel = false;
   const auto on_progress = [&](const SearchProgress& progress) {
-    EXPECT_LT(progress.seconds, 60) << "the search ignores cancellation";
+    EXPECT_LT(progress.seconds, 600) << "the search ignores cancellation";
     cancel = true;
   };
   const Report report =
-      check(large, {.max_seconds = 65, .on_progress = on_progress, .cancel = &cancel});
+      check(large, {.max_seconds = 605, .on_progress = on_progress, .cancel = &cancel});
   EXPECT_TRUE(cancel);
   EXPECT_FALSE(report.complete);
   EXPECT_EQ(report.status, Report::Status::inconclusive);

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, WRONG_ORDER, record_trace
+from harness import HANG_SECONDS, RIGHT_ORDER, ROOT, SMALL_MODEL, WRONG_ORDER, record_trace
 
 SERVER = ("--server", "redis-server")
 FINDING = "scenarios/findings/two-reshards-at-once.yaml"
@@ -137,8 +137,8 @@ def test_stop_at(slotlab, dialect, tmp_path, action, status, message):
             os.kill(pid, signal.SIGSEGV)
         if action == "interrupt":
             process.send_signal(signal.SIGINT)
-            process.wait(60)
-        assert message in " ".join(process.communicate("\n", timeout=60)[0].split())
+            process.wait(HANG_SECONDS)
+        assert message in " ".join(process.communicate("\n", timeout=HANG_SECONDS)[0].split())
         assert process.returncode == status
     assert not os.path.exists(f"/proc/{pid}")
 

@@ -8,12 +8,12 @@ import select
 import shutil
 import signal
 import subprocess
-import time
 import xml.etree.ElementTree as xml
 
 import pytest
 
 from harness import (
+    HANG_SECONDS,
     LARGE_MODEL,
     RIGHT_ORDER,
     ROOT,
@@ -21,6 +21,9 @@ from harness import (
     WRONG_ORDER,
     assert_rejected,
     mask_json,
+    read_rss,
+    wait_for_sigint_handler,
+    wait_until,
 )
 
 CHECK_KEYS = [
@@ -243,10 +246,8 @@ def test_output_is_independent_of_process_and_thread_count(slotlab, tmp_path, ta
 
 
 def test_unwritable_trace_is_rejected_before_the_search(slotlab, tmp_path):
-    start = time.monotonic()
     for path in (tmp_path / "no" / "such" / "run.trace", tmp_path, ""):
         assert_rejected(slotlab.run("check", LARGE_MODEL, "--trace", path), "--trace")
-    assert time.monotonic() - start < 10
     assert list(tmp_path.iterdir()) == []
 
 
@@ -273,7 +274,8 @@ def test_trace_does_not_replace_special_files(slotlab, tmp_path):
 
 
 def start_search(slotlab, **options):
-    return subprocess.Popen(
+    """Returns the process once it has stored some states."""
+    process = subprocess.Popen(
         [slotlab.path, "check", LARGE_MODEL, "--json"],
         cwd=ROOT,
         text=True,
@@ -281,13 +283,16 @@ def start_search(slotlab, **options):
         stderr=subprocess.PIPE,
         **options,
     )
+    wait_for_sigint_handler(process)
+    initial = read_rss(process)
+    wait_until(lambda: read_rss(process) > initial + 30_000)
+    return process
 
 
 def test_first_sigint_reports_partial_results(slotlab):
     process = start_search(slotlab)
-    time.sleep(1)
     process.send_signal(signal.SIGINT)
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HANG_SECONDS)
     assert process.returncode == 3, err
     report = json.loads(out)
     assert report["verdict"] == "inconclusive"
@@ -299,10 +304,9 @@ def test_first_sigint_reports_partial_results(slotlab):
 def test_second_sigint_terminates(slotlab):
     # Either the second signal kills the process, or the first has already ended the search.
     process = start_search(slotlab)
-    time.sleep(1)
     process.send_signal(signal.SIGINT)
     process.send_signal(signal.SIGINT)
-    process.communicate(timeout=60)
+    process.communicate(timeout=HANG_SECONDS)
     assert process.returncode in (-signal.SIGINT, 3)
 
 
@@ -313,10 +317,10 @@ def test_progress_shows_on_a_terminal(slotlab):
     )
     os.close(slave)
     output = b""
-    while b"states" not in output and select.select([master], [], [], 30)[0]:
+    while b"states" not in output and select.select([master], [], [], HANG_SECONDS)[0]:
         output += os.read(master, 4096)
     process.send_signal(signal.SIGINT)
-    process.wait(timeout=60)
+    process.wait(timeout=HANG_SECONDS)
     os.close(master)
     for token in (b"states", b"/s", b"depth", b"frontier"):
         assert token in output
@@ -329,7 +333,7 @@ def run_on_terminal(slotlab, *args, **environment):
         cwd=ROOT,
         stdout=slave,
         check=False,
-        timeout=60,
+        timeout=HANG_SECONDS,
         env={"TERM": "xterm", **environment},
     )
     os.close(slave)

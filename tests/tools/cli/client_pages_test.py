@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from harness import ROOT
+from harness import HANG_SECONDS, ROOT
 
 PAGES = ROOT / "docs/howto/clients"
 
@@ -24,7 +24,7 @@ def run_example(slotlab, *command):
         env=environment,
         text=True,
         capture_output=True,
-        timeout=120,
+        timeout=HANG_SECONDS,
         check=False,
     )
     assert result.returncode == 0, result.stderr
@@ -56,7 +56,7 @@ def test_node_helper_works_without_a_client_library(slotlab):
         cwd=ROOT,
         env=environment,
         text=True,
-        timeout=60,
+        timeout=HANG_SECONDS,
         capture_output=True,
         check=False,
     )

@@ -12,6 +12,8 @@ import socket
 import sys
 import time
 
+TIMEOUT = int(os.environ.get("CONTROLLER_TIMEOUT", 1))  # seconds to wait for a reply
+
 
 class ReplyError(Exception):
     pass
@@ -24,7 +26,7 @@ class Node:
 
     def call_once(self, *args):
         if self.connection is None:
-            self.connection = socket.create_connection(self.address, 1).makefile("rwb")
+            self.connection = socket.create_connection(self.address, TIMEOUT).makefile("rwb")
         parts = [str(token).encode() for token in args]
         self.connection.write(
             b"*%d\r\n" % len(parts)

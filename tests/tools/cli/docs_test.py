@@ -17,7 +17,7 @@ import subprocess
 import pytest
 
 from catalog import format_table, replace_block
-from harness import ROOT, make_workspace, mask_text
+from harness import HANG_SECONDS, ROOT, find_seed, make_workspace, mask_text
 
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
@@ -224,7 +224,7 @@ def test_inline_commands_and_options_exist(slotlab):
 
 def test_dev_commands_and_presets_exist():
     usage = subprocess.run(
-        [ROOT / "dev", "help"], text=True, capture_output=True, check=False, timeout=60
+        [ROOT / "dev", "help"], text=True, capture_output=True, check=False, timeout=HANG_SECONDS
     )
     commands = set(re.findall(r"^  ([a-z]+) ", usage.stdout, re.MULTILINE))
     presets = json.loads((ROOT / "CMakePresets.json").read_text(encoding="utf-8"))
@@ -325,8 +325,8 @@ def test_exit_statuses(slotlab, tmp_path):
     wrong = "scenarios/manual/wrong-order.yaml"
     trace = tmp_path / "a.trace"
     for args, status in [
-        (("show", wrong, "--seed", "2"), 0),
-        (("show", wrong, "--seed", "32", "--trace", trace), 1),
+        (("show", wrong, "--seed", find_seed(slotlab, 0)), 0),
+        (("show", wrong, "--seed", find_seed(slotlab, 1), "--trace", trace), 1),
         (("show", trace), 1),
         (("step", trace, "--do", "check"), 0),
         (("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1"), 1),

@@ -1,16 +1,15 @@
 """Tests `slotlab fuzz` on the model."""
 
+import itertools
 import json
-import pathlib
 import re
 import signal
 import subprocess
-import time
 import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import RIGHT_ORDER, UNREACHABLE_STEP
+from harness import HANG_SECONDS, RIGHT_ORDER, UNREACHABLE_STEP, wait_for_sigint_handler
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
@@ -30,30 +29,34 @@ ENDLESS = ("fuzz", "--dialect", "handover", "--count", "1", "--runs", "1G", "--t
 
 
 @pytest.mark.no_sanitize
-def test_used_time_budget_passes(slotlab):
-    report = slotlab.json(*ENDLESS, "--max-time", "2s")
-    assert (report["status"], report["stopped_by"]) == ("passed", "time")
+def test_used_time_budget_passes_once_a_run_has_finished(slotlab):
+    for exponent in itertools.count():
+        result = slotlab.run(*ENDLESS, "--max-time", f"{4**exponent}ms", "--json")
+        report = json.loads(result.stdout)
+        assert report["stopped_by"] == "time"
+        if report["statistics"]["runs"] > 0:
+            break
+        assert (result.returncode, report["status"]) == (3, "inconclusive")
+    assert (result.returncode, report["status"]) == (0, "passed")
 
 
-def catches_interrupt(pid):
-    mask = re.search(r"SigCgt:\s*(\w+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]
-    return int(mask, 16) >> (signal.SIGINT - 1) & 1
-
-
-def test_interrupt_is_inconclusive(slotlab):
-    command = [slotlab.path, *ENDLESS, "--max-time", "60s"]
+def interrupt_endless_runs(slotlab, *args):
+    command = [slotlab.path, *ENDLESS, "--max-time", f"{HANG_SECONDS}s", *args]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-        while process.poll() is None and not catches_interrupt(process.pid):
-            time.sleep(0.01)
+        wait_for_sigint_handler(process)
         process.send_signal(signal.SIGINT)
         report = process.communicate()[0]
     assert process.returncode == 3
-    assert re.match(r"INCONCLUSIVE  no violation in .* \(interrupted\)", report), report
+    return report
 
 
-def test_zero_runs_are_inconclusive(slotlab):
-    args = ("fuzz", "--events", "1M", "--max-time", "1ms", "--threads", "1")
-    slotlab.expect(3, "INCONCLUSIVE no violation in 0 runs", *args)
+def test_interrupt_is_inconclusive(slotlab, tmp_path):
+    text = interrupt_endless_runs(slotlab)
+    assert re.match(r"INCONCLUSIVE  no violation in .* \(interrupted\)", text), text
+    junit = tmp_path / "junit.xml"
+    report = json.loads(interrupt_endless_runs(slotlab, "--json", "--junit", junit))
+    assert (report["status"], report["stopped_by"]) == ("inconclusive", "interrupt")
+    assert [each.tag for each in xml.parse(junit).find(".//testcase")] == ["error"]
 
 
 @pytest.mark.no_sanitize
@@ -99,14 +102,14 @@ def test_invalid_options(slotlab):
 
 @pytest.mark.parametrize(
     "args, status, element",
-    [((), 1, "failure"), (("--runs", 1), 0, "system-out"), (("--max-time", "1ms"), 3, "error")],
+    [((), 1, "failure"), (("--runs", 1), 0, "system-out")],
 )
 @pytest.mark.no_sanitize
 def test_json_and_junit_agree_with_exit_status(slotlab, tmp_path, args, status, element):
     junit = tmp_path / "junit.xml"
     report = slotlab.json(*TWO_MIGRATIONS, *args, "--junit", junit, status=status)
     assert list(report)[:5] == ["format", "status", "findings", "unchecked", "assumptions"]
-    assert report["status"] == {0: "passed", 1: "failed", 3: "inconclusive"}[status]
+    assert report["status"] == {0: "passed", 1: "failed"}[status]
     assert [each.tag for each in xml.parse(junit).find(".//testcase")] == [element]
 
 

@@ -107,7 +107,7 @@ def test_each_example_has_a_status(slotlab):
 def test_examples_run(slotlab, tmp_path):
     directory = make_workspace(tmp_path)
     with slotlab.serve(THREE_NODES) as cluster:
-        connection = Connection(cluster.nodes["A"], timeout=120)
+        connection = Connection(cluster.nodes["A"])
         (directory / "nodes.txt").write_text(connection.call("CLUSTER", "NODES"))
         connection.close()
     slotlab.run("check", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from harness import (
+    HANG_SECONDS,
     RIGHT_ORDER,
     ROOT,
     SMALL_MODEL,
@@ -156,7 +157,7 @@ def test_broken_pipe_is_not_an_error(slotlab, args):
         stdout=write,
         stderr=subprocess.PIPE,
         text=True,
-        timeout=60,
+        timeout=HANG_SECONDS,
         check=False,
     )
     os.close(write)
@@ -172,7 +173,7 @@ def test_full_disk_is_reported(slotlab):
             stdout=full,
             stderr=subprocess.PIPE,
             text=True,
-            timeout=60,
+            timeout=HANG_SECONDS,
             check=False,
         )
     assert result.returncode == 2

@@ -48,7 +48,7 @@ def test_each_key_has_the_node_that_serves_it_whatever_the_other_keys(slotlab, s
         for key, route in zip(keys, routes):
             assert slotlab.json("route", key, "--nodes", scenario)["routes"] == [route]
             (node,) = (item["node"] for item in route["replies"] if item["serves"])
-            connection = Connection(cluster.nodes[node], timeout=120)
+            connection = Connection(cluster.nodes[node])
             assert connection.call("SET", key, "1") == "+OK"
             connection.close()
 

@@ -55,10 +55,11 @@ def test_renewed_ttl_starts_again(serve):
 
 
 def test_absolute_expiry(serve):
+    before = time.time()
     _, nodes = serve(THREE_NODES)
     a = nodes["A"]
-    assert a.call("SET", "{b}k", "v", "EXAT", int(time.time()) + 5000) == "+OK"
-    assert 4800 < a.call("TTL", "{b}k") < 5200
+    assert a.call("SET", "{b}k", "v", "EXAT", int(before) + 5000) == "+OK"
+    assert 4800 - (time.time() - before) < a.call("TTL", "{b}k") < 5200
     assert a.call("SET", "{b}k", "v", "PXAT", 1) == "+OK"
     assert a.call("EXISTS", "{b}k") == 0
     assert a.call("SET", "{b}k", "v", "EX", 1, "EXAT", 1) == "-ERR syntax error"
@@ -180,7 +181,9 @@ def test_order_of_nodes_depends_on_the_seed(start):
         _, nodes = start(SIX_NODES, "--seed", seed)
         return [line[:40] for line in nodes["A"].call("CLUSTER", "NODES").splitlines()]
 
-    assert list_ids(1) == list_ids(1) != list_ids(2)
+    # Six nodes have 720 orders. False alarm: 720 ** -3 < 1e-8.
+    first = list_ids(1)
+    assert list_ids(1) == first and any(list_ids(seed) != first for seed in (2, 3, 4))
 
 
 def test_keyword_ends_at_a_nul_byte(start):

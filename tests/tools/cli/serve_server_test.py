@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from harness import ROOT, SIX_NODES, THREE_NODES, Connection
+from harness import HANG_SECONDS, ROOT, SIX_NODES, THREE_NODES, Connection, wait_until
 
 # The controls behave as on model nodes, so these tests also run with the `cluster` below.
 from cli.serve_test import (  # noqa: F401
@@ -44,11 +44,11 @@ def cluster(shared_cluster):
 def test_scripts_and_large_values_survive_a_failover(cluster, connect):
     value = "x\r\n" * (6 << 20)
     script = "return redis.call('HSET', KEYS[1], 'field', ARGV[1])"
-    assert connect("A", 60).call("EVAL", script, 1, "{b}1", value) == 1
+    assert connect("A").call("EVAL", script, 1, "{b}1", value) == 1
     cluster.advance("1s")
     cluster.crash("A")
     cluster.settle()
-    is_intact = connect("A1", 60).call("HGET", "{b}1", "field") == value
+    is_intact = connect("A1").call("HGET", "{b}1", "field") == value
     assert is_intact  # a diff of the values would take minutes
 
 
@@ -100,9 +100,8 @@ def test_resp3_pushes_and_attributes_are_not_replies(cluster, connect):
 
 def test_replication_stream_passes_through(cluster, pytestconfig, tmp_path):
     tool, path = pytestconfig.getoption("--tool"), tmp_path / "dump.rdb"
-    subprocess.run(
-        [tool, "-u", "redis://" + cluster.nodes["A"], "--rdb", path], check=True, timeout=60
-    )
+    command = [tool, "-u", "redis://" + cluster.nodes["A"], "--rdb", path]
+    subprocess.run(command, check=True, timeout=HANG_SECONDS)
     assert path.read_bytes().startswith((b"REDIS", b"VALKEY"))
 
 
@@ -123,6 +122,7 @@ def test_shutdown_closes_the_port(cluster, connect):
     connection = connect("C1")
     connection.send("SHUTDOWN", "NOSAVE")
     assert connection.is_closed()
+    wait_until(lambda: cluster.state()["nodes"]["C1"]["status"] == "down")
     with pytest.raises(ConnectionRefusedError):
         connect("C1")
     cluster.restart("C1")
@@ -131,7 +131,7 @@ def test_shutdown_closes_the_port(cluster, connect):
 
 def test_server_failure_is_reported(serve, capfd):
     cluster = serve(THREE_NODES)
-    with socket.create_connection(cluster.nodes["B"].split(":"), 60) as connection:
+    with socket.create_connection(cluster.nodes["B"].split(":"), HANG_SECONDS) as connection:
         connection.sendall(b"DEBUG PANIC\r\n")
         assert connection.recv(1) == b""
     assert cluster.close() == 1
@@ -142,7 +142,7 @@ def test_create_a_cluster_from_empty_nodes(serve, pytestconfig):
     with serve(ROOT / "scenarios/serve/empty-nodes.yaml") as cluster:
         create = [pytestconfig.getoption("--tool"), "--cluster", "create", *cluster.seeds]
         create += ["--cluster-replicas", "1", "--cluster-yes"]
-        subprocess.run(create, check=True, timeout=60)
+        subprocess.run(create, check=True, timeout=HANG_SECONDS)
         cluster.settle()
         for node in cluster.state()["nodes"].values():
             assert node["owners"] == {"A": "0-5460", "B": "5461-10922", "C": "10923-16383"}

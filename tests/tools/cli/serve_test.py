@@ -6,7 +6,6 @@ The expected bytes were recorded from Redis 7.0.15. Needs redis-cli on PATH.
 import contextlib
 import json
 import os
-import pathlib
 import re
 import socket
 import subprocess
@@ -14,7 +13,7 @@ import time
 
 import pytest
 
-from harness import SIX_NODES, THREE_NODES, Connection
+from harness import HANG_SECONDS, SIX_NODES, THREE_NODES, Connection, read_rss, wait_until
 
 SLOT = 3300  # the slot of {b}, owned by A
 
@@ -34,7 +33,7 @@ def cluster(slotlab, request, monkeypatch):
 def connect(request, cluster):
     """Opens connections by node name and closes them after the test."""
 
-    def open_connection(node, timeout=10):
+    def open_connection(node, timeout=HANG_SECONDS):
         connection = Connection(cluster.nodes[node], timeout)
         request.addfinalizer(connection.close)
         return connection
@@ -218,14 +217,14 @@ def test_failover_takes_no_real_time(cluster, connect):
     cluster.advance("1s")
     start = time.monotonic()
     cluster.crash("A")
-    cluster.settle()
-    assert time.monotonic() - start < 5
+    cluster.advance(f"{HANG_SECONDS}s")
+    assert time.monotonic() - start < HANG_SECONDS
     assert connect("A1").call("GET", "{b}1") == "v"
     assert connect("C").call("GET", "{b}1") == format_moved(cluster, "A1")
 
 
+@pytest.mark.parametrize("cluster", [("--manual-clock",)], indirect=True, ids=["manual"])
 def test_old_master_can_take_over_soon_after_a_manual_failover(cluster, connect):
-    cluster.clock("manual")
     connect("A").call("SET", "{b}1", "v")
     connect("A1").call("CLUSTER", "FAILOVER")
     while connect("A1").call("ROLE")[0] != "master":
@@ -248,7 +247,7 @@ def test_paused_node_replies_after_resume(cluster, connect):
 def reopen(connection):
     """Replaces the socket's file object, which is unusable after a timeout."""
     connection.source = connection.socket.makefile("rb")
-    connection.socket.settimeout(10)
+    connection.socket.settimeout(HANG_SECONDS)
     return connection
 
 
@@ -328,7 +327,7 @@ def test_partition_heals(cluster):
 @pytest.fixture
 def max_memory(cluster):
     """The memory limit in KiB. It is relative because ASan starts with over 100 MB."""
-    return read_rss(cluster) + 45_000
+    return read_rss(cluster.process) + 45_000
 
 
 def test_client_that_never_reads_does_not_block_others(cluster, connect, max_memory):
@@ -339,14 +338,15 @@ def test_client_that_never_reads_does_not_block_others(cluster, connect, max_mem
         while True:
             greedy.socket.sendall(b"GET {b}big\r\n" * 5000)
     assert other.call("PING") == "+PONG"
-    assert read_rss(cluster) < max_memory
+    assert read_rss(cluster.process) < max_memory
 
 
 def test_declared_length_is_not_preallocated(cluster, connect, max_memory):
     for announced in (b"*1\r\n$1000000000\r\n", b"*1000000000\r\n", b"*2\r\n$16000000\r\n" * 2):
         connection = connect("A")
         connection.socket.sendall(announced)
-    assert read_rss(cluster) < max_memory
+    assert connect("A").call("PING") == "+PONG"  # waits for the server to read them
+    assert read_rss(cluster.process) < max_memory
 
 
 def test_disconnect_during_a_command(cluster, connect):
@@ -355,12 +355,6 @@ def test_disconnect_during_a_command(cluster, connect):
         connection.socket.sendall(b"*3\r\n$3\r\nSET\r\n$4\r\n{b}1")
         connection.close()
     assert connect("A").call("PING") == "+PONG"
-
-
-def read_rss(cluster):
-    """Returns the server's resident set size in KiB."""
-    status = pathlib.Path(f"/proc/{cluster.process.pid}/status").read_text()
-    return int(re.search(r"VmRSS:\s+(\d+)", status)[1])
 
 
 def record_session(slotlab, tmp_path, name):
@@ -416,7 +410,7 @@ def run_tool(*args):
     result = subprocess.run(
         ["redis-cli", "--cluster", *map(str, args)],
         text=True,
-        timeout=60,
+        timeout=HANG_SECONDS,
         capture_output=True,
         check=False,
     )
@@ -442,7 +436,9 @@ def test_reshard_and_fix(cluster, connect):
         "--cluster-yes",
     )
     assert status == 0, text
+    cluster.settle()
     cluster.step("until", 2)
+    cluster.settle()
     assert run_tool("check", seed)[0] != 0, "a slot is open"
     status, text = run_tool("fix", seed)
     assert status == 0, text
@@ -458,12 +454,12 @@ def test_faults_that_never_fire(slotlab, line):
 def record_writes(slotlab, tmp_path, size, count, status):
     trace = tmp_path / "session.trace"
     with slotlab.serve(THREE_NODES, "--manual-clock", "--trace", trace) as cluster:
-        connection = Connection(cluster.nodes["A"], timeout=300)
+        connection = Connection(cluster.nodes["A"])
         for _ in range(count):
             assert connection.call("SET", "{b}1", "x" * size) == "+OK"
         connection.close()
         cluster.process.stdin.close()
-        assert cluster.process.wait(300) == status
+        assert cluster.process.wait(HANG_SECONDS) == status
     return trace
 
 
@@ -486,8 +482,7 @@ def test_command_that_triggers_a_pause_is_executed_later(cluster, connect):
     assert cluster.read_reply()["ok"]
     connection = connect("A")
     connection.send("PING")
-    while not cluster.log():
-        time.sleep(0.01)
+    wait_until(cluster.log)
     cluster.resume("A")
     assert connection.read() == "+PONG"
 

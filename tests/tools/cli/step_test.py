@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from harness import RIGHT_ORDER, ROOT, WRONG_ORDER
+from harness import HANG_SECONDS, RIGHT_ORDER, ROOT, WRONG_ORDER
 
 OPEN_SLOT = ("B> CLUSTER SETSLOT 749 IMPORTING A", "A CLUSTER SETSLOT 749 MIGRATING B")
 TAKE_SLOT = "B> CLUSTER SETSLOT 749 NODE B"
@@ -189,7 +189,7 @@ def test_a_terminal_has_history_and_completion(slotlab):
                 os.write(ours, keys)
                 read_until(reply, b"A> ")
             os.write(ours, b"quit\n")
-            assert child.wait(60) == 0
+            assert child.wait(HANG_SECONDS) == 0
         finally:
             child.kill()
     os.close(ours)

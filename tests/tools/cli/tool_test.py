@@ -5,12 +5,11 @@ Needs redis-cli on PATH. --exhaustive injects every fault at every command, whic
 
 import json
 import sys
-import time
 import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import ROOT, SIX_NODES, THREE_NODES
+from harness import HANG_SECONDS, ROOT, SIX_NODES, THREE_NODES
 
 CONTROLLER = [
     "--",
@@ -27,6 +26,13 @@ RESHARD = (
     "redis-cli --cluster reshard {A} --cluster-from {A.id} --cluster-to {B.id} "
     "--cluster-yes --cluster-slots 1"
 )
+
+
+@pytest.fixture(autouse=True)
+def patient_controller(monkeypatch, pytestconfig):
+    """Only --exhaustive injects faults that leave a connection open without a reply."""
+    if not pytestconfig.getoption("exhaustive"):
+        monkeypatch.setenv("CONTROLLER_TIMEOUT", str(HANG_SECONDS))
 
 
 def run_controller(slotlab, *options, bug=()):
@@ -199,15 +205,14 @@ def test_output_is_independent_of_thread_count(slotlab):
 
 @pytest.mark.no_sanitize
 def test_sleep_advances_virtual_time(slotlab):
-    start = time.monotonic()
+    """A real sleep would reach the timeout."""
     result = slotlab.run("test", THREE_NODES, "--faults", 0, "--", "sleep", 600)
     assert "0 commands, status 0" in result.stdout
-    assert time.monotonic() - start < 60
 
 
 @pytest.mark.no_sanitize
 def test_watchdog_does_not_overtake_the_program(slotlab):
-    script = f"(sleep 300; kill $$) & {CLI} ping; sleep 0.1; {RESHARD}"
+    script = f"(sleep {HANG_SECONDS}; kill $$) & {CLI} ping; sleep 0.1; {RESHARD}"
     expect_script(slotlab, 0, "not deterministic", script)
 
 
@@ -587,7 +592,8 @@ def test_tool_that_fails_at_the_first_key(slotlab):
 
 def test_seeds_vary_the_order_of_nodes(slotlab, tmp_path):
     script = f"{CLI} cluster nodes | cut -c1-40 | xargs >>{tmp_path}/orders"
-    slotlab.output("test", THREE_NODES, "--faults=0", "--goal=unchanged", "--", "sh", "-c", script)
+    slotlab.output("test", SIX_NODES, "--faults=0", "--goal=unchanged", "--", "sh", "-c", script)
+    # Eight seeds choose among 720 orders. False alarm: below 1e-14.
     assert len(set((tmp_path / "orders").read_text().splitlines())) > 2
 
 

@@ -79,7 +79,8 @@ std::string to_mermaid(const std::shared_ptr<const System>& system, const Trace&
                             escape_mermaid(fact.text));
     }
   }
-  std::string text = fmt::format("---\ntitle: {:?}\n---\nsequenceDiagram\n", title);
+  std::string text =
+      fmt::format("---\ntitle: {:?}\n---\n%% slotlab show\nsequenceDiagram\n", title);
   for (const std::size_t i : used) {
     const std::string name = i < system->actor_count() ? system->spec().names[i] : "environment";
     text += fmt::format("  participant p{} as {}\n", i, escape_mermaid(name));

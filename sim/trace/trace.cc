@@ -137,7 +137,8 @@ void write_trace(const Trace& trace, const std::string& path) {
   }
   // A session has the data of real clients.
   const auto access = trace.driver == kSessionDriver ? FileAccess::owner : FileAccess::everyone;
-  if (const auto reason = write_file_atomically(path, text, access)) fail(path, *reason);
+  if (const auto reason = write_file_atomically(path, kTraceFile, text, access))
+    fail(path, "cannot be written: " + *reason);
 }
 
 }  // namespace slotlab::sim

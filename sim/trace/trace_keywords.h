@@ -3,10 +3,13 @@
 
 #include <string_view>
 
+#include "sim/base/atomic_file.h"
+
 namespace slotlab::sim {
 
 inline constexpr std::string_view kTraceMagic = "slotlab-trace ";
 inline constexpr std::string_view kTraceFirstLine = "slotlab-trace 2";
+inline constexpr FileKind kTraceFile{"a trace", "slotlab-trace [0-9]\n*"};
 inline constexpr std::string_view kLabelSeparator = "  # ";
 inline constexpr std::string_view kScenarioLine = "--- scenario";
 inline constexpr std::string_view kCycleLine = "-- cycle starts here --";

@@ -22,6 +22,7 @@ slotlab_pytest(hostile_input_test LABELS sanitize)
 slotlab_pytest(initial_orders_test)
 slotlab_pytest(learn_test LABELS sanitize)
 slotlab_pytest(list_test LABELS sanitize)
+slotlab_pytest(output_files_test)
 slotlab_pytest(program_test LABELS sanitize)
 slotlab_pytest(questions_test LABELS slow long ARGS -k rare_failure)
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS slow huge

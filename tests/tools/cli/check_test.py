@@ -7,6 +7,7 @@ import re
 import select
 import shutil
 import signal
+import stat
 import subprocess
 import xml.etree.ElementTree as xml
 
@@ -262,10 +263,10 @@ def test_trace_is_written_atomically(slotlab, tmp_path):
 
 
 def test_trace_does_not_replace_special_files(slotlab, tmp_path):
-    pipe = tmp_path / "pipe"
-    os.mkfifo(pipe)
-    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", pipe), "not a regular file")
-    assert pipe.is_fifo()
+    special = tmp_path / "socket"
+    os.mknod(special, stat.S_IFSOCK)
+    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", special), "not a regular file")
+    assert special.is_socket()
     link = tmp_path / "link"
     link.symlink_to("target")
     assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", link), "symbolic link")

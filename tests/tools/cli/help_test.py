@@ -29,7 +29,7 @@ STATUSES = {
     "show run.trace": 1,
     "show manual/wrong-order --seed 32": 1,
     "show manual/wrong-order --format html -o page.html": 0,
-    "show manual/wrong-order --format scenario -o mine.yaml": 0,
+    "show manual/wrong-order --format scenario -o copy.yaml": 0,
     "learn": 0,
     "learn sandbox": 0,
     "learn --list": 0,

@@ -66,6 +66,20 @@ def test_race_is_saved_and_repeats(slotlab, check, live_options, tmp_path):
     assert len(logs) == 3 and all("Ready to accept" in log for log in logs)
 
 
+def test_trace_replaces_only_its_own_logs(slotlab, script, live_options, tmp_path):
+    trace, log = tmp_path / "run.trace", tmp_path / "run.B.log"
+    scenario = script("{to: A, send: DEBUG SEGFAULT}")
+    args = ("check", scenario, "--server", live_options.server, "--runs", 1, "--trace")
+    for seed in (1, 2):
+        slotlab.output(*args, trace, "--seed", seed, status=1)
+    foreign = log.read_text().split("\n", 1)[1]  # as the user's own server would write it
+    log.write_text(foreign)
+    trace.unlink()
+    slotlab.expect_error("run.B.log", *args, trace)
+    assert log.read_text() == foreign and not trace.exists()
+    slotlab.expect(1, "slotlab-trace", *args, "/dev/fd/1")  # No log can be beside a pipe.
+
+
 def test_failure_of_the_old_binary_is_only_counted(check, script, live_options, tmp_path):
     lose_slot = script("{to: A, send: CLUSTER SETSLOT 7 NODE B}")
     (known,) = check(lose_slot, "--runs", 2, "--against", live_options.server)["known"]

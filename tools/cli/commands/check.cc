@@ -50,6 +50,8 @@ CheckTarget load_case(const CheckOptions& options, const std::optional<std::stri
                       std::optional<std::string> dialect) {
   if (options.server && !options.dialect) dialect = options.server->measure_dialect();
   CheckTarget target = load_varied_target(file, options.variation, dialect, options.search.kind);
+  if (options.server && options.trace)
+    require_writable_logs(*options.trace, target.scenario->node_names());
   save_scenario(options.out, target, options.search.max_delays);
   // Pruning removes uninvolved masters. A goal may name any node, so it needs them all.
   if (options.goal) set_reachability_goal(*options.goal, target);
@@ -172,12 +174,12 @@ ExitStatus check_as_suite(const CheckOptions& options) {
         "check: a suite, --junit and --sarif check files as they are; save a variant with --out "
         "first");
   }
-  options.report.check_files();
   // With --server, each file is checked once, with the rules of the binary.
   const Suite suite =
       make_suite(options.paths, options.dialect, /*uses_listed_dialects=*/!options.server);
   validate_report_path("--junit", options.report.junit, suite);
   validate_report_path("--sarif", options.report.sarif, suite);
+  options.report.check_files();
   std::size_t columns = 0;
   for (const SuiteCase& question : suite.cases) columns = std::max(columns, question.file.size());
   std::vector<CaseReport> reports;
@@ -204,7 +206,7 @@ ExitStatus run_check(const CheckOptions& given) {
         "check: --goal, --out, --property, --stop-at and --trace require a single scenario and "
         "dialect, without --junit or --sarif");
   }
-  if (options.trace) require_writable("--trace", *options.trace);
+  if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
   const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the work.
   if (!options.server_options.servers.empty()) {
     if (has_dialect_list) throw InputError("--server: a binary has one dialect; omit the list");

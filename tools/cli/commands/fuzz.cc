@@ -6,9 +6,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "models/protocol/dialect.h"
-#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -43,13 +43,19 @@ struct FuzzOptions {
   ReportOptions report;
 };
 
-// Returns "DIRECTORY/violation-N" for the lowest N that has neither a scenario nor a trace.
+// Returns "DIRECTORY/violation-N" for the lowest N that has no file, whatever its extension.
 std::string find_unused_stem(const std::string& directory) {
+  std::set<std::string> used;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
+    const std::string name = entry.path().filename().string();
+    used.insert(name.substr(0, name.find('.')));
+  }
+  if (error)
+    throw InputError(fmt::format("--out: cannot list '{}': {}", directory, error.message()));
   for (std::size_t number = 1;; ++number) {
-    std::string stem = fmt::format("{}/violation-{}", directory, number);
-    if (!sim::path_exists(stem + ".yaml") && !sim::path_exists(stem + ".trace")) {
-      return stem;
-    }
+    const std::string stem = fmt::format("violation-{}", number);
+    if (!used.contains(stem)) return directory + "/" + stem;
   }
 }
 
@@ -65,7 +71,7 @@ void create_output_directory(const std::string& directory) {
     throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory",
                                  directory, error.message()));
   }
-  require_writable("--out", find_unused_stem(directory) + ".yaml");
+  require_writable("--out", find_unused_stem(directory) + ".yaml", kScenarioFile);
 }
 
 fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options, const AnalysisContext& context) {
@@ -94,7 +100,7 @@ std::string save_finding(const std::string& directory, const std::string& scenar
                          sim::Trace trace, const std::map<std::string, std::string>& logs = {}) {
   const std::string stem = find_unused_stem(directory);
   trace.scenario_path = stem + ".yaml";
-  write_file("--out", trace.scenario_path, scenario);
+  write_file("--out", trace.scenario_path, kScenarioFile, scenario);
   save_run(stem + ".trace", trace, logs);
   return stem;
 }

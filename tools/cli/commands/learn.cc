@@ -39,7 +39,8 @@ ExitStatus run_learn(const LearnOptions& options) {
     return ExitStatus::success;
   }
   if (options.out) {
-    write_file("--out", *options.out, render_learn_page(/*is_served=*/false));
+    require_writable("--out", *options.out, kPageFile);
+    write_file("--out", *options.out, kPageFile, render_learn_page(/*is_served=*/false));
     return ExitStatus::success;
   }
   // The browser holds all the state, so a signal may end the server at once, even during a search.

@@ -11,6 +11,7 @@
 
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 
 namespace slotlab::cli {
@@ -38,11 +39,17 @@ CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
                         CLI::detail::generate_set(choices));
 }
 
+// Returns an absolute path without links, "." and "..". The file need not exist.
+std::filesystem::path resolve_path(const std::string& path) {
+  std::error_code error;
+  const auto resolved =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+  return (error ? std::filesystem::path(path) : resolved) / "";  // "a" equals "a/"
+}
+
 bool is_same_file(const std::string& a, const std::string& b) {
   std::error_code ignored;
-  return std::filesystem::path(a).lexically_normal() ==
-             std::filesystem::path(b).lexically_normal() ||
-         std::filesystem::equivalent(a, b, ignored);
+  return resolve_path(a) == resolve_path(b) || std::filesystem::equivalent(a, b, ignored);
 }
 
 }  // namespace
@@ -134,7 +141,7 @@ void move_to_group(CLI::App& command, const char* group, const std::vector<std::
 
 void require_distinct_files(const CLI::App& command) {
   // A FILE option is an output unless it is listed here, so that a new option is safe by default.
-  const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes"};
+  const std::set<std::string> input_flags = {"--against", "--nodes", "--run", "--server"};
   struct UsedFile {
     std::string path;
     std::string use;  // "an input" or "written by --out"
@@ -142,15 +149,17 @@ void require_distinct_files(const CLI::App& command) {
   std::vector<UsedFile> used_files;
   std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
+    const std::string type = option->get_type_name();
     if (option->get_positional() || input_flags.contains(option->get_name())) {
       for (const std::string& path : option->results()) used_files.push_back({path, "an input"});
-    } else if (option->count() > 0 && option->get_type_name().starts_with("FILE")) {
+    } else if (option->count() > 0 && (type.starts_with("FILE") || type == "DIR")) {
       outputs.push_back(option);
     }
   }
   for (const CLI::Option* option : outputs) {
     const std::string flag = option->get_name();
     const std::string path = option->results().front();
+    if (sim::is_stream(path)) continue;  // Writing to it replaces nothing.
     for (const UsedFile& other : used_files) {
       if (!is_same_file(path, other.path)) continue;
       throw InputError(

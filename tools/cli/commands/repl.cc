@@ -292,7 +292,7 @@ std::string Repl::go_to(std::size_t position) {
 std::string Repl::save(const std::string& path) const {
   const sim::Trace trace = session_.export_trace();
   if (path.ends_with(".yaml")) {
-    write_file("save", path, trace.scenario_text);
+    write_file("save", path, kScenarioFile, trace.scenario_text);
     return fmt::format("saved the scenario to {}\n", path);
   }
   sim::write_trace(trace, path);

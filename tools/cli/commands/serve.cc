@@ -85,7 +85,7 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
 }
 
 ExitStatus serve(const ServeOptions& args) {
-  if (args.trace) require_writable("--trace", *args.trace);
+  if (args.trace) require_writable("--trace", *args.trace, sim::kTraceFile);
   const std::string text = scenario::read_file(args.file);
   const scenario::Scenario scenario = scenario::load_for_serving(text, args.file);
   serve::ClusterServerOptions options = make_cluster_server_options(args, scenario);

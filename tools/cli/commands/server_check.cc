@@ -64,6 +64,7 @@ class BinaryCheck final : public ServerCheck {
                         const AnalysisContext& context) const override {
     if (is_trace_file(path)) return check_trace(path, parts, context);
     const scenario::Scenario scenario = scenario::load_file(path);
+    require_writable_logs(parts.trace, scenario.node_names());
     const auto result = fuzz::server::check_on_servers(scenario, options_, context);
     return make_server_report({.binaries = binaries(),
                                .result = result,

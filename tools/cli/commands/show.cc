@@ -44,9 +44,18 @@ struct ShowOptions {
   bool open = false;
 };
 
-void write_result(const std::optional<std::string>& out, std::string_view text) {
-  if (!out) return write_out(text);
-  write_file("--out", *out, text);
+const sim::FileKind& select_file_kind(const ShowOptions& options) {
+  if (options.format == "scenario") return kScenarioFile;
+  if (options.format == "html") return kPageFile;
+  if (options.format == "mermaid") return kDiagramFile;
+  return options.json ? kJsonRunFile : kTextRunFile;
+}
+
+void write_result(const ShowOptions& options, const std::string& text) {
+  if (!options.out) return write_out(text);
+  const sim::FileKind& kind = select_file_kind(options);
+  const bool needs_signature = &kind == &kTextRunFile && !sim::is_stream(*options.out);
+  write_file("--out", *options.out, kind, needs_signature ? "# slotlab show\n" + text : text);
 }
 
 // Consecutive events without an effect are collapsed into a count.
@@ -147,18 +156,18 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
                                 ? ExitStatus::inconclusive
                                 : warn_if_unmodelled(target, replayed);
   if (options.format != "text") {  // An export succeeds even if its run has a violation.
-    write_result(options.out, options.format == "html"
-                                  ? render_page(target, run)
-                                  : sim::to_mermaid(target.system, run.trace, target.title));
-    if (options.out) {
+    write_result(options, options.format == "html"
+                              ? render_page(target, run)
+                              : sim::to_mermaid(target.system, run.trace, target.title));
+    if (options.out && !sim::is_stream(*options.out)) {
       write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
     } else if (run.verdict == sim::Verdict::inconclusive) {
       write_err(fmt::format("slotlab: {}\n", run.origin));
     }
     return status;
   }
-  write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))
-                                         : format_shown_run(target, run, replayed));
+  write_result(options, options.json ? format_json(shown_run_to_json(target, run, replayed))
+                                     : format_shown_run(target, run, replayed));
   return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
 }
 
@@ -182,7 +191,7 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   for (const sim::TraceEvent& event : trace.events) {
     text += fmt::format("{:>14}  {}\n", sim::to_text(*event.at), printable(event.text()));
   }
-  write_result(options.out, text);
+  write_result(options, text);
   return ExitStatus::success;
 }
 
@@ -196,10 +205,10 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
                     options.file));
   }
   if (options.format == "scenario") {
-    write_result(options.out, trace.scenario_text);
+    write_result(options, trace.scenario_text);
   } else {
-    write_result(options.out, options.json ? format_json(server_trace_to_json(trace, options.file))
-                                           : format_server_trace(trace, options.file));
+    write_result(options, options.json ? format_json(server_trace_to_json(trace, options.file))
+                                       : format_server_trace(trace, options.file));
   }
   return ExitStatus::success;
 }
@@ -208,8 +217,8 @@ ExitStatus show_file(const ShowOptions& options) {
   if ((options.dialect || options.trace) && options.format == "scenario") {
     throw InputError("show: --format scenario only prints the file; omit --dialect and --trace");
   }
-  if (options.out) require_writable("--out", *options.out);
-  if (options.trace) require_writable("--trace", *options.trace);
+  if (options.out) require_writable("--out", *options.out, select_file_kind(options));
+  if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
   std::optional<sim::Trace> saved;
   if (is_trace_file(options.file)) saved = read_trace_file(options.file);
   if (saved && (options.dialect || options.seed)) {
@@ -230,7 +239,7 @@ ExitStatus show_file(const ShowOptions& options) {
                     options.file));
   }
   if (options.format == "scenario") {
-    write_result(options.out, target.scenario_text);
+    write_result(options, target.scenario_text);
     return ExitStatus::success;
   }
   return show_model_run(target, saved, options);
@@ -285,7 +294,7 @@ void add_show(Program& program) {
                .examples = "  slotlab show run.trace\n"
                            "  slotlab show manual/wrong-order --format html -o page.html\n"
                            "  slotlab show manual/wrong-order --seed 32\n"
-                           "  slotlab show manual/wrong-order --format scenario -o mine.yaml"},
+                           "  slotlab show manual/wrong-order --format scenario -o copy.yaml"},
               declare, run_show);
 }
 

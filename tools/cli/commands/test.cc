@@ -47,8 +47,18 @@ test::CampaignResult run_with_progress(test::ToolTestOptions options) {
   return test::run_campaign(options, progress.make_context());
 }
 
+// Saves the run with the faults of --inject, or else the first run without faults.
+void save_recording(const std::string& path, const test::ToolTestOptions& campaign,
+                    const test::CampaignResult& result) {
+  const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
+  const test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
+  if (recorded.commands.empty())
+    return write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
+  write_file("--record", path, kRecordingFile, test::export_scenario(campaign, recorded));
+}
+
 ExitStatus test(const TestOptions& options) {
-  if (options.record) require_writable("--record", *options.record);
+  if (options.record) require_writable("--record", *options.record, kRecordingFile);
   options.report.check_files();
   test::ToolTestOptions campaign = options.campaign;
   campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
@@ -56,16 +66,14 @@ ExitStatus test(const TestOptions& options) {
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const test::CampaignResult result = run_with_progress(campaign);
-  const ExitStatus status = write_report(make_test_report(campaign, result), options.report);
-  // --record saves the run with the faults of --inject, or else the first run without faults.
-  const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
-  const test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
-  if (options.record && recorded.commands.empty()) {
-    write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
-  } else if (options.record) {
-    write_file("--record", *options.record, test::export_scenario(campaign, recorded));
+  const Report report = make_test_report(campaign, result);
+  try {
+    if (options.record) save_recording(*options.record, campaign, result);
+  } catch (const InputError&) {
+    write_report(report, {.json = options.report.json});  // Prints the result, but writes no file.
+    throw;
   }
-  return status;
+  return write_report(report, options.report);
 }
 
 void declare_requirements(CLI::App& command, TestOptions& options) {

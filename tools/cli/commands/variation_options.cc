@@ -73,7 +73,7 @@ void save_scenario(const std::optional<std::string>& out, const CheckTarget& tar
   if (!target.scenario) throw InputError("--out: a textbook model has no scenario");
   scenario::Scenario saved = *target.scenario;
   if (max_delays) saved.max_delays = max_delays;
-  write_file("--out", *out, format_commented_scenario(saved));
+  write_file("--out", *out, kScenarioFile, format_commented_scenario(saved));
 }
 
 }  // namespace slotlab::cli

@@ -20,17 +20,11 @@
 namespace slotlab::cli {
 namespace {
 
-// Returns 0 on success, otherwise errno.
-int write_all(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written < 0) {
-      if (errno == EINTR) continue;
-      return errno;
-    }
-    text.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return 0;
+using sim::write_all;
+
+[[noreturn]] void reject_output(std::string_view flag, const std::string& path,
+                                const std::string& reason) {
+  throw InputError(fmt::format("{}: cannot write '{}': {}", flag, path, reason));
 }
 
 // Returns \uNNNN if the UTF-8 sequence `bytes` is a control character, or else `bytes`.
@@ -125,15 +119,15 @@ void write_status_block(std::string_view text) {
   write_all(STDERR_FILENO, block + "\x1b[?7h");                        // Restores wrapping.
 }
 
-void require_writable(std::string_view flag, const std::string& path) {
-  const auto reason = sim::find_write_error(path);
-  if (reason) throw InputError(fmt::format("{}: cannot write '{}': {}", flag, path, *reason));
+void require_writable(std::string_view flag, const std::string& path, const sim::FileKind& kind) {
+  if (const auto reason = sim::find_write_error(path, kind)) reject_output(flag, path, *reason);
 }
 
-void write_file(std::string_view flag, const std::string& path, std::string_view text) {
+void write_file(std::string_view flag, const std::string& path, const sim::FileKind& kind,
+                std::string_view text) {
   if (!is_root_rank()) return;
-  const auto reason = sim::write_file_atomically(path, strip_colours(text));
-  if (reason) throw InputError(fmt::format("{}: '{}' {}", flag, path, *reason));
+  const auto reason = sim::write_file_atomically(path, kind, strip_colours(text));
+  if (reason) reject_output(flag, path, *reason);
 }
 
 }  // namespace slotlab::cli

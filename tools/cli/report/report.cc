@@ -12,10 +12,17 @@
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
+namespace {
+
+std::string make_log_path(const std::string& trace, const std::string& name) {
+  return std::filesystem::path(trace).replace_extension(name + ".log").string();
+}
+
+}  // namespace
 
 void ReportOptions::check_files() const {
-  if (junit) require_writable("--junit", *junit);
-  if (sarif) require_writable("--sarif", *sarif);
+  if (junit) require_writable("--junit", *junit, kJunitFile);
+  if (sarif) require_writable("--sarif", *sarif, kSarifFile);
 }
 
 Report make_target_report(const CheckTarget& target, const char* format, Status status) {
@@ -54,12 +61,21 @@ std::string format_sample_banner(Status status, const std::string& damage,
   return format_banner(yellow("INCONCLUSIVE"), text);
 }
 
+void require_writable_logs(const std::string& trace, const std::vector<std::string>& names) {
+  if (trace.empty() || sim::is_stream(trace)) return;
+  for (const std::string& name : names)
+    require_writable("--trace", make_log_path(trace, name), kLogFile);
+}
+
 void save_run(const std::string& path, const sim::Trace& trace,
               const std::map<std::string, std::string>& logs) {
+  for (const auto& [name, log] : logs) require_writable_logs(path, {name});
   if (is_root_rank()) sim::write_trace(trace, path);
-  for (const auto& [name, log] : logs)
-    write_file("--trace", std::filesystem::path(path).replace_extension(name + ".log").string(),
-               log);
+  if (sim::is_stream(path)) return;
+  for (const auto& [name, log] : logs) {
+    write_file("--trace", make_log_path(path, name), kLogFile,
+               fmt::format("# slotlab log of {}\n{}", name, log));
+  }
 }
 
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases) {
@@ -122,9 +138,10 @@ Json report_to_json(const Report& report) {
 }
 
 ExitStatus write_report(const Report& report, const ReportOptions& options) {
-  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(report.cases));
+  if (options.junit)
+    write_file("--junit", *options.junit, kJunitFile, format_junit_xml(report.cases));
   if (options.sarif) {
-    write_file("--sarif", *options.sarif, format_json(make_sarif_report(report.cases)));
+    write_file("--sarif", *options.sarif, kSarifFile, format_json(make_sarif_report(report.cases)));
   }
   write_out(options.json ? format_json(report_to_json(report)) : report.text);
   return to_exit_status(report.status);

@@ -79,7 +79,10 @@ std::string format_early_stop(std::optional<sim::StopCause> cause);
 void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
 
-// Writes the trace to `path`, and each log to a file beside it. ERRORS: throws InputError.
+// Like require_writable(), for the logs of these nodes. An empty `trace` means that none is saved.
+void require_writable_logs(const std::string& trace, const std::vector<std::string>& names);
+// Writes the trace to `path`, and each log to a file beside it, unless `path` is a stream.
+// ERRORS: throws InputError. If it refuses one of the paths, it writes nothing.
 void save_run(const std::string& path, const sim::Trace& trace,
               const std::map<std::string, std::string>& logs);
 

@@ -91,7 +91,7 @@ def test_a_rare_failure_gets_an_upper_bound(slotlab):
     args = ("check", "--crash", "B", "--between", "4,5", "--runs")
     text = slotlab.expect(1, "none of them, less than 4 %; it needs unusual timing", *args, 100)
     assert text.startswith("FAIL  Slot 7 is left without an owner")
-    slotlab.expect(1, "less than 52 %; it may need unusual timing", *args, 5)
+    slotlab.expect(1, "less than 53 %; it may need unusual timing", *args, 5)
     assert "Often:" not in slotlab.output(*args, 5, "--no-frequency", status=1)
 
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/math/distributions/binomial.hpp>
+#include <cmath>
 
 #include "sim/base/assert.h"
 
@@ -21,11 +22,19 @@ Interval compute_interval(std::uint64_t count, std::uint64_t runs) {
           Binomial::find_upper_bound_on_p(trials, successes, kTail)};
 }
 
-std::string format_percentage(double probability) {
-  const double percent = 100 * probability;
-  if (percent == 0 || percent == 100 || (percent >= 2 && percent <= 99))
-    return fmt::format("{:.0f} %", percent);
-  return fmt::format("{:.1f} %", std::clamp(percent, 0.1, 99.9));
+std::string format_percentage(double probability, Rounding rounding) {
+  SIM_ASSERT(probability >= 0 && probability <= 1);
+  const double percent = 100 * probability, distance = std::min(percent, 100 - percent);
+  int decimals = 0;
+  double scale = 1;
+  if (distance > 0 && (percent < 2 || percent > 99)) {
+    for (; distance * scale < 10; scale *= 10) ++decimals;
+  }
+  double units = std::nearbyint(percent * scale);
+  if (rounding == Rounding::down) units = std::floor(percent * scale);
+  if (rounding == Rounding::up) units = std::ceil(percent * scale);
+  for (double rest = units; decimals > 0 && std::fmod(rest, 10) == 0; rest /= 10) --decimals;
+  return fmt::format("{:.{}f} %", units / scale, decimals);
 }
 
 }  // namespace slotlab::frequency

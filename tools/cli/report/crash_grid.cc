@@ -109,9 +109,10 @@ std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
   }
   if (has_rare) {
     const double bound = frequency::compute_interval(0, runs).high;
-    lines.push_back({"rare", fmt::format("possible, but {}: in none of {}, so less than {}",
-                                         describe_rarity(runs), format_count(runs, "timed run"),
-                                         frequency::format_percentage(bound))});
+    lines.push_back(
+        {"rare", fmt::format("possible, but {}: in none of {}, so less than {}",
+                             describe_rarity(runs), format_count(runs, "timed run"),
+                             frequency::format_percentage(bound, frequency::Rounding::up))});
   }
   return lines;
 }

@@ -23,13 +23,14 @@ namespace {
 using frequency::Damage;
 using frequency::Estimate;
 using frequency::format_percentage;
+using frequency::Rounding;
 
 // Returns "58 % (51 % to 65 %)", or "less than 1.8 %".
 std::string format_frequency(std::uint64_t count, const Estimate& estimate) {
   const auto [low, high] = frequency::compute_interval(count, estimate.runs);
-  if (count == 0) return "less than " + format_percentage(high);
+  if (count == 0) return "less than " + format_percentage(high, Rounding::up);
   return fmt::format("{} ({} to {})", format_percentage(estimate.share(count)),
-                     format_percentage(low), format_percentage(high));
+                     format_percentage(low, Rounding::down), format_percentage(high, Rounding::up));
 }
 
 std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& searched) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::sim {
@@ -30,17 +31,22 @@ std::string to_text(Duration duration) {
 }
 
 std::optional<Duration> parse_duration(std::string_view text) {
-  std::uint64_t unit = 1'000'000;
-  std::size_t suffix_length = 1;
-  if (text.ends_with("us") || text.ends_with("ms")) {
-    unit = text.ends_with("us") ? 1 : 1000;
-    suffix_length = 2;
-  } else if (!text.ends_with('s')) {
-    return std::nullopt;
+  using Unit = std::pair<std::string_view, std::uint64_t>;  // the suffix, and its microseconds
+  constexpr Unit kUnits[] = {{"us", 1},         {"ms", 1000},        {"s", 1'000'000},
+                             {"m", 60'000'000}, {"min", 60'000'000}, {"h", 3'600'000'000}};
+  const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
+  const Unit* const unit = find_by(kUnits, &Unit::first, text.substr(number.size()));
+  const std::vector<std::string_view> parts = split(number, '.');
+  const std::string_view decimals = parts.size() > 1 ? parts[1] : "0";
+  const auto whole = read_digits<std::uint64_t>(parts[0]);
+  const auto fraction = read_digits<std::uint64_t>(decimals);
+  if (!unit || !whole || !fraction || parts.size() > 2 || decimals.size() > 9) return std::nullopt;
+  std::uint64_t rest = *fraction * unit->second;  // Nine decimals cannot overflow.
+  for (std::size_t i = 0; i < decimals.size(); ++i, rest /= 10) {
+    if (rest % 10 != 0) return std::nullopt;
   }
-  const auto count = read_digits<std::uint64_t>(text.substr(0, text.size() - suffix_length));
-  if (!count || *count > UINT64_MAX / unit) return std::nullopt;
-  return Duration{*count * unit};
+  if (*whole > (UINT64_MAX - rest) / unit->second) return std::nullopt;
+  return Duration{*whole * unit->second + rest};
 }
 
 }  // namespace slotlab::sim

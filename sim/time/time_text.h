@@ -17,7 +17,7 @@ std::optional<Instant> parse_instant(std::string_view text);
 
 // Uses the largest of the units us, ms and s that gives an integer: "200us", "2ms", "15s".
 std::string to_text(Duration duration);
-// Parses an integer directly followed by us, ms or s. Returns nullopt on bad syntax or overflow.
+// Parses a number and us, ms, s, m, min or h: "1.5s". Returns nullopt unless Duration can hold it.
 std::optional<Duration> parse_duration(std::string_view text);
 
 }  // namespace slotlab::sim

@@ -154,6 +154,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   });
   try {
     app.require_subcommand(1);
+    if (args.empty()) throw CLI::CallForHelp();
     app.parse(std::vector<std::string>(args.rbegin(), args.rend()));  // CLI11 wants them reversed.
   } catch (const CLI::CallForVersion&) {
     write_out(fmt::format("{}\n", kVersion));

@@ -32,11 +32,14 @@ TEST(DurationText, UsesLargestExactUnit) {
   EXPECT_EQ(to_text(seconds(15)), "15s");
 }
 
-TEST(DurationText, RequiresIntegerAndUnit) {
-  for (const char* text : {"", "us", "s", "5", "5 ms", "-5ms", "+5ms", "1.5s", "5m", "5MS",
-                           "18446744073709551616us", "18446744073710s"}) {
+TEST(DurationText, RequiresNumberAndUnit) {
+  for (const char* text :
+       {"", "us", "s", "5", "5 ms", "-5ms", "+5ms", "1.5us", "1.s", ".5s", "1.2.3s", "5d",
+        "5124095577h", "18446744073709.9s", "5MS", "18446744073709551616us", "18446744073710s"}) {
     EXPECT_EQ(parse_duration(text), std::nullopt) << text;
   }
+  EXPECT_EQ(parse_duration("1.05s"), milliseconds(1050));
+  for (const char* text : {"15m", "15min", "0.25h"}) EXPECT_EQ(parse_duration(text), seconds(900));
   EXPECT_EQ(parse_duration("18446744073709s"), seconds(18446744073709));
 }
 

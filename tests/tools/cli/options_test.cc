@@ -23,8 +23,9 @@ TEST(SizeValidator, AcceptsBinaryUnits) {
 
 TEST(SizeValidator, RejectsInvalidSizes) {
   for (const char* text : {"", "0", "G", "4X", "-1", "1.5G", " 1G", "18446744073709551615K"}) {
-    EXPECT_EQ(validate(size_validator(), text), std::string("rejected: invalid value '") + text +
-                                                    "'; expected a size such as 512M or 4G");
+    EXPECT_EQ(validate(size_validator(), text),
+              std::string("rejected: invalid value '") + text +
+                  "'; expected a size such as 512M or 4G, from 1 to 2^60 bytes");
   }
 }
 

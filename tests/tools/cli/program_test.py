@@ -37,6 +37,7 @@ def test_help_lists_the_commands(slotlab):
     pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
     expected = "check crash-points fuzz show compare test serve learn step list route"
     assert pattern.findall(user) == expected.split()
+    assert slotlab.output() == user
 
 
 @pytest.mark.parametrize("command", ("explain", "find", "survey", "table", "play"))
@@ -64,7 +65,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
     [
         (["chek", RIGHT_ORDER], "did you mean 'check'"),
         (["show"], "required"),
-        ([], "missing command"),
+        (["--"], "missing command"),
         (["check", RIGHT_ORDER, "--thread", "2"], "did you mean '--threads'"),
         (["check", RIGHT_ORDER, "--threads", "0"], "from 1 to 64"),
         (["check", RIGHT_ORDER, "--threads", "65"], "from 1 to 64"),
@@ -270,3 +271,32 @@ def test_failed_writes(slotlab, args):
             check=False,
         )
         assert result.returncode == 2, result.stderr
+
+
+def test_every_numeric_option_names_its_range(slotlab):
+    tried = set()
+    for command in slotlab.list_commands():
+        page = slotlab.output(command, "--help")
+        for option in re.findall(r"(?m)^ +(--[a-z-]+) (?:N|K|TIME|SIZE|RANGE)\b", page):
+            for value in ("9" * 30, "9" * 12 + "h"):
+                result = slotlab.run(command, option, value)
+                assert_rejected(result, option)
+                assert re.search(r"from \d\w* to \d", result.stderr)
+            tried.add((command, option))
+    assert {("learn", "--port"), ("check", "--max-memory"), ("test", "--timeout")} <= tried
+
+
+@pytest.mark.parametrize(
+    "text, is_valid",
+    [(text, True) for text in ("2m", "1min", "0.01h", "1.5s", "2500us")]
+    + [(text, False) for text in ("2", "1d", "1e3s", "99999999999s", "18446744073709551615us")],
+)
+def test_durations_have_one_syntax(slotlab, write_file, text, is_valid):
+    scenario = write_file((ROOT / RIGHT_ORDER).read_text() + f"timed-runs: {{latency: {text}}}\n")
+    for result in (
+        slotlab.run("check", SMALL_MODEL, "--max-time", text),
+        slotlab.run("step", "--do", f"advance {text}"),
+        slotlab.run("serve", THREE_NODES, input=f"advance {text}\n"),
+        slotlab.run("show", scenario, "--format", "scenario"),
+    ):
+        assert result.returncode in ((0, 3) if is_valid else (2,)), result

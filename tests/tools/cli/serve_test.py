@@ -6,6 +6,8 @@ The expected bytes were recorded from Redis 7.0.15. Needs redis-cli on PATH.
 import contextlib
 import json
 import os
+import pathlib
+import pty
 import re
 import socket
 import subprocess
@@ -491,3 +493,27 @@ def test_subscriber_that_never_reads_is_disconnected(cluster, connect):
     subscriber, publisher = connect("A"), connect("A")
     subscriber.call("SUBSCRIBE", "events")
     assert any(publisher.call("PUBLISH", "events", "x" * (1 << 19)) == 0 for _ in range(150))
+
+
+@pytest.mark.parametrize(
+    "lines, keys",
+    [
+        (b'[]\n\n \r\n[""]\n[[]]\n{}\n"\n\xff\nstate', ["error"] * 8 + ["ok"]),
+        (b"block A GET\nreset\n", ["error", "ok"]),
+        (b"x" * (2**20 + 1), ["error"]),
+    ],
+)
+def test_every_line_on_the_control_port_gets_a_reply(cluster, lines, keys):
+    with contextlib.closing(Connection(cluster.info["control"], timeout=600)) as control:
+        control.socket.sendall(lines)
+        control.socket.shutdown(socket.SHUT_WR)
+        assert [next(iter(json.loads(line))) for line in control.source] == keys
+
+
+def test_help_is_text_on_a_terminal(slotlab):
+    ours, theirs = pty.openpty()
+    command = [slotlab.path, "serve", "serve/three-nodes"]
+    with subprocess.Popen(command, stdin=theirs, stdout=theirs), open(ours) as screen:
+        os.close(theirs)
+        os.write(ours, b"help\n")
+        assert next(line for line in screen if "advance" in line).startswith("advance TIME")

@@ -21,7 +21,7 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   const auto range = protocol::parse_slot_range(slots);
   if (!range) {
     throw InputError("--slots: " + quote_input(slots) +
-                     " is neither a slot nor a range such as 0-99");
+                     " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
   }
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);

@@ -19,7 +19,6 @@ namespace {
 constexpr std::size_t kMaxOperatorCommands = 1000;  // per console line
 // The limit of `next` and `settle`. It covers a failover and a retry at the default node timeout.
 constexpr sim::Duration kSettleTime = sim::seconds(120);
-constexpr sim::Duration kMaxAdvance = sim::seconds(3600);
 constexpr std::size_t kMaxEventsPerNode = 400;  // per console line
 
 // Returns the number of steps up to and including `label`, or 0 if no such step remains.
@@ -300,7 +299,6 @@ void Driver::run(const Line&, const serve::Settle&) {
 }
 
 void Driver::run(const Line&, const serve::Advance& request) {
-  if (request.time > kMaxAdvance) throw InputError("expected at most 3600s");
   const sim::Instant end = now_ + request.time;
   pass_time(request.time, Until::limit);
   now_ = std::max(now_, end);

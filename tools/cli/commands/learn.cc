@@ -6,6 +6,7 @@
 
 #include "tools/analysis/learn/level.h"
 #include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/web/browser.h"
 #include "tools/cli/web/page_server.h"
@@ -60,7 +61,7 @@ void declare(CLI::App& command, LearnOptions& options) {
   command.add_option("LEVEL", options.level,
                      "Level number, or 'sandbox' (default: the first unsolved level)");
   command.add_flag("--list", options.list, "List the levels");
-  add_value(command, "--port", "N", options.port,
+  add_count(command, "--port", options.port, {.max = 65535},
             "Port on 127.0.0.1 (default: 16384, if it is free)");
   command.add_flag("--no-open", options.no_open, "Only print the address of the page");
   add_file_option(command, "-o,--out", options.out, "Write the page to a file that needs no server")

@@ -13,6 +13,7 @@
 #include "models/protocol/dialect.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
+#include "sim/time/time_text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -64,15 +65,22 @@ CLI::Validator count_validator(std::uint64_t low, std::uint64_t high) {
 CLI::Validator size_validator() {
   return make_number_validator(
       CLI::AsSizeValue(/*kb_is_1000=*/false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
-      "a size such as 512M or 4G");
+      "a size such as 512M or 4G, from 1 to 2^60 bytes");
 }
 
 CLI::Validator duration_validator() {
-  const std::map<std::string, double> units = {
-      {"ms", 0.001}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
-  return make_number_validator(
-      CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED) & CLI::Range(0.001, 1e9),
-      "a duration such as 200ms, 90s, 5m or 2h");
+  const auto parse = [](std::string& text) -> std::string {
+    const auto time = sim::parse_duration(text);
+    if (!time || time->us == 0 || *time > sim::seconds(3600 * 100'000)) {
+      return fmt::format(
+          "invalid value '{}'; expected a duration such as 200ms, 90s, 5m or 2h, from 1us to "
+          "100000h",
+          text);
+    }
+    text = fmt::format("{}", static_cast<double>(time->us) / 1e6);
+    return "";
+  };
+  return CLI::Validator(parse, "");
 }
 
 unsigned default_thread_count() {

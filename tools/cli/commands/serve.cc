@@ -105,6 +105,7 @@ ExitStatus serve(const ServeOptions& args) {
                 .control_port = args.control,
                 .input = STDIN_FILENO,
                 .input_is_stream = is_stream,  // A file is instead executed at startup.
+                .gives_help_as_text = isatty(STDOUT_FILENO) != 0,
                 .on_input_reply = [](const std::string& line) { write_out(line); },
                 .on_input_error =
                     [&](const std::string& error) { input_error = input_error.value_or(error); }});

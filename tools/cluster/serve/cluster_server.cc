@@ -381,7 +381,12 @@ void ClusterServer::reset() {
   seen_commands_.clear();
   command_count_ = 0;
   pending_disconnects_.clear();
-  faults_.clear();
+  for (const CommandFault& fault : std::exchange(faults_, {})) {
+    const bool awaits_reply =
+        fault.kind == CommandFault::Kind::block && fault.applied < fault.times;
+    if (awaits_reply && fault.request_id != 0)  // It came from the control port.
+      transport_.send_control_reply(fault.request_id, {{"error", "'reset' has cancelled 'block'"}});
+  }
   triggers_.clear();
   delayed_.clear();
   blocked_.clear();

@@ -122,7 +122,7 @@ Json execute_control(ClusterServer& server, std::uint64_t request_id, const Cont
   try {
     const auto* line = std::get_if<std::string_view>(&input);
     const Args args = line != nullptr ? split_control_line(*line) : std::get<Args>(input);
-    if (args.empty()) return nullptr;
+    if (args.empty()) throw InputError("expected a control command; 'help' lists them");
     server.record_event({.kind = sim::EventKind::control, .args = args});
     const ControlRequest request = parse_control_request(args, server.endpoints());
     return run_control_request(server, request_id, request);

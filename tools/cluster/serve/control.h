@@ -12,8 +12,8 @@ namespace slotlab::serve {
 
 using ControlInput = std::variant<std::string_view, Args>;  // a line, or its arguments
 
-// Executes a request and returns its reply. Returns null for a blank line, and if the reply is sent
-// later, through Transport::send_control_reply().
+// Executes a request and returns its reply. Returns null if the reply is sent later, through
+// Transport::send_control_reply().
 Json execute_control(ClusterServer& server, std::uint64_t request_id, const ControlInput& input);
 
 }  // namespace slotlab::serve

@@ -42,13 +42,18 @@ class ArgReader {
     const std::string arg = next(expected);
     const auto value = read_number<std::uint32_t>(arg);
     if (!value || *value == 0)
-      throw InputError(fmt::format("expected {}, found '{}'", expected, arg));
+      throw InputError(
+          fmt::format("expected {}, found '{}'; the range is 1 to {}", expected, arg, UINT32_MAX));
     return *value;
   }
   sim::Duration read_duration() {
     const std::string arg = next("a duration such as 300ms");
     const auto value = sim::parse_duration(arg);
-    if (!value) throw InputError(fmt::format("expected a duration such as 300ms, found '{}'", arg));
+    // The limit keeps sums of durations, and the nanosecond clocks of binaries, from overflowing.
+    if (!value || *value > sim::seconds(3600 * 1000)) {
+      throw InputError(fmt::format(
+          "expected a duration such as 300ms, found '{}'; the range is 0s to 1000h", arg));
+    }
     return *value;
   }
   void expect_end() const {

@@ -147,7 +147,8 @@ class SocketFrontend::Impl final : public Transport {
     const std::string line = reply.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     if (request_id == kInputRequest) {
       if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
-      return options_.on_input_reply(line);
+      const bool is_text = options_.gives_help_as_text && reply.contains("help");
+      return options_.on_input_reply(is_text ? reply["help"].get<std::string>() : line);
     }
     if (control_peers_.contains(request_id)) queue_output(control_peers_.at(request_id), line);
   }
@@ -235,15 +236,19 @@ class SocketFrontend::Impl final : public Transport {
 
   void receive(const PeerPtr& peer) {
     const std::optional<std::string_view> bytes = peer->socket.receive(chunk_);
-    if (!bytes) return drop_peer(peer);
     if (peer->is_client) {
+      if (!bytes) return drop_peer(peer);
       peer->requests.feed(*bytes);
       return enqueue(peer);
     }
-    peer->lines += *bytes;
-    if (!execute_lines(peer->id, peer->lines) || peer->lines.size() > kMaxControlLineBytes)
-      return drop_peer(peer);
-    receive_later(peer);
+    peer->lines += bytes.value_or(peer->lines.empty() ? "" : "\n");  // The end completes a line.
+    if (!execute_lines(peer->id, peer->lines)) return drop_peer(peer);
+    const bool is_too_long = peer->lines.size() > kMaxControlLineBytes;
+    if (bytes && !is_too_long) return receive_later(peer);
+    if (is_too_long) send_control_reply(peer->id, {{"error", "the line is longer than 1 MiB"}});
+    control_peers_.erase(peer->id);
+    peer->closes_after_output = true;
+    enqueue(peer);
   }
 
   void process_work() {
@@ -317,6 +322,7 @@ class SocketFrontend::Impl final : public Transport {
     lines.pop_back();
     for (const std::string_view line : lines) {
       if (request_id != kInputRequest && is_http_request(line)) return false;
+      if (request_id == kInputRequest && split_whitespace(line).empty()) continue;
       const Json reply = execute_control(*server_, request_id, line);
       if (!reply.is_null()) send_control_reply(request_id, reply);
     }

@@ -81,14 +81,13 @@ class Shrinker {
       : space_(space), options_(options), best_(run), cost_(cost(run)) {}
 
   Run shrink() {
-    try {
+    run_within(options_.budget, [&] {
       for (bool changed = true; changed;) {
         changed = remove_faults();
         changed = remove_chunks() || changed;
         changed = move_events() || changed;
       }
-    } catch (const BudgetExceeded&) {  // Return the best run found so far.
-    }
+    });
     return best_;
   }
 
@@ -99,10 +98,8 @@ class Shrinker {
   // counterexample.
   bool try_run(const std::vector<Action>& actions, std::size_t cycle_start) {
     Run run{.initial = best_.initial, .actions = {}};
-    options_.budget.check();
     State state = space_.initial()[best_.initial];
     Successors successors;
-    successors.budget = &options_.budget;
     const bool truncates =
         !options_.accept && space_.property_modality(options_.property) == Modality::always;
     for (std::size_t i = 0; i < actions.size(); ++i) {

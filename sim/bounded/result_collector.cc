@@ -124,9 +124,7 @@ Run ResultCollector::shrink_candidate(const Property& refuted,
   SIM_ASSERT(extract_counterexample(space, candidate.run, 0).has_value(),
              "the bounded search reported a run that is not a counterexample");
   if (options_.progress) options_.progress("shrinking the run for " + refuted.name);
-  // Ranks would see a budget run out at different points, and then disagree about the run.
-  ShrinkOptions options{.system = model_.system.get(),
-                        .budget = options_.communicator == nullptr ? options_.budget : Budget{}};
+  ShrinkOptions options{.system = model_.system.get()};
   if (model_.make_classifier && results_[candidate.property].modality != Modality::sometimes) {
     options.accept = [&, classify = model_.make_classifier()](const Run& run) {
       return classify(refuted, run) == candidate.severity;
@@ -148,8 +146,11 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   if (replay.overflows) worst_overflow_[p] = std::max(worst_overflow_[p], candidate.severity);
   if (replay.overflows && !std::has_single_bit(++overflows_[p])) return;
   if (replay.overflows || is_witness || options_.shrinks_counterexamples) {
-    Run shrunk = shrink_candidate(refuted, candidate);
-    WorldReplay shrunk_replay = replay_on_world(model_, refuted, shrunk);
+    Run shrunk = run;
+    // Ranks would see a budget run out at different points, and then disagree about the run.
+    run_within(options_.communicator == nullptr ? options_.budget : Budget{},
+               [&] { shrunk = shrink_candidate(refuted, candidate); });
+    WorldReplay shrunk_replay = shrunk == run ? replay : replay_on_world(model_, refuted, shrunk);
     if (!shrunk_replay.overflows) {
       run = std::move(shrunk);
       replay = std::move(shrunk_replay);

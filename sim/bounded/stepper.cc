@@ -17,8 +17,7 @@ Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
 }
 
 [[gnu::noinline]] void Stepper::compute(const CacheMiss& miss, const GlobalState& state) {
-  constexpr std::uint64_t kCacheMissWork = 16;
-  meter_.poll(kCacheMissWork);
+  BudgetScope::poll();
   tables_.compute(miss, state.components);
 }
 

@@ -1,7 +1,7 @@
 // Executes single actions on the tables of a SystemSpace. Unlike Space::expand(), it computes only
 // the transitions that are asked for. It takes no locks, so the space must not be shared between
 // threads. Returned spans stay valid as long as the space.
-// ERRORS: all functions that compute transitions propagate BudgetExceeded from the WorkMeter.
+// ERRORS: all functions that compute transitions propagate BudgetExceeded from a BudgetScope.
 #pragma once
 
 #include <array>

@@ -12,9 +12,8 @@ constexpr std::uint64_t kMaxCachedTransitions = 1'000'000;
 
 }  // namespace
 
-TaskWorker::TaskWorker(const BoundedModel& model, const Budget& budget)
+TaskWorker::TaskWorker(const BoundedModel& model)
     : space(model.system, model.properties),
-      meter(budget),
       scheduler(space, model.servers, meter),
       monitor(model, space, scheduler.stepper(), meter),
       routine(model, scheduler) {}
@@ -53,7 +52,7 @@ void TaskRunner::distribute(std::size_t count,
   const auto run_share = [&](std::size_t thread) {
     std::unique_ptr<TaskWorker>& worker = workers_[thread];
     for (std::size_t i = ranks == nullptr ? thread : ranks->rank(); i < count; i += stride) {
-      if (!worker) worker = std::make_unique<TaskWorker>(model_, options_.budget);
+      if (!worker) worker = std::make_unique<TaskWorker>(model_);
       task(*worker, i);
     }
   };
@@ -67,13 +66,7 @@ void TaskRunner::distribute(std::size_t count,
 TaskReport TaskRunner::run_task(TaskWorker& worker, const WorstSeverities& known,
                                 const std::function<void()>& task) const {
   worker.monitor.begin_task(known);
-  std::optional<StopCause> stopped_by;
-  try {
-    options_.budget.check();
-    task();
-  } catch (const BudgetExceeded& error) {
-    stopped_by = error.reason;
-  }
+  const std::optional<StopCause> stopped_by = run_within(options_.budget, task);
   TaskReport report = worker.monitor.end_task();
   report.stopped_by = stopped_by;
   return report;

@@ -24,7 +24,7 @@ struct RunPrefix {
 
 // The data of one thread or rank. Apart from caches, it keeps nothing between tasks.
 struct TaskWorker {
-  TaskWorker(const BoundedModel& model, const Budget& budget);
+  explicit TaskWorker(const BoundedModel& model);
   ScheduledState replay(const RunPrefix& prefix);
 
   SystemSpace space;

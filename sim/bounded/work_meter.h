@@ -10,27 +10,19 @@ namespace slotlab::sim {
 
 class WorkMeter {
  public:
-  explicit WorkMeter(const Budget& budget = {}) : budget_(budget) {}
-
-  // ERRORS (both functions): throws BudgetExceeded soon after the budget is exhausted.
+  // ERRORS: as BudgetScope::check().
   void add(std::uint64_t work) {
-    total_ += work;
-    poll(work);
-  }
-  // Accounts for time that does not count as work.
-  void poll(std::uint64_t work) {
     constexpr std::uint64_t kWorkBetweenPolls = 4096;
-    since_poll_ += work;
-    if (since_poll_ < kWorkBetweenPolls) return;
-    since_poll_ = 0;
-    budget_.check();
+    total_ += work;
+    if (total_ < next_poll_) return;
+    next_poll_ = total_ + kWorkBetweenPolls;
+    BudgetScope::check();
   }
   std::uint64_t total() const { return total_; }
 
  private:
-  Budget budget_;
   std::uint64_t total_ = 0;
-  std::uint64_t since_poll_ = 0;
+  std::uint64_t next_poll_ = 0;
 };
 
 }  // namespace slotlab::sim

@@ -9,7 +9,4 @@ namespace slotlab::os {
 std::uint64_t monotonic_us();  // microseconds since an unspecified origin
 std::uint64_t unix_time_ms();
 
-// Thrown when a wait is cancelled.
-struct Interrupted {};
-
 }  // namespace slotlab::os

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/os/pinned_workers.h"
+#include "sim/parallel/budget.h"
 #include "sim/parallel/communicator.h"
 #include "sim/parallel/worker_pool.h"
 
@@ -54,7 +55,8 @@ auto run_local_batch(const Workers& workers, std::size_t count, const Task& task
     std::size_t end;
     ~SkipRemaining() { next = end; }
   };
-  const auto work = [&](std::size_t) {
+  const auto work = [&, caller = BudgetScope::current()](std::size_t) {
+    const BudgetScope scope({}, /*grace_seconds=*/0, caller);
     const SkipRemaining on_exit{next, count};
     Task own = task;
     for (std::size_t i = next++; i < count; i = next++) results[i] = own(i);
@@ -67,6 +69,14 @@ auto run_local_batch(const Workers& workers, std::size_t count, const Task& task
     WorkerPool(threads).run(threads, work);
   }
   return results;
+}
+
+// Calls `work` on a new thread that stays on one core, where simulated binaries are much faster.
+inline void run_pinned(const std::function<void()>& work) {
+  os::run_pinned_workers(1, [&, caller = BudgetScope::current()](unsigned) {
+    const BudgetScope scope({}, /*grace_seconds=*/0, caller);
+    work();
+  });
 }
 
 // Like run_local_batch(), but the ranks divide the tasks round-robin, and all return all results.

@@ -15,7 +15,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
 #include "sim/process/control_block.h"
 #include "sim/process/embedded.h"
 #include "sim/process/launch.h"
@@ -39,7 +39,7 @@ Duration read_user_cpu_time(int pid) {
 }
 
 struct LinuxPool final : GuestPool, std::enable_shared_from_this<LinuxPool> {
-  LinuxPool(bool debuggable, const std::atomic<bool>* interrupt_flag) : interrupt(interrupt_flag) {
+  explicit LinuxPool(bool debuggable) {
     void* mapping = MAP_FAILED;
     if (ftruncate(memory.descriptor(), kSharedBytes) == 0) {
       mapping =
@@ -64,7 +64,6 @@ struct LinuxPool final : GuestPool, std::enable_shared_from_this<LinuxPool> {
   MemoryFile memory{"slotlab-kernel"};
   ControlBlock* control = nullptr;
   Kernel* shared_kernel = nullptr;
-  const std::atomic<bool>* interrupt;
   std::vector<bool> used_mailboxes = std::vector<bool>(kMaxGuests);
 };
 
@@ -103,7 +102,7 @@ class LinuxGuest final : public Guest {
     const MemoryFile loader_output("slotlab-loader");
     pid_ = pool_->start(program, loader_output);
     while (poll_outcome() == GuestOutcome::none) {
-      check_interrupt();
+      BudgetScope::check();
       // The loader only warns if it cannot preload the library.
       const std::string output = loader_output.read();
       const std::string message = output.substr(0, std::min(output.find('\n'), kMaxMessageBytes));
@@ -114,7 +113,7 @@ class LinuxGuest final : public Guest {
   }
 
   std::optional<Termination> run(Ref<Task> task, Duration hang_cpu_time) override {
-    check_interrupt();
+    BudgetScope::poll();
     control_.task = task;
     send(GuestOrder::run);
     GuestOutcome outcome = poll_outcome();
@@ -145,10 +144,6 @@ class LinuxGuest final : public Guest {
         fmt::format("killed from outside the simulation (signal {}); check whether the machine "
                     "is out of memory",
                     WTERMSIG(wait_status_)));
-  }
-
-  void check_interrupt() const {
-    if (pool_->interrupt != nullptr && pool_->interrupt->load()) throw os::Interrupted();
   }
 
   std::string read_text() const {
@@ -183,7 +178,7 @@ class LinuxGuest final : public Guest {
     Duration limit = read_user_cpu_time(pid_) + hang_cpu_time;
     int signals = 0;
     while (pid_ != 0) {
-      check_interrupt();
+      BudgetScope::check();
       if (const Duration used = read_user_cpu_time(pid_); used > limit) {
         if (++signals > kMaxHangSignals) fail("hangs inside a simulated system call");
         kill(pid_, SIGXCPU);
@@ -233,15 +228,15 @@ std::unique_ptr<Guest> LinuxPool::load(const Program& program) {
 
 }  // namespace
 
-std::shared_ptr<GuestPool> GuestPool::create(bool debuggable, const std::atomic<bool>* interrupt) {
-  return std::make_shared<LinuxPool>(debuggable, interrupt);
+std::shared_ptr<GuestPool> GuestPool::create(bool debuggable) {
+  return std::make_shared<LinuxPool>(debuggable);
 }
 
 // libgcov merges and locks the files. It reports a file that it cannot open only on standard error.
 // SOURCE: GCC 12, gcov_exit_open_gcda_file in libgcc/libgcov-driver-system.c.
 void save_coverage(const Program& program) {
   SIM_ASSERT(program.coverage != nullptr);
-  LinuxPool pool(/*debuggable=*/false, /*interrupt_flag=*/nullptr);
+  LinuxPool pool(/*debuggable=*/false);
   pool.control->saves_coverage = true;
   const MemoryFile output("slotlab-output");
   const int pid = pool.start(program, output);

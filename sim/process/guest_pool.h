@@ -1,8 +1,7 @@
 // The real processes of a simulation and the memory that they share. This is the coordinator's
-// only platform-specific part. Functions throw SimulationError and os::Interrupted.
+// only platform-specific part. Functions throw SimulationError and BudgetExceeded.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -23,8 +22,8 @@ class Guest {
 
 class GuestPool {
  public:
-  // `interrupt` may be null. The guests share the ownership of their pool.
-  static std::shared_ptr<GuestPool> create(bool debuggable, const std::atomic<bool>* interrupt);
+  // The guests share the ownership of their pool.
+  static std::shared_ptr<GuestPool> create(bool debuggable);
 
   virtual ~GuestPool() = default;
   virtual Kernel& kernel() = 0;

@@ -3,7 +3,7 @@
 
 namespace slotlab::sim::process {
 
-std::shared_ptr<GuestPool> GuestPool::create(bool, const std::atomic<bool>*) {
+std::shared_ptr<GuestPool> GuestPool::create(bool) {
   throw SimulationError("simulating a binary requires Linux on x86-64 with glibc");
 }
 

@@ -13,7 +13,7 @@ constexpr std::uint64_t kMaxEventsPerInstant = 1'000'000;
 }  // namespace
 
 Simulation::Simulation(const SimulationOptions& options)
-    : pool_(GuestPool::create(options.debuggable, options.interrupt)),
+    : pool_(GuestPool::create(options.debuggable)),
       hang_cpu_time_(options.hang_cpu_time),
       kernel_(pool_->kernel()),
       network_(kernel_) {

@@ -7,10 +7,9 @@
 // processes when that thread ends. Simulations are independent of each other, and are much faster
 // inside os::run_pinned_workers().
 //
-// ERRORS: functions that run a process throw SimulationError or os::Interrupted.
+// ERRORS: functions that run a process throw SimulationError or BudgetExceeded.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -34,7 +33,6 @@ struct SimulationOptions {
   // reads its clock, it first gets 30 s of virtual time in which to poll for input.
   Duration hang_cpu_time = seconds(1);
   bool debuggable = false;  // lets any process of the same user attach a debugger
-  const std::atomic<bool>* interrupt = nullptr;  // once set, runs throw os::Interrupted
   std::int64_t start_unix_seconds = kStartUnixSeconds;
 };
 

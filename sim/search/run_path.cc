@@ -10,6 +10,7 @@
 namespace slotlab::sim {
 
 Successors list_successors(const Space& space, std::span<const std::uint32_t> state) {
+  BudgetScope::poll();
   Successors successors;
   space.expand(state, space.fingerprint(state), successors);
   return successors;
@@ -17,6 +18,7 @@ Successors list_successors(const Space& space, std::span<const std::uint32_t> st
 
 bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action action,
               Successors& scratch) {
+  BudgetScope::poll();
   scratch.clear();
   space.expand(state, space.fingerprint(state), scratch);
   const auto* taken = find_by(scratch.entries, &Successors::Entry::action, action);

@@ -152,6 +152,7 @@ inline void expand_state(SystemTables& tables, std::span<const std::uint32_t> st
       if (exceeded) throw BudgetExceeded{*exceeded};
       return;
     }
+    if (out.budget == nullptr) BudgetScope::poll();
     const std::lock_guard lock(tables.mutex);
     tables.compute(miss, state);
   }

@@ -4,6 +4,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
+#include "sim/parallel/budget.h"
 #include "sim/system/dispatch_outputs.h"
 
 namespace slotlab::sim {
@@ -292,6 +293,7 @@ void World::execute_fault(Action action, Event& event, Host& host) {
 }
 
 World::Event World::take(Action action, TraceLevel level) {
+  BudgetScope::poll();
   SIM_ASSERT(is_enabled(action));
   Event event;
   event.action = action;

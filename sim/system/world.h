@@ -56,7 +56,7 @@ class World : public SystemView {
     std::vector<Reply> replies;    // TraceLevel::notes
     std::vector<ActorId> touched;  // actors whose handlers ran
   };
-  // Executes `action`. REQUIRES: is_enabled(action).
+  // Executes `action`. REQUIRES: is_enabled(action). ERRORS: as BudgetScope::poll().
   Event take(Action action, TraceLevel level = TraceLevel::notes);
 
   // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that

@@ -71,7 +71,7 @@ BANS = [
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
         "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
-    Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
+    Ban(r"\bWorkerPool\b|\brun_pinned_workers\b|\ball_gather\b", "a second batch runner",
         "use sim/parallel/batch.h", ("sim/", "tools/cli/wasm/unsupported.cc")),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"

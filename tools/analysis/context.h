@@ -17,6 +17,9 @@ enum class Status : std::uint8_t {
   inconclusive,  // A budget was exhausted, a query failed, or the analysis was cancelled.
 };
 
+// The share of a time limit after which a stage ends if later stages have to describe its failures.
+inline constexpr double kSearchShare = 0.75;
+
 // The callbacks run on the calling thread and must not be empty.
 struct AnalysisContext {
   // Receives the statistics of a running state-space search.

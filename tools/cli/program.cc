@@ -12,9 +12,7 @@
 #include <vector>
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "sim/os/clock.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/check/stop_text.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/mpi_context.h"
@@ -183,9 +181,6 @@ ExitStatus run_program(const std::vector<std::string>& args) {
   } catch (const sim::BudgetExceeded& exceeded) {
     write_err(fmt::format("slotlab: stopped before any result was available ({})\n",
                           format_stop_cause(exceeded.reason)));
-    return ExitStatus::inconclusive;
-  } catch (const os::Interrupted&) {
-    write_err("slotlab: interrupted before any result was available\n");
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

@@ -11,8 +11,8 @@
 #include <thread>
 
 #include "sim/os/child_process.h"
-#include "sim/os/clock.h"
 #include "sim/os/temporary_directory.h"
+#include "sim/parallel/budget.h"
 
 namespace slotlab::sim::process {
 namespace simulation_test {
@@ -216,12 +216,13 @@ TEST_F(Guests, CannotEscape) {
 
 TEST(Coordinator, CanBeInterruptedWhileAGuestComputes) {
   std::atomic<bool> interrupt = false;
-  Simulation simulation({.hang_cpu_time = seconds(600), .interrupt = &interrupt});
+  Simulation simulation({.hang_cpu_time = seconds(600)});
+  const BudgetScope scope({.interrupt = &interrupt});
   const std::jthread interrupter([&] {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     interrupt = true;
   });
-  EXPECT_THROW(simulation.start(simulation.add_host(), make_guest("spin")), os::Interrupted);
+  EXPECT_THROW(simulation.start(simulation.add_host(), make_guest("spin")), BudgetExceeded);
 }
 
 // Leaves a program, its child, their copies in a snapshot, and a temporary directory.

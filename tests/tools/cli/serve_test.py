@@ -6,7 +6,6 @@ The expected bytes were recorded from Redis 7.0.15. Needs redis-cli on PATH.
 import contextlib
 import json
 import os
-import pathlib
 import pty
 import re
 import socket

@@ -328,14 +328,12 @@ Hypotheses propose_fault(const ExaminedRun& run, std::size_t position) {
 // Collects the hypotheses without which the violation does not occur.
 struct HypothesisTester {
   const ExaminedRun& run;
-  const sim::Budget& budget;
   const ReplayEnd end;
   Hypotheses confirmed = {};
 
   // Tests the hypotheses in order, until `limit` of them are confirmed.
   void test(const Hypotheses& hypotheses, std::size_t limit = SIZE_MAX) {
     for (const Hypothesis& each : hypotheses) {
-      budget.check();
       if (!removes_violation(run, each.without, end)) continue;
       confirmed.push_back(each);
       if (--limit == 0) return;
@@ -343,14 +341,13 @@ struct HypothesisTester {
   }
 };
 
-Hypotheses confirm_hypotheses(const ExaminedRun& run, const sim::Budget& budget) {
+Hypotheses confirm_hypotheses(const ExaminedRun& run) {
   const RunHistory& history = run.history;
   const std::size_t operators = history.scenario().operators.size();
   // Unless the violation needs an operator that stops halfway, each replay lets them finish. A
   // change that merely postpones the violation to a later step then does not seem to prevent it.
   const bool needs_stop = removes_violation(run, {}, ReplayEnd::after_procedures);
-  HypothesisTester tester{run, budget,
-                          needs_stop ? ReplayEnd::as_original : ReplayEnd::after_procedures};
+  HypothesisTester tester{run, needs_stop ? ReplayEnd::as_original : ReplayEnd::after_procedures};
   if (!needs_stop) {
     for (std::size_t op = 0; op < operators; ++op)
       tester.test(propose_procedure_flaws(history, op), /*limit=*/1);
@@ -386,11 +383,10 @@ Hypotheses confirm_hypotheses(const ExaminedRun& run, const sim::Budget& budget)
 
 }  // namespace
 
-Conditions find_conditions(const ExaminedRun& run, const sim::Budget& budget) {
-  budget.check();
+Conditions find_conditions(const ExaminedRun& run) {
   // The tests prove nothing if the violation is already gone in a replay without any change.
   if (removes_violation(run, {}, ReplayEnd::as_original)) return {};
-  Hypotheses confirmed = confirm_hypotheses(run, budget);
+  Hypotheses confirmed = confirm_hypotheses(run);
   Conditions conditions;
   for (const Hypothesis& each : confirmed) {
     if (conditions.line == 0) conditions.line = each.line;

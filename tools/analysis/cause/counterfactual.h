@@ -54,7 +54,7 @@ struct Conditions {
   std::vector<ViolationSummary::Change> changes;  // advice on how to avoid the conditions
 };
 
-// Replays the run once for each circumstance. ERRORS: throws sim::BudgetExceeded.
-Conditions find_conditions(const ExaminedRun& run, const sim::Budget& budget);
+// Replays the run once for each circumstance.
+Conditions find_conditions(const ExaminedRun& run);
 
 }  // namespace slotlab

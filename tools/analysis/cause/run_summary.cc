@@ -22,6 +22,8 @@ namespace {
 constexpr std::size_t kMaxReplayedSize = 200'000;
 constexpr std::size_t kMaxCauseSize = 275;  // in characters; three lines of a report
 
+constexpr const char* kNotAnalyzed = "not analyzed: a limit or an interrupt stopped the analysis";
+
 // Returns "In a migration from A to B, B crashes after step 4, and gossip from B is delayed.",
 // followed by the sentences of the chain and of the modified rules.
 std::string format_run_cause(const RunHistory& history, const Conditions& conditions,
@@ -104,16 +106,16 @@ class RunDescriber {
     const cause::Chain chain = cause::explain_model_run(history, target_.properties[property_]);
     summary.mechanism = name_chain(chain);
     summary.finding = identify_finding(chain, target_.dialect);
-    try {
+    const auto stop = sim::run_within(budget_, [&] {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
         find_cause(history, describe_model_chain(chain), summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
       }
-    } catch (const sim::BudgetExceeded&) {
-      summary.delays = {"not analyzed: a limit or an interrupt stopped the analysis"};
-    }
+    });
+    if (stop) summary.delays = {kNotAnalyzed};
+    if (stop) summary.cause = format_run_cause(history, {}, describe_model_chain(chain));
     std::set<std::size_t> events;
     for (const cause::Chain::Sentence& sentence : chain.sentences) events.insert(sentence.event);
     summary.table = make_run_table(history, summary.decisive_event, events);
@@ -123,7 +125,6 @@ class RunDescriber {
 
  private:
   bool has_same_outcome(const sim::Run& run) {
-    budget_.check();
     return classifier_.evaluate(property_, run).has_same_outcome(result_);
   }
 
@@ -154,7 +155,7 @@ class RunDescriber {
     summary.delays = describe_delays(history, delays);
     const ExaminedRun examined{history, classifier_,       property_, stem_.actions.size(),
                                delays,  has_default_order_};
-    const Conditions conditions = find_conditions(examined, budget_);
+    const Conditions conditions = find_conditions(examined);
     summary.line = conditions.line;
     summary.changes = conditions.changes;
     summary.cause = format_run_cause(history, conditions, reasons);
@@ -190,12 +191,20 @@ class RunDescriber {
 }  // namespace
 
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
+  const sim::BudgetScope for_all(budget, sim::kGraceSeconds);
   for (std::size_t i = 0; i < result.violations.size(); ++i) {
     if (!result.violations[i]) continue;
     const sim::Run& run = *result.search.properties[i].run;
     const bool has_default_order = !result.origins.empty() && result.origins[i].delays == 0;
-    result.violations[i] = RunDescriber(find_run_target(target, result, i), i, run, budget)
-                               .describe(has_default_order);
+    ViolationSummary& summary = *result.violations[i];
+    const auto stop = sim::finish_within(budget, [&] {
+      summary = RunDescriber(find_run_target(target, result, i), i, run, budget)
+                    .describe(has_default_order);
+    });
+    if (!stop) continue;
+    summary.headline = format_headline(summary.violation);
+    summary.cause = fmt::format("The cause was not analyzed ({}).", format_stop_cause(*stop));
+    summary.delays = {kNotAnalyzed};
   }
 }
 

@@ -132,6 +132,7 @@ ProcedureComparison compare_with_corrected(const CheckTarget& target, const Chec
   const std::vector<std::string> differences = correct_procedure(documented);
   if (differences.empty()) return {};
 
+  if (const auto cause = options.budget.exhausted()) return {.cancelled_by = cause};
   ProcedureComparison comparison;
   if (const std::optional<std::size_t> property = find_reported_property(result)) {
     comparison.shares_failure = has_same_failure(documented, target, result, *property, options);

@@ -5,7 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/check/stop_text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {

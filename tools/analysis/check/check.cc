@@ -69,25 +69,60 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
   return search(target, ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
-}  // namespace
-
-CheckResult check_target(CheckTarget& target, const SearchOptions& options,
-                         const AnalysisContext& context) {
-  CheckResult result = run_search(target, options, context);
-  if (options.fail_on || has_default_checks(target))
-    tolerate_mild_violations(target, options.fail_on.value_or(sim::Severity::permanent), result);
-  // Under MPI, shrinking gets no limit on time or memory, because the ranks would reach it at
-  // different points, and then report different runs.
-  shrink_counterexamples(target, context.communicator ? sim::Budget{} : options.budget, result);
-  if (!map_runs_to_full_cluster(target, result)) {
-    target.pruned = nullptr;  // A pruned node matters after all, so search the full cluster.
-    target.pruned_nodes.clear();
-    return check_target(target, options, context);
-  }
+// Shrinks the runs, and adds their outcomes and timelines. Returns false if one does not reproduce
+// on the full cluster.
+bool prepare_runs(const CheckTarget& target, std::optional<sim::Severity> fail_on,
+                  const sim::Budget& budget, CheckResult& result) {
+  if (fail_on || has_default_checks(target))
+    tolerate_mild_violations(target, fail_on.value_or(sim::Severity::permanent), result);
+  shrink_counterexamples(target, budget.scale_time(kSearchShare), result);
+  if (!map_runs_to_full_cluster(target, result)) return false;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     result.timelines.push_back(
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
+  return true;
+}
+
+// Returns a result without verdicts, since the runs in `found` could not be replayed in time.
+CheckResult make_stopped_result(const CheckTarget& target, sim::ExploreResult found,
+                                sim::StopCause cause) {
+  CheckResult result;
+  for (const sim::PropertyResult& each : std::exchange(found.properties, {})) {
+    if (each.severity == sim::Severity::permanent) result.unconfirmed_property = each.name;
+  }
+  result.search = std::move(found);
+  result.search.stopped_by = cause;
+  result.search.complete = false;
+  for (std::size_t i = 0; i < target.space->property_count(); ++i) {
+    result.gaps.push_back(format_stop_cause(cause));
+    result.search.properties.push_back({.name = target.space->property_name(i),
+                                        .modality = target.space->property_modality(i),
+                                        .verdict = sim::Verdict::inconclusive,
+                                        .explanation = result.gaps[i]});
+  }
+  result.timelines.resize(result.gaps.size());
+  result.violations.resize(result.gaps.size());
+  return result;
+}
+
+}  // namespace
+
+CheckResult check_target(CheckTarget& target, const SearchOptions& options,
+                         const AnalysisContext& context) {
+  // Under MPI, only the search has limits, because the ranks would reach others at different
+  // points, and then report different runs.
+  const sim::Budget budget = context.communicator ? sim::Budget{} : options.budget;
+  CheckResult result;
+  const auto stop = sim::finish_within(budget, [&] {
+    result = run_search(target, options, context);
+    if (prepare_runs(target, options.fail_on, budget, result)) return;
+    target.pruned = nullptr;  // A pruned node matters after all, so search the full cluster.
+    target.pruned_nodes.clear();
+    result = run_search(target, options, context);
+    prepare_runs(target, options.fail_on, budget, result);
+  });
+  if (stop) result = make_stopped_result(target, result.search, *stop);
   if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
   add_search_limits(target, options, result);
   draw_conclusions(target, result);

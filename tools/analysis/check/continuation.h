@@ -31,7 +31,10 @@ class Continuation {
     space_.visit_state(state_.components, visitor);
   }
   void restart();  // Returns to the initial state.
-  void take(sim::Action action) { scheduler_.stepper().take(state_, action); }
+  void take(sim::Action action) {
+    sim::BudgetScope::poll();
+    scheduler_.stepper().take(state_, action);
+  }
   // Returns the next action, or nullopt if the cluster is quiescent or only repeats its states.
   // Nodes go first, then recoveries, then operators and clients. `is_fair_only` omits the steps
   // that fairness does not require, such as those of an operator that may wait forever.

@@ -197,8 +197,10 @@ bool OrderSearch::is_final() const {
 RunOrigin OrderSearch::describe_origin(const PropertyEvidence& evidence) {
   if (!evidence.has_run()) return {.target = orders_.target(0)};
   const FoundRun& run = *evidence.kept_run;
+  std::string order;  // It takes a replay, which a stopped search can do without.
+  sim::run_within(options_.budget, [&] { order = orders_.describe(run.order, *run.result.run); });
   return {.target = orders_.target(run.order),
-          .order = orders_.describe(run.order, *run.result.run),
+          .order = order,
           .delays = run.min_delays,
           .has_exact_delays = run.has_exact_delays};
 }

@@ -43,6 +43,9 @@ struct SearchFindings {
   bool has_overflow = false;  // One of these is that a counterexample overflows a link.
   // Describes an option, fault or step of the scenario that the model ignores, or is empty.
   std::string ignored_input;
+  // A property with a permanent violation whose run was not replayed before the budget ended, or
+  // "".
+  std::string unconfirmed_property;
 
   // Returns the greatest N for which all runs with up to N delays were searched, if there is one.
   std::optional<std::uint32_t> completed_delays() const {

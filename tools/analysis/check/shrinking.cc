@@ -65,7 +65,9 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
   // Reordering is safe only in a finite run that contains its outcome.
-  return must_show_outcome ? postpone_fault(target, run, keeps_outcome) : run;
+  if (must_show_outcome)
+    sim::run_within(budget, [&] { run = postpone_fault(target, run, keeps_outcome); });
+  return run;
 }
 
 // Returns why `property` is false in `state`, the first violating one of a run with `outcome`.

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/replayed_run.h"
 
@@ -149,7 +149,6 @@ void debug_example(const Occurrence& example, const SideRunner& runner, ClusterC
   const RunOptions run_options{.seed = options.seed,
                                .pairing = runner.comparison().pairing(),
                                .last_event = event,
-                               .interrupt = options.interrupt,
                                .on_stop = std::bind_front(options.on_stop, event)};
   example.run->execute(*options.new_side.binary, run_options, cache);
 }
@@ -160,7 +159,7 @@ void prepare_for_report(std::deque<ChangeGroup>& groups, const SideRunner& runne
   // How many shorter runs shrinking may execute for the first, second and third change.
   constexpr std::size_t kShrinkBudgets[] = {200, 40, 40};
   const CompareOptions& options = runner.options();
-  os::run_pinned_workers(1, [&](unsigned) {  // Simulated servers are much faster on one core.
+  sim::run_pinned([&] {
     ClusterCache cache;
     for (ChangeGroup& group : groups) {
       group.change.example = choose_example(group, runner, cache);

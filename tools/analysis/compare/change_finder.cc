@@ -8,7 +8,7 @@
 #include <numeric>
 
 #include "sim/base/assert.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 
 namespace slotlab::compare {
 namespace {
@@ -130,7 +130,7 @@ void ChangeFinder::attribute_runs(std::span<const TestCasePtr> runs,
     if (results[i].mismatches.empty()) return std::size_t{0};  // counted even in an early stop
     return results[i].mismatches.front().event;
   });
-  os::run_pinned_workers(1, [&](unsigned) {  // SideRunner needs a thread pinned to one CPU.
+  sim::run_pinned([&] {
     ClusterCache cache;
     for (const std::size_t i : order) {
       if (!should_stop()) attribute_run(runs[i], results[i], cache);

@@ -15,7 +15,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
-#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/side_runner.h"
 #include "tools/analysis/compare/suite.h"
@@ -134,6 +134,7 @@ class SideComparer {
     }
     track_new_coverage(old_, new_);
     try {
+      const sim::BudgetScope scope({.interrupt = options_.interrupt});
       suite_.dialect = determine_dialects();
       if (result_.has_recordings()) {
         compare_runs(make_recorded_runs(suite_, (old_.is_recorded() ? old_ : new_).recordings));
@@ -141,7 +142,7 @@ class SideComparer {
         compare_suite();
       }
       prepare_for_report(finder_.groups(), runner_);
-    } catch (const os::Interrupted&) {
+    } catch (const sim::BudgetExceeded&) {
       result_.is_interrupted = true;
     }
     // After an interrupt, it is unknown whether a change is one of the accepted ones.
@@ -218,7 +219,7 @@ class SideComparer {
     for (std::size_t next = 0; next < seeds.size() && !finder_.should_stop();) {
       std::vector<TestCasePtr> walks;
       for (; next < seeds.size() && walks.size() < kMaxBatch; ++next) {
-        runner_.check_interrupt();
+        sim::BudgetScope::check();
         walks.push_back(std::make_shared<ReplayedRun>(seeds[next], suite_.dialect));
       }
       compare_runs(walks);
@@ -240,9 +241,9 @@ class SideComparer {
     runner_.show_progress("measuring the rules of " + side.binary->description());
     cluster::ServerBinary binary = *side.binary;
     binary.coverage = nullptr;  // These replays are not compared with the other side.
-    side.measured = replay::measure_dialect(binary, options_.interrupt, similar, suspects);
+    side.measured = replay::measure_dialect(binary, similar, suspects);
     side.dialect = side.measured->name;
-    runner_.check_interrupt();
+    sim::BudgetScope::check();
   }
 
   // Reports the mismatches of the probes, and then the changes that only the measurements show.

@@ -13,7 +13,7 @@
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
-#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/replay/observer.h"
 
@@ -133,7 +133,6 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
                             ClusterCache& cache) const {
   // With `observes`, the replay records the values instead of ending where the model differs.
   replay::ReplayOptions replay_options{.seed = options.seed,
-                                       .interrupt = options.interrupt,
                                        .observes = options.pairing == Pairing::two_binaries,
                                        .last_event = options.last_event,
                                        .cache = &cache.replayed};
@@ -151,7 +150,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   } catch (const InputError& error) {  // the server does not start
     result = {.status = replay::ReplayStatus::inconclusive, .reason = error.what()};
   }
-  if (options.interrupt != nullptr && *options.interrupt) throw os::Interrupted();
+  sim::BudgetScope::check();  // An interrupted replay is no result either.
   Record record{.observations = std::move(result.observations),
                 .logs = std::move(result.logs),
                 .interventions = std::move(result.interventions)};

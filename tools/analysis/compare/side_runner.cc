@@ -4,8 +4,8 @@
 
 #include <tuple>
 
-#include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/compare/suite.h"
 #include "tools/analysis/compare/timed_run.h"
 
@@ -18,17 +18,11 @@ struct SideRunner::TaskOutput {
   auto members() { return std::tie(runs, error, is_interrupted); }  // serialized for MPI
 };
 
-void SideRunner::check_interrupt() const {
-  if (options_.interrupt != nullptr && *options_.interrupt) throw os::Interrupted();
-}
-
 std::pair<Record, Record> SideRunner::execute(const TestCase& run, std::uint64_t seed,
                                               std::size_t last_event, ClusterCache& cache) const {
-  check_interrupt();
-  const RunOptions run_options{.seed = seed,
-                               .pairing = comparison_.pairing(),
-                               .last_event = last_event,
-                               .interrupt = options_.interrupt};
+  sim::BudgetScope::check();
+  const RunOptions run_options{
+      .seed = seed, .pairing = comparison_.pairing(), .last_event = last_event};
   const auto execute_side = [&](const Side& side) {
     if (side.binary) return run.execute(*side.binary, run_options, cache);
     if (side.is_recorded()) return dynamic_cast<const TimedRun&>(run).read_recording(run_options);
@@ -93,7 +87,7 @@ std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestCasePtr
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     TaskOutput& output = outputs[i];
     if (!output.error.empty()) throw InputError(output.error);
-    if (output.is_interrupted) throw os::Interrupted();
+    if (output.is_interrupted) throw sim::BudgetExceeded{sim::StopCause::interrupt};
     for (std::size_t j = 0; j < tasks[i].size(); ++j) {
       results[tasks[i][j]] = std::move(output.runs[j]);
     }
@@ -110,7 +104,7 @@ SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestCasePtr> run
     const TestCase& run = *runs[i];
     try {
       output.runs.push_back(compare(run, options_.seed, cache));
-    } catch (const os::Interrupted&) {
+    } catch (const sim::BudgetExceeded&) {
       return {.is_interrupted = true};
     } catch (const InputError& error) {
       return {.error = fmt::format("{}: {}", run.name, error.what())};

@@ -13,7 +13,7 @@ namespace slotlab::compare {
 // The mismatches of one run with each of the other seeds that have been tried.
 using Repetitions = std::vector<std::vector<Mismatch>>;
 
-// ERRORS: all functions throw os::Interrupted after an interrupt, and those that execute a run
+// ERRORS: all functions throw sim::BudgetExceeded after an interrupt, and those that execute a run
 // throw InputError if a side cannot be simulated.
 class SideRunner {
  public:
@@ -36,7 +36,6 @@ class SideRunner {
                      Repetitions* known = nullptr) const;
   // Executes complete runs in parallel, and returns one result for each.
   std::vector<RunComparison> compare_batch(std::span<const TestCasePtr> runs);
-  void check_interrupt() const;
 
  private:
   std::size_t count_seeds(const TestCase& run) const;

@@ -3,7 +3,6 @@
 // and message. A timed run executes a transcript (commands, waits and faults) in virtual time.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -81,7 +80,6 @@ struct RunOptions {
   std::uint64_t seed = 1;
   Pairing pairing = Pairing::with_model;
   std::size_t last_event = SIZE_MAX;  // later events are not executed
-  const std::atomic<bool>* interrupt = nullptr;
   // If set, it is called before `last_event`, and the servers wait until it returns.
   std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
 };
@@ -97,7 +95,7 @@ class TestCase {
 
   virtual bool is_timed() const = 0;  // true for a TimedRun, and false for a ReplayedRun
   virtual const scenario::Scenario& scenario() const = 0;
-  // ERRORS: throws SimulationError or os::Interrupted.
+  // ERRORS: throws SimulationError or sim::BudgetExceeded.
   virtual Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                          ClusterCache& cache) const = 0;
   virtual Record execute_model(const std::string& model_dialect,

@@ -275,9 +275,8 @@ cluster::ProcessCluster& prepare_servers(const Transcript& transcript,
                            entry.scenario == transcript.cluster;
   if (!is_reusable) {
     entry.start.reset();
-    entry.cluster = start_servers(
-        transcript, binary,
-        {.seed = options.seed, .debuggable = is_debugged, .interrupt = options.interrupt});
+    entry.cluster =
+        start_servers(transcript, binary, {.seed = options.seed, .debuggable = is_debugged});
     entry.scenario = transcript.cluster;
     entry.options = transcript.options;
     entry.start = entry.cluster->save();

@@ -9,7 +9,7 @@
 #include "models/scenario/requests.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "tools/analysis/check/stop_text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/analysis/frequency/interval.h"
 

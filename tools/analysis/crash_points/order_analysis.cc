@@ -7,7 +7,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/check/stop_text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/crash_points/tools.h"
 
 namespace slotlab::crash_points {

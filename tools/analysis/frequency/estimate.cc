@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "sim/os/clock.h"
+#include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
-#include "tools/analysis/check/stop_text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/fuzz/server/run_request.h"
 
 namespace slotlab::frequency {
@@ -82,31 +82,37 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
   const std::uint64_t runs =
       options.runs.value_or(select_run_count(timed.scenario(), options.backend));
   SIM_ASSERT(runs <= kMaxRuns);
-  context.on_progress(fmt::format("{} timed runs", runs));
   const sim::Workers workers{search.threads, context.communicator,
                              /*is_pinned=*/!options.backend.server.empty()};
   const std::uint64_t size = options.backend.runs_per_start;
-  const auto run_group = [&](std::size_t group) -> GroupResult {
-    if (const auto stop = search.budget.exhausted()) return {.stopped_by = stop};
+  const auto run_group = [&](std::uint64_t first) -> GroupResult {
+    GroupResult result;
     try {
-      const std::uint64_t first = group * size;
-      return {
-          run_ordinary(timed, options.backend, options.seed + first, std::min(size, runs - first))};
-    } catch (const os::Interrupted&) {
-      return {.stopped_by = sim::StopCause::interrupt};
+      result.stopped_by = sim::run_within(search.budget, [&] {
+        result.runs = run_ordinary(timed, options.backend, options.seed + first,
+                                   std::min(size, runs - first));
+      });
     } catch (const InputError& error) {
-      return {.error = error.what()};
+      result.error = error.what();
     }
+    return result;
   };
-  const auto groups = static_cast<std::size_t>((runs + size - 1) / size);
-  for (const GroupResult& group : sim::run_batch(workers, groups, run_group)) {
-    if (!group.error.empty()) throw InputError(group.error);
-    if (group.stopped_by) {
-      estimate.unchecked = format_stop_cause(*group.stopped_by);
-      break;
+  // Only the calling thread reports progress, so the runs are made in batches.
+  std::optional<sim::StopCause> stop;
+  for (std::uint64_t done = 0; done < runs && !stop;) {
+    context.on_progress(format_number(done) + " of " + format_count(runs, "timed run"));
+    const auto wanted = std::clamp<std::uint64_t>(done, 2 * workers.count(), 32 * workers.count());
+    const auto count = static_cast<std::size_t>(std::min(wanted, (runs - done + size - 1) / size));
+    for (const GroupResult& group : sim::run_batch(
+             workers, count, [&](std::size_t i) { return run_group(done + i * size); })) {
+      if (!group.error.empty()) throw InputError(group.error);
+      stop = group.stopped_by;
+      if (stop) break;  // The later runs that have ended are the short ones, and so no fair sample.
+      for (const OrdinaryRun& run : group.runs) add_run(run, estimate);
     }
-    for (const OrdinaryRun& run : group.runs) add_run(run, estimate);
+    done += count * size;
   }
+  if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs == 0) return estimate;
   estimate.window.us /= estimate.runs;
   for (sim::Duration& length : estimate.step_lengths) length.us /= estimate.runs;
@@ -132,15 +138,19 @@ BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
 }
 
 std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
-                                    const BriefAnswer& searched, const BriefAnswer& answer) {
+                                    const BriefAnswer& searched, const BriefAnswer& answer,
+                                    const sim::Budget& budget) {
   const bool is_missed = answer.violation != searched.violation;
   const OrdinaryRun& run =
       is_missed ? estimate.worst() : estimate.first_runs.at(estimate.find_most_frequent());
   if (!run.violation) return std::nullopt;
   if (!is_missed && searched.violation && classify_damage(*searched.violation) == run.damage)
     return std::nullopt;
-  return Example{run,
-                 estimate.server.empty() ? explain_ordinary_run(TimedScenario(target), run) : ""};
+  Example example{run, ""};
+  if (estimate.server.empty())
+    sim::finish_within(budget,
+                       [&] { example.cause = explain_ordinary_run(TimedScenario(target), run); });
+  return example;
 }
 
 DamageText describe_damage(Damage damage) {

@@ -71,7 +71,8 @@ struct Example {
 // Returns the run that has changed the answer of the search, or else one with the most frequent
 // permanent damage, unless the search has found that kind.
 std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
-                                    const BriefAnswer& searched, const BriefAnswer& answer);
+                                    const BriefAnswer& searched, const BriefAnswer& answer,
+                                    const sim::Budget& budget);
 
 struct DamageText {
   const char* word;    // for a table; in upper case for a failure

@@ -4,14 +4,13 @@
 
 namespace slotlab::frequency {
 
-Backend make_server_backend(const cluster::ServerBinaries& binaries,
-                            const std::atomic<bool>* interrupt) {
+Backend make_server_backend(const cluster::ServerBinaries& binaries) {
   const auto start = [=](scenario::Scenario scenario, std::uint64_t seed) -> ClusterSource {
     const scenario::TimeRange range = scenario.timing.get(scenario::Delay::latency);
     scenario.faults.clear();
     const auto servers = std::make_shared<cluster::ProcessCluster>(
-        scenario, cluster::ProcessClusterOptions{
-                      .binaries = binaries, .simulation = {.seed = seed, .interrupt = interrupt}});
+        scenario,
+        cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
     return [servers, range, saved = servers->save()](std::uint64_t run_seed) -> cluster::Cluster& {
       servers->restore(*saved);
       servers->simulation().reseed(run_seed, {range.min, range.max});

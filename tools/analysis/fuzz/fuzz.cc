@@ -38,9 +38,9 @@ struct ViolatingRun {
 };
 
 struct WalkSummary {  // the combined results of one or more searches
-  RunStatistics statistics;
-  std::vector<ViolatingRun> failures;
-  std::vector<properties::Violation> tolerated;
+  RunStatistics statistics = {};
+  std::vector<ViolatingRun> failures = {};
+  std::vector<properties::Violation> tolerated = {};
   std::optional<sim::StopCause> stopped_by;  // set if the budget cancelled any work
   std::string unchecked;                     // why the runs may have missed a violation
 
@@ -121,9 +121,8 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   violated.run = failure.run;
   violated.found_by = sim::SearchStage::walk;
   draw_conclusions(target, result);
-  const sim::Budget budget{.interrupt = options.budget.interrupt};  // it is quick: no time limit
-  shrink_counterexamples(target, budget, result);
-  explain_violations(target, budget, result);
+  shrink_counterexamples(target, options.budget, result);
+  explain_violations(target, options.budget, result);
   result.timelines[index] = make_timeline(target.system, *result.search.properties[index].run);
   return finding;
 }
@@ -176,9 +175,14 @@ WalkSummary fuzz_generated_scenario(std::uint64_t scenario_seed, const std::stri
   };
   WalkSummary summary;
   summary.stopped_by = options.budget.exhausted();
-  if (!summary.stopped_by) summary.add(walk(/*has_fault=*/false));
-  // Violations that need no fault would hide those that do.
-  if (!summary.stopped_by && summary.failures.empty()) summary.add(walk(/*has_fault=*/true));
+  const auto stop = sim::finish_within(options.budget, [&] {
+    if (!summary.stopped_by) summary.add(walk(/*has_fault=*/false));
+    // Violations that need no fault would hide those that do.
+    if (!summary.stopped_by && summary.failures.empty()) summary.add(walk(/*has_fault=*/true));
+  });
+  if (stop)
+    summary.add({.stopped_by = stop,
+                 .unchecked = "the last runs were not judged (" + format_stop_cause(*stop) + ")"});
   summary.statistics.scenarios = summary.statistics.runs > 0 ? 1 : 0;
   return summary;
 }
@@ -253,8 +257,10 @@ FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t co
   for (std::uint64_t done = 0; done < count && !total.stopped_by;) {
     const std::size_t size =
         std::min<std::uint64_t>(workers.count() * kScenariosPerWorker, count - done);
+    RunOptions walks = options;
+    if (!total.failures.empty()) walks.budget = options.budget.scale_time(kSearchShare);
     const std::vector<WalkSummary> batch = sim::run_batch(workers, size, [&](std::size_t i) {
-      return fuzz_generated_scenario(options.seed + done + i, dialect, options);
+      return fuzz_generated_scenario(options.seed + done + i, dialect, walks);
     });
     for (const WalkSummary& summary : batch) total.add(summary);
     done += size;
@@ -264,10 +270,22 @@ FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t co
   }
   const std::vector<std::vector<ViolatingRun>> groups = group_failures(total.failures);
   FuzzResult result = make_generator_result(dialect);
-  result.findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
-    return make_group_finding(groups[i], dialect, options);
+  const sim::BudgetScope for_all(options.budget, sim::kGraceSeconds);
+  auto findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
+    std::optional<Finding> finding;
+    sim::finish_within(options.budget,
+                       [&] { finding = make_group_finding(groups[i], dialect, options); });
+    return finding;
   });
+  for (std::optional<Finding>& each : findings) {
+    if (each) result.findings.push_back(std::move(*each));
+  }
   finish_result(total, options, result);
+  if (const std::size_t missing = groups.size() - result.findings.size(); missing > 0) {
+    result.coverage_gap =
+        fmt::format("no time was left to describe {} of failure", format_count(missing, "kind"));
+    if (result.findings.empty()) result.status = Status::inconclusive;
+  }
   return result;
 }
 

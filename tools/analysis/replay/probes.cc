@@ -6,7 +6,7 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/build.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/replay/event_script.h"
 #include "tools/analysis/replay/probe_table.h"
 #include "tools/analysis/replay/replay.h"
@@ -18,11 +18,8 @@ using protocol::RuleSet;
 
 class DialectProber {
  public:
-  DialectProber(const cluster::ServerBinary& binary, const std::atomic<bool>* interrupt)
-      : binary_(binary),
-        interrupt_(interrupt),
-        table_(protocol::find_dialect(binary.dialect)->rules),
-        rules_(table_) {
+  explicit DialectProber(const cluster::ServerBinary& binary)
+      : binary_(binary), table_(protocol::find_dialect(binary.dialect)->rules), rules_(table_) {
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       result_.rules.push_back({.rule = static_cast<protocol::Rule>(i), .in_table = table_[i]});
     }
@@ -73,7 +70,7 @@ class DialectProber {
     try {
       return replay_on_servers(scenario, *system,
                                resolve_script(split_script(probe.events), system), binary_,
-                               {.interrupt = interrupt_, .cache = &cache_});
+                               {.cache = &cache_});
     } catch (const sim::process::SimulationError&) {
       throw;  // an InputError too, but a failure of the simulator says nothing about the rule
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
@@ -124,7 +121,6 @@ class DialectProber {
   }
 
   const cluster::ServerBinary& binary_;
-  const std::atomic<bool>* interrupt_;
   const RuleSet table_;  // the built-in rules for the binary's version
   RuleSet rules_;        // the table, corrected by the probes so far
   MeasuredDialect result_;
@@ -137,12 +133,11 @@ std::size_t MeasuredDialect::count(RuleEvidence evidence) const {
   return static_cast<std::size_t>(std::ranges::count(rules, evidence, &RuleMeasurement::evidence));
 }
 
-MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
-                                const std::atomic<bool>* interrupt, const MeasuredDialect& other,
+MeasuredDialect measure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
                                 const std::set<protocol::Rule>& suspects) {
   MeasuredDialect result;
-  os::run_pinned_workers(1, [&](unsigned) {  // replays are faster if the servers share our core
-    DialectProber prober(binary, interrupt);
+  sim::run_pinned([&] {
+    DialectProber prober(binary);
     prober.inherit(other, suspects);
     result = prober.run();
   });

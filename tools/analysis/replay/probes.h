@@ -3,7 +3,6 @@
 // on the binary. See docs/internals/conformance.md.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -40,13 +39,12 @@ struct MeasuredDialect {
   std::size_t count(RuleEvidence evidence) const;
 };
 
-// The result is deterministic, and takes a few CPU seconds. After an interrupt, the remaining rules
-// are undecided. To save time, `other` may be the dialect of a similar binary. Its measured rules
-// are then copied, except for the `suspects`.
-// REQUIRES: `binary` behaves like the dialect `other` in the probe of each rule not in `suspects`.
-// ERRORS: throws InputError if the binary cannot be simulated.
+// The result is deterministic, and takes a few CPU seconds. Once a sim::BudgetScope is exhausted,
+// the remaining rules are undecided. To save time, `other` may be the dialect of a similar binary.
+// Its measured rules are then copied, except for the `suspects`. REQUIRES: `binary` behaves like
+// the dialect `other` in the probe of each rule not in `suspects`. ERRORS: throws InputError if the
+// binary cannot be simulated.
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
-                                const std::atomic<bool>* interrupt = nullptr,
                                 const MeasuredDialect& other = {},
                                 const std::set<protocol::Rule>& suspects = {});
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "models/protocol/replication.h"
-#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
 #include "sim/system/fault_kinds.h"
 #include "tools/analysis/replay/bus_proxy.h"
 #include "tools/analysis/replay/client_proxy.h"
@@ -70,8 +70,8 @@ class Replayer {
     result_.reason = unsupported.reason;
   } catch (const protocol::ProtocolError& error) {
     result_.reason = std::string("a reply is not RESP2: ") + error.what();
-  } catch (const os::Interrupted&) {
-    result_.reason = "interrupted";
+  } catch (const sim::BudgetExceeded& exceeded) {
+    result_.reason = format_stop_cause(exceeded.reason);
   }
 
   void release_servers() {

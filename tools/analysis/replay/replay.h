@@ -4,7 +4,6 @@
 //   observing  Records Observations, which the caller compares with those of another binary.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -83,7 +82,6 @@ using ServerCache = std::map<std::string, std::shared_ptr<StartedServers>>;
 struct ReplayOptions {
   std::uint64_t seed = 1;                       // of the servers' entropy
   cluster::ServerBinaries named_binaries = {};  // for the nodes that have a dialect of their own
-  const std::atomic<bool>* interrupt = nullptr;
   // For a debugger: pauses before the event with this 1-based number, until `on_stop` returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};

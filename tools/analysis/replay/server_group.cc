@@ -60,8 +60,7 @@ std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedS
                                                      const cluster::ServerBinaries& binaries,
                                                      const ReplayOptions& options) {
   const sim::process::SimulationOptions settings{.seed = options.seed,
-                                                 .debuggable = options.stop_at.has_value(),
-                                                 .interrupt = options.interrupt};
+                                                 .debuggable = options.stop_at.has_value()};
   if (options.cache == nullptr || settings.debuggable) {
     return std::make_shared<StartedServers>(settings);
   }

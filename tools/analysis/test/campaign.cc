@@ -95,11 +95,8 @@ class Campaign {
     const TestRun* baseline =
         has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
     OptionalRun result;
-    try {
-      result = runner.run(request, baseline);
-    } catch (const os::Interrupted&) {
-      return {};
-    }
+    sim::run_within({.interrupt = options_.interrupt},
+                    [&] { result = runner.run(request, baseline); });
     if (options_.is_interrupted()) return {};  // the signal may have ended this run
     // A run with the maximum number of faults is not used to plan more, so free its largest parts.
     if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {

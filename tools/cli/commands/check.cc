@@ -89,14 +89,15 @@ CaseReport add_timed_runs(CaseReport report, const CheckOptions& options, const 
   const BriefAnswer answer = frequency::combine_answers(searched, estimate, options.search.fail_on);
   report = apply_estimate(std::move(report), estimate, answer);
   if (!is_shown) return report;
-  const auto example = frequency::find_example(target, estimate, searched, answer);
+  const auto example =
+      frequency::find_example(target, estimate, searched, answer, options.search.budget);
   report.result->text += "\n" + format_estimate(estimate, searched, example);
   return report;
 }
 
 CaseReport check_case(CheckOptions options, const SuiteCase& question, Detail detail) {
   const bool is_single = detail == Detail::full;  // Some analyses are only for the full report.
-  options.search.budget.stopwatch = {};           // The time limit applies per case.
+  if (detail == Detail::verdict) options.search.budget.stopwatch = {};  // Each case of a suite.
   const auto file = question.file.empty() ? std::nullopt : std::optional(question.file);
   const bool is_varied = options.variation != Variation{};
   AnswerParts parts{.trace = options.trace.value_or(""),

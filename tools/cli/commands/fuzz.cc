@@ -173,6 +173,7 @@ std::string format_search_extent(const fuzz::FuzzResult& result) {
                            format_count(counts.unsettled_runs, "run"));
   }
   text += wrap_text("Checked:  ", checked);
+  if (!result.findings.empty()) text += format_answer_line("Unchecked:", result.coverage_gap);
   return text + wrap_text("Assumes:  ", join_assumptions(result.assumptions));
 }
 

@@ -31,7 +31,7 @@ class BinaryCheck final : public ServerCheck {
     campaign.fail_on = search.fail_on;
     campaign.threads = search.threads;
     campaign.budget = search.budget;
-    options_.replay = {.named_binaries = campaign.binaries, .interrupt = &Interrupt::flag()};
+    options_.replay = {.named_binaries = campaign.binaries};
     if (!given.stop_at) return;
     const auto wait = std::bind_front(wait_for_debugger, *given.stop_at);
     if (given.runs == 1u) {  // The user has selected one random run.
@@ -45,12 +45,13 @@ class BinaryCheck final : public ServerCheck {
   }
 
   const std::string& measure_dialect() override {
-    if (!measured_) measured_ = replay::measure_dialect(binaries().at(""), &Interrupt::flag());
+    const sim::BudgetScope scope(options_.search.budget);
+    if (!measured_) measured_ = replay::measure_dialect(binaries().at(""));
     return measured_->name;
   }
 
   frequency::Backend make_backend() const override {
-    return frequency::make_server_backend(options_.campaign.binaries, &Interrupt::flag());
+    return frequency::make_server_backend(options_.campaign.binaries);
   }
 
   bool skips_search(const std::string& path) const override {

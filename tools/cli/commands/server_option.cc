@@ -25,7 +25,7 @@ fuzz::server::CampaignOptions make_campaign_options(const std::vector<std::strin
   fuzz::server::CampaignOptions campaign{load_servers(servers)};
   if (!against) return campaign;
   campaign.old_binaries = campaign.binaries;
-  campaign.old_binaries[""] = cluster::validate_server(*against, &Interrupt::flag());
+  campaign.old_binaries[""] = cluster::validate_server(*against, {.interrupt = &Interrupt::flag()});
   return campaign;
 }
 
@@ -75,7 +75,7 @@ cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
   }
   cluster::ServerBinaries binaries;
   for (const auto& [name, path] : paths)
-    binaries[name] = cluster::validate_server(path, &Interrupt::flag());
+    binaries[name] = cluster::validate_server(path, {.interrupt = &Interrupt::flag()});
   return binaries;
 }
 

@@ -13,9 +13,9 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/colour.h"
 
@@ -75,6 +75,9 @@ std::string describe_early_stop(const CheckResult& result) {
   const std::string text = fmt::format(
       "the search stopped after {} ({}){}", format_count(result.search.states, "state"),
       format_stop_cause(cause), cause == sim::StopCause::states ? "; raise --max-states" : "");
+  if (!result.unconfirmed_property.empty())
+    return fmt::format("{}. It had found a run that violates {}, but not yet confirmed it", text,
+                       result.unconfirmed_property);
   if (!result.completed_delays()) return text;
   return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
                      sim::format_delay_bound(*result.bounded), *result.completed_delays());

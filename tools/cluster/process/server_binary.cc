@@ -12,7 +12,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/os/child_process.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 #include "sim/process/simulation.h"
 #include "tools/cluster/process/reference_run.h"
 
@@ -167,11 +167,12 @@ ServerBinary identify_server(const std::string& program) {
       fmt::format("{}: {} has no cluster mode", printable(program), binary.description()));
 }
 
-ServerBinary validate_server(const std::string& program, const std::atomic<bool>* interrupt) {
+ServerBinary validate_server(const std::string& program, const sim::Budget& budget) {
+  const sim::BudgetScope scope(budget);
   const ServerBinary binary = identify_server(program);
-  os::run_pinned_workers(1, [&](unsigned) {  // a simulation is much faster on a pinned thread
-    const ReferenceRun first = execute_reference_run(binary, {.interrupt = interrupt});
-    const ReferenceRun second = execute_reference_run(binary, {.interrupt = interrupt});
+  sim::run_pinned([&] {
+    const ReferenceRun first = execute_reference_run(binary, {});
+    const ReferenceRun second = execute_reference_run(binary, {});
     if (first == second) return;
     throw InputError(fmt::format(
         "{}: two runs with the same seed differ, so results would not be repeatable; the binary "

@@ -1,11 +1,11 @@
 // Identification and validation of the server binaries that run under the deterministic scheduler.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <set>
 #include <string>
 
+#include "sim/parallel/budget.h"
 #include "sim/process/types.h"
 
 namespace slotlab::cluster {
@@ -43,7 +43,6 @@ ServerBinary identify_server(const std::string& program);
 // Calls identify_server(), then checks that two runs of a small cluster are identical. Each has a
 // full sync, a migration, a crash and an election. Takes about 0.2 s of CPU time.
 // ERRORS: throws InputError as identify_server(), or if the server fails to start or runs differ.
-ServerBinary validate_server(const std::string& program,
-                             const std::atomic<bool>* interrupt = nullptr);
+ServerBinary validate_server(const std::string& program, const sim::Budget& budget = {});
 
 }  // namespace slotlab::cluster

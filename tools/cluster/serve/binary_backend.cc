@@ -21,7 +21,6 @@ cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& 
   cluster::ProcessClusterOptions result{.binaries = options.binaries};
   result.password = servers.password;
   result.simulation.seed = options.seed;
-  result.simulation.interrupt = options.interrupt;
   // As on a real loopback interface, replication is faster than a client's next command.
   result.simulation.latency = {.min = sim::microseconds(5), .max = sim::microseconds(25)};
   result.simulation.hang_cpu_time = sim::seconds(10);  // clients may send expensive commands

@@ -64,7 +64,7 @@ struct ClusterServerOptions {
   std::function<std::uint64_t()> wall_clock = {};
 
   cluster::ServerBinaries binaries = {};         // empty: model nodes
-  const std::atomic<bool>* interrupt = nullptr;  // see SimulationOptions::interrupt
+  const std::atomic<bool>* interrupt = nullptr;  // ends a program that is being served
   std::function<void(const cluster::ServerFailure&)> on_failure = {};  // optional
 };
 

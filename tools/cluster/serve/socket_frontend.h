@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
 #include "tools/cluster/serve/cluster_server.h"
 
 namespace slotlab::serve {

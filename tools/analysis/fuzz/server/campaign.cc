@@ -9,8 +9,8 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
-#include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/fuzz/server/coverage.h"
 #include "tools/analysis/fuzz/server/failure_groups.h"
 #include "tools/analysis/fuzz/server/scope.h"
@@ -55,12 +55,13 @@ Occurrences& find_counter(std::map<std::string, Occurrences>& counters, const st
 }
 
 void run_to_breakpoint(const CampaignOptions& options) {
+  const sim::BudgetScope scope(options.budget);
   RunRequest request = options.make_request(options.seed);
   request.records = true;
   request.breakpoint = options.breakpoint;
   const scenario::Scenario scenario = options.make_scenario(request.seed);
   const RunOutcome outcome = Runner(scenario, options.binaries, request.seed / kSeedsPerGroup,
-                                    options.budget.interrupt, /*debuggable=*/true)
+                                    /*debuggable=*/true)
                                  .run(scenario, request);
   if (outcome.events.size() >= request.breakpoint->event) return;
   throw InputError(fmt::format("cannot stop at event {}: the run has {}", request.breakpoint->event,
@@ -119,12 +120,10 @@ std::uint64_t get_last_seed(const CampaignOptions& options) {
 
 // A group is kSeedsPerGroup consecutive seeds, for which a Runner starts the servers only once.
 void run_group(const CampaignOptions& options, std::uint64_t group, std::vector<RunSummary>& runs) {
-  options.budget.check();
   std::uint64_t seed = std::max(options.seed, group * kSeedsPerGroup);
-  Runner runner(options.make_scenario(seed), options.binaries, group, options.budget.interrupt);
+  Runner runner(options.make_scenario(seed), options.binaries, group);
   OldFailures old_failures;
   for (; seed / kSeedsPerGroup == group && seed <= get_last_seed(options); ++seed) {
-    options.budget.check();
     RunSummary run = run_seed(options, runner, seed);
     for (FailingRun& failure : run.failures) {
       if (!options.old_binaries.empty() && is_reportable(options, failure))
@@ -187,16 +186,12 @@ class Campaign {
 
   // A task that stops early keeps the value that it has produced so far.
   template <class Value>
-  std::vector<TaskResult<Value>> run_tasks(std::size_t count,
+  std::vector<TaskResult<Value>> run_tasks(std::size_t count, const sim::Budget& budget,
                                            const std::function<void(std::size_t, Value&)>& task) {
     return sim::run_batch(workers_, count, [&](std::size_t i) {
       TaskResult<Value> result;
       try {
-        task(i, result.value);
-      } catch (const os::Interrupted&) {
-        result.stopped_by = sim::StopCause::interrupt;
-      } catch (const sim::BudgetExceeded& exceeded) {
-        result.stopped_by = exceeded.reason;
+        result.stopped_by = sim::run_within(budget, [&] { task(i, result.value); });
       } catch (const InputError& error) {
         result.error = error.what();
       }
@@ -258,9 +253,11 @@ class Campaign {
       // The batches therefore start small: each worker gets 1, 1, 2, 4, 4, ... groups of seeds.
       const std::uint64_t wanted = std::clamp(done, workers, workers * kMaxGroupsPerWorker);
       const std::uint64_t size = std::min(wanted, groups - done);
-      const auto batch = run_tasks<std::vector<RunSummary>>(size, [&](std::size_t i, auto& runs) {
-        run_group(options_, first_group + done + i, runs);
-      });
+      const sim::Budget budget =
+          options_.budget.scale_time(failures_.size() > 0 ? kSearchShare : 1);
+      const auto batch = run_tasks<std::vector<RunSummary>>(
+          size, budget,
+          [&](std::size_t i, auto& runs) { run_group(options_, first_group + done + i, runs); });
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
         propagate_error_or_stop(task);
@@ -277,7 +274,8 @@ class Campaign {
     best = {.original = first,  // At first, nothing is removed.
             .reduction = make_identity_reduction(options_.make_scenario(first.seed), first.seed),
             .signature = first.signature};
-    if (is_interrupted()) return;
+    options_.budget.check();
+    const sim::BudgetScope scope(options_.budget);
     for (const FailingRun& example : group.examples) {
       ShrunkRun shrunk = shrink_run(options_, example);
       const std::size_t size = shrunk.reduction.operations.size();
@@ -294,13 +292,15 @@ class Campaign {
       context_.on_progress(fmt::format("shrinking, {} done",
                                        format_count(failures_.shrunk_runs().size(), "failure")));
       const auto batch = run_tasks<ShrunkRun>(
-          groups.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*groups[i], shrunk); });
+          groups.size(), /*budget=*/{},
+          [&](std::size_t i, ShrunkRun& shrunk) { shrink(*groups[i], shrunk); });
       for (const auto& task : batch) propagate_error_or_stop(task);
       failures_.add_shrunk_runs(map_to_vector(batch, &TaskResult<ShrunkRun>::value));
     }
   }
 
   void collect_findings() {
+    const sim::BudgetScope for_all(options_.budget, sim::kGraceSeconds);
     const std::vector<ShrunkRun>& shrunk = failures_.shrunk_runs();
     result_.findings = sim::run_local_batch(workers_, shrunk.size(), [&](std::size_t i) {
       Finding finding = record_finding(options_, shrunk[i], result_.server);

@@ -27,7 +27,7 @@ struct CampaignOptions {
   cluster::ServerBinaries old_binaries = {};
   std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
   unsigned threads = 1;                       // ignored under MPI
-  sim::Budget budget = {};                    // its time limit does not apply to shrinking
+  sim::Budget budget = {};
 
   bool is_from_file() const { return scenario.has_value(); }
   scenario::Scenario make_scenario(std::uint64_t run_seed) const {
@@ -74,8 +74,8 @@ struct Finding {
   // The remaining members describe the shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
   RunViolation violation;
-  bool has_recurred = true;  // the violation occurred again when the run was repeated
-  sim::Trace trace;          // with the settings "server", "severity" and "outcome"
+  bool has_recurred = true;                 // false if the run was repeated without the violation
+  sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
 

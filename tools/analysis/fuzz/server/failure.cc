@@ -37,7 +37,7 @@ struct RunShrinker {
   // Shrinking removes only the faults of a user's scenario, unless a server has crashed or hung.
   const bool keeps_script = options.is_from_file() && !failure.violation.is_server_failure();
   const std::uint64_t group = failure.seed / kSeedsPerGroup;
-  Runner runner{original, options.binaries, group, options.budget.interrupt};
+  Runner runner{original, options.binaries, group};
   std::optional<Runner> old_runner = {};
 
   struct Recurrence {
@@ -110,17 +110,16 @@ Origin find_origin(const CampaignOptions& options, const FailingRun& failure) {
   const std::uint64_t first_group = failure.seed / kSeedsPerGroup;
   int recurrences = 0;
   for (std::uint64_t group = first_group; group < first_group + kGroups; ++group) {
-    Runner old_runner(scenario, options.old_binaries, group, options.budget.interrupt);
+    Runner old_runner(scenario, options.old_binaries, group);
     std::optional<Runner> runner;  // most failures do not need it
     for (std::uint64_t i = 0; i < kSeedsPerGroup; ++i) {
-      options.budget.check();
       // The seeds of a group are rotated, so that the failing seed is the first one tried.
       const std::uint64_t seed = group * kSeedsPerGroup + (failure.seed + i) % kSeedsPerGroup;
       const RunRequest request = options.make_request(seed);
       if (has_violation(options, old_runner.run(scenario, request), failure.violation))
         return Origin::both_binaries;
       if (seed == failure.seed) continue;  // the original failure is not a recurrence
-      if (!runner) runner.emplace(scenario, options.binaries, group, options.budget.interrupt);
+      if (!runner) runner.emplace(scenario, options.binaries, group);
       if (has_violation(options, runner->run(scenario, request), failure.violation)) ++recurrences;
       if (recurrences == kRecurrences) return Origin::new_binary;
     }
@@ -133,8 +132,7 @@ ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure) 
   if (shrinker.keeps_script && shrinker.original.faults.empty())  // nothing can be removed
     return shrinker.shrink(/*max_runs=*/0, /*waits_briefly=*/false);
   if (!options.old_binaries.empty())
-    shrinker.old_runner.emplace(shrinker.original, options.old_binaries, shrinker.group,
-                                options.budget.interrupt);
+    shrinker.old_runner.emplace(shrinker.original, options.old_binaries, shrinker.group);
   if (failure.violation.is_server_failure())
     return shrinker.shrink(kServerFailureShrinkRuns, /*waits_briefly=*/false);
   // To save time, first wait only briefly for the cluster to recover in each run. If the result
@@ -158,13 +156,16 @@ Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
   finding.scenario = apply_reduction(original, reduction);
   RunRequest request = options.make_request(reduction.seed);
   request.records = true;
-  Runner runner(original, options.binaries, reduction.seed / kSeedsPerGroup, /*interrupt=*/nullptr);
-  RunOutcome outcome = runner.run(finding.scenario, request);
+  RunOutcome outcome;
+  const auto stop = sim::finish_within(options.budget, [&] {
+    outcome = Runner(original, options.binaries, reduction.seed / kSeedsPerGroup)
+                  .run(finding.scenario, request);
+  });
   const auto* violation = find_first_if(outcome.violations, [&](const RunViolation& each) {
     return each.is_like(shrunk.original.violation);
   });
-  finding.has_recurred = violation != nullptr;
-  finding.violation = finding.has_recurred ? *violation : shrunk.original.violation;
+  finding.has_recurred = violation != nullptr || stop;
+  finding.violation = violation ? *violation : shrunk.original.violation;
   finding.logs = std::move(outcome.logs);
   sim::Trace& trace = finding.trace;
   trace.driver = sim::kServerDriver;

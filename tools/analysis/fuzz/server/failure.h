@@ -36,7 +36,8 @@ Signature make_signature(const CampaignOptions& options, const RunViolation& vio
 Origin find_origin(const CampaignOptions& options, const FailingRun& failure);
 // Removes operations for as long as the run has the failure, and the old binaries do not.
 ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure);
-// Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
+// Repeats the shrunk run on new servers, as the user will. If the budget ends
+// that, the finding has no events and logs.
 Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
                        const std::string& server_description);
 

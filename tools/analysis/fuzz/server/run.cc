@@ -114,12 +114,12 @@ RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledSce
 // The model supplies only the initial state, the operators and the clients. It is built without the
 // nodes' dialects, which here only select binaries.
 Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
-               std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable)
+               std::uint64_t group, bool debuggable)
     : compiled_(scenario::build(
           scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
       cluster_(make_initial_state(scenario),
                {.binaries = binaries,
-                .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt},
+                .simulation = {.seed = group, .debuggable = debuggable},
                 .config = {{"protected-mode", "no"}},  // a node may get another address
                 .starts_without_files = forms_cluster(scenario)}) {
   may_idle_ = has_stable_start(scenario, cluster_);

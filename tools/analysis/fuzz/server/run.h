@@ -1,7 +1,6 @@
 // Executes random runs of a scenario on server binaries. A scenario and a seed determine a run.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -16,7 +15,7 @@ namespace slotlab::fuzz::server {
 class Runner {
  public:
   Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
-         std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable = false);
+         std::uint64_t group, bool debuggable = false);
 
   // If the run has random faults and leaves steps undone, it is repeated without them, to learn
   // whether those steps work at all.

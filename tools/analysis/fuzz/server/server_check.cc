@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 #include "sim/shrink.h"
 #include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/classifier.h"
@@ -49,7 +49,7 @@ replay::ReplayResult replay_pinned(const CheckTarget& target, const sim::System&
                                    std::span<const sim::Action> actions,
                                    const replay::ReplayOptions& options) {
   replay::ReplayResult result;
-  os::run_pinned_workers(1, [&](unsigned) {  // Simulated servers are much faster on one core.
+  sim::run_pinned([&] {
     result = replay::replay_on_servers(*target.scenario, system, actions,
                                        options.named_binaries.at(""), options);
   });
@@ -136,8 +136,7 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
 
 // Replays the run that a report would show, and then the other counterexamples.
 std::vector<Confirmation> confirm_runs(const CheckTarget& target, const CheckResult& model,
-                                       replay::ReplayOptions options,
-                                       std::optional<sim::Severity> fail_on) {
+                                       replay::ReplayOptions options, const SearchOptions& search) {
   std::vector<std::size_t> indices;
   if (const auto reported = find_reported_property(model)) indices.push_back(*reported);
   if (options.stop_at && indices.empty())
@@ -148,8 +147,12 @@ std::vector<Confirmation> confirm_runs(const CheckTarget& target, const CheckRes
   }
   return map_to_vector(indices, [&](std::size_t i) {
     // The search varies the initial epochs and node IDs. The replay needs those of this run.
-    const Confirmation result = confirm_run(find_run_target(target, model, i), i,
-                                            *model.search.properties[i].run, options, fail_on);
+    Confirmation result{.index = i, .property = target.properties[i].name};
+    const auto stop = sim::run_within(search.budget, [&] {
+      result = confirm_run(find_run_target(target, model, i), i, *model.search.properties[i].run,
+                           options, search.fail_on);
+    });
+    if (stop) result.replay.reason = format_stop_cause(*stop);
     options.stop_at.reset();
     return result;
   });
@@ -159,13 +162,13 @@ std::vector<Confirmation> confirm_runs(const CheckTarget& target, const CheckRes
 // own.
 std::vector<Confirmation> confirm_on_old_binary(const scenario::Scenario& scenario,
                                                 const ServerCheckOptions& options) {
-  const replay::ReplayOptions old{.named_binaries = options.campaign.old_binaries,
-                                  .interrupt = options.replay.interrupt};
-  const std::string dialect =
-      replay::measure_dialect(old.named_binaries.at(""), old.interrupt).name;
+  const replay::ReplayOptions old{.named_binaries = options.campaign.old_binaries};
+  const cluster::ServerBinary& binary = old.named_binaries.at("");
+  std::string dialect = binary.dialect;
+  sim::run_within(options.search.budget, [&] { dialect = replay::measure_dialect(binary).name; });
   CheckTarget target = make_target(scenario, dialect);
   const CheckResult model = check_pruned_target(target, options.search);
-  return confirm_runs(target, model, old, options.campaign.fail_on);
+  return confirm_runs(target, model, old, options.search);
 }
 
 void mark_old_failures(const std::vector<Confirmation>& old_replays,
@@ -227,7 +230,7 @@ ServerCheckResult check_on_servers(const CheckTarget& target, const CheckResult&
                                    const ServerCheckOptions& options,
                                    const AnalysisContext& context) {
   context.on_progress("replaying on " + options.campaign.binaries.at("").description());
-  ServerCheckResult result{confirm_runs(target, model, options.replay, options.campaign.fail_on)};
+  ServerCheckResult result{confirm_runs(target, model, options.replay, options.search)};
   if (result.find_failure() && !options.campaign.old_binaries.empty())
     mark_old_failures(confirm_on_old_binary(*target.scenario, options), result.replays);
 
@@ -261,6 +264,7 @@ ServerCheckResult check_on_servers(const scenario::Scenario& scenario,
 
 ServerCheckResult check_on_servers(const CheckTarget& target, const sim::Trace& trace,
                                    const std::string& path, const ServerCheckOptions& options) {
+  const sim::BudgetScope scope(options.search.budget);
   const sim::Run run = resolve_trace_actions(*target.space, trace, path);
   std::optional<std::size_t> index;  // the property that the trace declares, or else any
   if (!trace.property.empty()) index = find_violated_property(*target.space, run, trace, path);

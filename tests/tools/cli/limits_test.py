@@ -1,0 +1,79 @@
+"""Limits and signals end every stage. The work would take hours, so no test measures time."""
+
+import json
+import os
+import pty
+import re
+import signal
+import subprocess
+
+import pytest
+
+from harness import Slotlab
+
+# The search has no clock, but one timed run simulates days of heartbeats on 20 nodes.
+ENDLESS_RUN = """title: t
+cluster: {masters: 10, replicas: 1}
+operator: {migrate: 7, from: A, to: B}
+faults: [{crash: A, restart: never}]
+servers: {node-timeout-ms: 86400000}
+"""
+SHORT_SEARCH = ("--max-depth", "1", "--delays", "0")
+
+
+@pytest.fixture(name="timed")
+def make_timed(slotlab):
+    return Slotlab(slotlab.path, makes_timed_runs=True)
+
+
+def signal_at_progress(slotlab, pattern, number, *args):
+    """Sends a signal once the progress line matches. Returns the exit status and the report."""
+    reader, terminal = pty.openpty()
+    command = [slotlab.path, *map(str, args), "--json"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=terminal) as process:
+        os.close(terminal)
+        try:
+            progress = b""
+            while not re.search(pattern, progress):
+                progress += os.read(reader, 4096)
+            process.send_signal(number)
+            output = process.communicate(timeout=600)[0]
+        finally:
+            process.kill()
+            os.close(reader)
+    return process.returncode, json.loads(output)
+
+
+def test_time_limit_ends_a_timed_run(timed, write_file):
+    path = write_file(ENDLESS_RUN)
+    report = timed.json("check", path, *SHORT_SEARCH, "--max-time", "2s", status=3)
+    assert report["timed_runs"]["unchecked"] == "time limit reached"
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_signal_ends_a_timed_run(slotlab, write_file, number):
+    args = ("check", write_file(ENDLESS_RUN), *SHORT_SEARCH)
+    status, report = signal_at_progress(slotlab, b"timed runs", number, *args)
+    assert (status, report["timed_runs"]["runs"]) == (3, 0)
+
+
+def test_timed_runs_are_counted_and_a_signal_keeps_the_sample(slotlab):
+    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 100_000)
+    status, report = signal_at_progress(slotlab, b"[1-9] of 100,000 timed", signal.SIGINT, *args)
+    assert status == 1
+    assert 0 < report["timed_runs"]["runs"] < 100_000
+    assert "interrupted" in report["timed_runs"]["unchecked"]
+
+
+def test_memory_limit_ends_shrinking(slotlab):
+    """The first replay of the counterexample would take the process beyond 400 MB."""
+    size = ("--masters", 25, "--replicas", 3, "--delays", 0, "--threads", 1)
+    report = slotlab.json("check", *size, "--max-memory", "200M", status=3)
+    assert report["stopped_by"] == "memory"
+    assert report["peak_memory_bytes"] < 300 << 20
+
+
+def test_time_limit_ends_a_run_on_a_binary(timed, write_file):
+    script = "script:\n" + "  - {sleep: 600s}\n" * 200
+    path = write_file("title: t\ncluster: {masters: 10, replicas: 1}\n" + script)
+    timed.expect(3, "limit on time", "check", path, "--server", "redis-server", "--max-time", "3s")

@@ -18,7 +18,12 @@ class Interrupt {
   Interrupt& operator=(const Interrupt&) = delete;
 
   static const std::atomic<bool>& flag();
+  // Clears the flag after SIGINT, so that a prompt can continue. Returns false after SIGTERM.
+  static bool resume();
 };
+
+// Returns the next byte of standard input, or EOF at its end and once the flag is set.
+int read_byte_unless_interrupted();
 
 // Reads standard input up to a newline or its end. Returns "" after Ctrl-C or for a long line.
 std::string read_line_unless_interrupted();

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import Slotlab
+from harness import HANG_SECONDS, Slotlab
 
 # The search has no clock, but one timed run simulates days of heartbeats on 20 nodes.
 ENDLESS_RUN = """title: t
@@ -37,7 +37,7 @@ def signal_at_progress(slotlab, pattern, number, *args):
             while not re.search(pattern, progress):
                 progress += os.read(reader, 4096)
             process.send_signal(number)
-            output = process.communicate(timeout=600)[0]
+            output = process.communicate(timeout=HANG_SECONDS)[0]
         finally:
             process.kill()
             os.close(reader)

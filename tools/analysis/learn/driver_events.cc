@@ -3,6 +3,7 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "sim/base/ranges.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/learn/driver.h"
 
 namespace slotlab::learn {
@@ -87,6 +88,7 @@ bool Driver::can_flow(sim::LinkId link) const {
 // Runs the heartbeat, and any reply to it, on copies of the two nodes.
 const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
                                                    const sim::EnabledStep& step) {
+  sim::BudgetScope::poll();
   Heartbeat& result = heartbeats_[world_.system().link(sender, step.peer, step.stream)];
   const std::size_t from = versions_[sim::index(sender)], to = versions_[sim::index(step.peer)];
   if (result.sender_version == from && result.receiver_version == to) return result;

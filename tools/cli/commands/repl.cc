@@ -13,8 +13,10 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "sim/parallel/budget.h"
 #include "tools/analysis/check/timeline.h"
 #include "tools/analysis/learn/narration.h"
+#include "tools/cli/interrupt.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/table.h"
@@ -241,11 +243,11 @@ std::string Repl::format_properties() const {
 }
 
 // Returns the reply to the line, its events, and the invariants whose values it has changed.
-std::string Repl::run_session_line(const std::string& text) {
+std::string Repl::run_session_line(const std::string& text, std::string& events) {
   const learn::Line line = session_.parse(text, node_);
   const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
   const std::vector<bool> held_before = evaluate_session_properties(session_.driver());
-  std::string events, replies;
+  std::string replies;
   const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
     events += format_session_event(line, driver, record);
   };
@@ -300,6 +302,19 @@ std::string Repl::save(const std::string& path) const {
 }
 
 std::string Repl::execute(const std::string& line) {
+  const std::size_t position = session_.lines().size();
+  std::string events;
+  try {
+    const sim::BudgetScope scope({.interrupt = &Interrupt::flag()});
+    return dispatch(line, events);
+  } catch (const sim::BudgetExceeded&) {
+    return events + (session_.lines().size() == position
+                         ? "Interrupted. The cluster is as it was before this command.\n"
+                         : "Interrupted after the command took effect.\n");
+  }
+}
+
+std::string Repl::dispatch(const std::string& line, std::string& events) {
   const std::vector<std::string_view> words = split_whitespace(line);
   if (words.empty()) return "";
   std::string name(words[0]);
@@ -310,7 +325,7 @@ std::string Repl::execute(const std::string& line) {
     return "";
   }
   const ReplCommand* command = find_by(kReplCommands, &ReplCommand::name, name);
-  if (command == nullptr) return run_session_line(line);
+  if (command == nullptr) return run_session_line(line, events);
   validate_repl_arguments(*command, words);
   const std::string argument(words.size() > 1 ? words[1] : "");
   const std::optional<std::size_t> count =

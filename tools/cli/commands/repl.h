@@ -24,7 +24,9 @@ class Repl {
   std::vector<std::string> complete(const std::string& before, const std::string& prefix) const;
 
  private:
-  std::string run_session_line(const std::string& text);
+  // These two collect the events in `events`, which is the output if they are interrupted.
+  std::string dispatch(const std::string& line, std::string& events);
+  std::string run_session_line(const std::string& text, std::string& events);
   std::string go_to(std::size_t position);
   std::string record_omission();
   std::string format_state();

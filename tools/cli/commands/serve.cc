@@ -74,7 +74,8 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
                                       .record = args.trace.has_value(),
                                       .manual_clock = args.manual_clock,
                                       .wall_clock = os::unix_time_ms,
-                                      .binaries = load_servers(args.servers)};
+                                      .binaries = load_servers(args.servers),
+                                      .interrupt = &Interrupt::flag()};
   if (options.binaries.empty()) {
     options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
     require_model_support(options.scenario, args.file);
@@ -88,6 +89,7 @@ ExitStatus serve(const ServeOptions& args) {
   if (args.trace) require_writable("--trace", *args.trace, sim::kTraceFile);
   const std::string text = scenario::read_file(args.file);
   const scenario::Scenario scenario = scenario::load_for_serving(text, args.file);
+  const Interrupt interrupt;
   serve::ClusterServerOptions options = make_cluster_server_options(args, scenario);
   const std::vector<std::string> unserved = list_unserved(scenario, !options.binaries.empty());
   if (!unserved.empty()) {
@@ -100,6 +102,7 @@ ExitStatus serve(const ServeOptions& args) {
     write_err(fmt::format("slotlab: server {} failed: {}\n", failure.node, failure.summary));
   };
   const bool is_stream = os::is_pipe_or_socket(STDIN_FILENO) || isatty(STDIN_FILENO) != 0;
+  const sim::BudgetScope scope({.interrupt = &Interrupt::flag()});  // Starting binaries takes time.
   serve::SocketFrontend frontend(
       options, {.first_port = args.port,
                 .control_port = args.control,
@@ -110,9 +113,9 @@ ExitStatus serve(const ServeOptions& args) {
                 .on_input_error =
                     [&](const std::string& error) { input_error = input_error.value_or(error); }});
   write_out(format_startup_info(frontend, options));
-  frontend.run();
+  const bool is_complete = frontend.run();
   if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
-  std::string problems;
+  std::string problems = is_complete ? "" : "slotlab: a control command was interrupted\n";
   for (const serve::UnfiredFault& fault : frontend.server().unfired_faults()) {
     problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);
   }

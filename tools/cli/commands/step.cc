@@ -34,6 +34,7 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
   std::string line;
   for (std::size_t number = 1; !repl.has_quit() && std::getline(script, line, separator);
        ++number) {
+    if (Interrupt::flag()) break;
     if (split_whitespace(line).empty()) continue;
     write_out(fmt::format("\n> {}\n", line.substr(line.find_first_not_of(' '))));
     std::string output;
@@ -44,8 +45,11 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
       status = ExitStatus::bad_input;
     }
     write_out(output);  // outside the try block: a write error ends the script
+    if (Interrupt::flag()) break;
   }
-  return status == ExitStatus::success && repl.has_omission() ? ExitStatus::inconclusive : status;
+  if (Interrupt::flag()) write_err("slotlab: interrupted\n");
+  const bool is_partial = Interrupt::flag() || repl.has_omission();
+  return status == ExitStatus::success && is_partial ? ExitStatus::inconclusive : status;
 }
 
 // These are global because the callbacks of libedit have no context argument.
@@ -67,8 +71,15 @@ char** complete_repl_word(const char* prefix, int start, int) {
 ExitStatus run_interactive(Repl& repl) {
   completing_repl = &repl;
   rl_attempted_completion_function = complete_repl_word;
+  rl_getc_function = [](std::FILE*) {  // A signal ends the line, which is then discarded.
+    int byte = read_byte_unless_interrupted();
+    while (byte > 0x7f) byte = read_byte_unless_interrupted();  // libedit would see a Meta key.
+    return Interrupt::flag() ? '\n' : byte;
+  };
   while (!repl.has_quit()) {
+    if (!Interrupt::resume()) return ExitStatus::inconclusive;
     const std::unique_ptr<char, void (*)(void*)> line(::readline(repl.prompt().c_str()), std::free);
+    if (Interrupt::flag()) continue;
     if (!line) {  // end of input
       write_out("\n");
       break;
@@ -112,6 +123,7 @@ Repl open_repl(const StepOptions& options) {
 
 ExitStatus run_step(const StepOptions& options) {
   Repl repl = open_repl(options);
+  const Interrupt interrupt;
   write_out(repl.format_banner());
   if (options.commands) {
     std::istringstream script(*options.commands);
@@ -119,7 +131,8 @@ ExitStatus run_step(const StepOptions& options) {
   }
   if (::isatty(STDIN_FILENO) != 0) return run_interactive(repl);
   const ExitStatus status = run_step_script(repl, std::cin, '\n', "standard input: line");
-  if (std::ferror(stdin) != 0) throw InputError("step: cannot read standard input");
+  if (std::ferror(stdin) != 0 && !Interrupt::flag())
+    throw InputError("step: cannot read standard input");
   return status;
 }
 

@@ -63,8 +63,8 @@ struct ClusterServerOptions {
   // it is unset, the clocks start on a fixed date.
   std::function<std::uint64_t()> wall_clock = {};
 
-  cluster::ServerBinaries binaries = {};         // empty: model nodes
-  const std::atomic<bool>* interrupt = nullptr;  // ends a program that is being served
+  cluster::ServerBinaries binaries = {};                               // empty: model nodes
+  const std::atomic<bool>* interrupt = nullptr;                        // ends the serving
   std::function<void(const cluster::ServerFailure&)> on_failure = {};  // optional
 };
 
@@ -110,6 +110,8 @@ class ClusterServer {
   void add_trigger(FaultTrigger trigger);
   void unblock();  // executes the commands that a `block` fault holds for running nodes, in order
 
+  bool is_interrupted() const { return options_.interrupt != nullptr && *options_.interrupt; }
+
   void reset();  // restores the initial state and disconnects all clients
 
   std::size_t node_count() const { return options_.scenario.nodes.size(); }
@@ -130,6 +132,7 @@ class ClusterServer {
   // Appends an event to the session trace, if recording is enabled. See session.h.
   void record_event(sim::EventId event);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
+  void discard_events_from(std::size_t index) { session_.resize(index); }
   bool session_truncated() const;  // recording stops at 48 MiB
   // The results of ClusterServerOptions::wall_clock, if recording is enabled.
   const std::vector<std::uint64_t>& start_times() const { return start_times_; }

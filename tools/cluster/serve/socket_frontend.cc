@@ -9,10 +9,8 @@
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
-#include <csignal>
 #include <deque>
 #include <map>
 #include <utility>
@@ -20,6 +18,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/os/descriptors.h"
+#include "sim/parallel/budget.h"
 #include "tools/cluster/serve/buffered_socket.h"
 #include "tools/cluster/serve/control.h"
 #include "tools/cluster/serve/ports.h"
@@ -90,14 +89,21 @@ class SocketFrontend::Impl final : public Transport {
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
   }
 
-  void run() {
-    asio::signal_set signals(io_, SIGINT, SIGTERM);
-    signals.async_wait([this](Error error, int) {
-      if (!error) io_.stop();
-    });
-    if (options_.input >= 0) serve_control_input();
-    dispatch([] {});  // arms the timer
-    io_.run();
+  bool run() {
+    try {
+      const sim::BudgetScope scope({.interrupt = server_->options().interrupt});
+      if (options_.input >= 0) serve_control_input();
+      dispatch([] {});  // arms the timer
+      while (!io_.stopped() && !server_->is_interrupted())
+        io_.run_for(asio::chrono::milliseconds(50));
+    } catch (const sim::BudgetExceeded&) {
+      if (current_request_) {
+        const double ms = static_cast<double>(server_->now().us) / 1000;
+        write_control_reply(*current_request_, {{"error", "interrupted"}, {"ms", ms}});
+      }
+      for (const auto& [id, peer] : control_peers_) peer->socket.send();
+    }
+    return !current_request_;
   }
 
   ProgramResult run_program(const ProgramOptions& options) {
@@ -144,16 +150,33 @@ class SocketFrontend::Impl final : public Transport {
     return program_.has_value();
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
+    if (request_id == kInputRequest && reply.contains("error"))
+      options_.on_input_error(reply["error"].get<std::string>());
+    write_control_reply(request_id, reply);
+  }
+
+ private:
+  void write_control_reply(std::uint64_t request_id, const Json& reply) {
     const std::string line = reply.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     if (request_id == kInputRequest) {
-      if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
       const bool is_text = options_.gives_help_as_text && reply.contains("help");
       return options_.on_input_reply(is_text ? reply["help"].get<std::string>() : line);
     }
     if (control_peers_.contains(request_id)) queue_output(control_peers_.at(request_id), line);
   }
 
- private:
+  // The trace omits an input that is interrupted, because a replay would execute all of it.
+  void apply_input(const auto& apply) {
+    const std::size_t recorded = server_->session().size();
+    try {
+      sim::BudgetScope::check();
+      apply();
+    } catch (const sim::BudgetExceeded&) {
+      server_->discard_events_from(recorded);
+      throw;
+    }
+  }
+
   void enqueue(const PeerPtr& peer) {
     if (!std::exchange(peer->is_queued, true)) work_queue_.push_back(peer);
   }
@@ -273,7 +296,7 @@ class SocketFrontend::Impl final : public Transport {
       while (!peer->closes_after_output && !is_throttled(*peer) && server_->is_ready(peer->id)) {
         std::optional<Args> args = peer->requests.next();
         if (!args) break;
-        server_->submit(peer->id, std::move(*args));
+        apply_input([&] { server_->submit(peer->id, std::move(*args)); });
       }
     } catch (const protocol::ProtocolError& error) {
       peer->socket.append(fmt::format("-ERR Protocol error: {}\r\n", error.what()));
@@ -323,7 +346,10 @@ class SocketFrontend::Impl final : public Transport {
     for (const std::string_view line : lines) {
       if (request_id != kInputRequest && is_http_request(line)) return false;
       if (request_id == kInputRequest && split_whitespace(line).empty()) continue;
-      const Json reply = execute_control(*server_, request_id, line);
+      Json reply;
+      current_request_ = request_id;
+      apply_input([&] { reply = execute_control(*server_, request_id, line); });
+      current_request_.reset();
       if (!reply.is_null()) send_control_reply(request_id, reply);
     }
     text = incomplete;
@@ -345,7 +371,7 @@ class SocketFrontend::Impl final : public Transport {
       return await_control_input();
     }
     dispatch([&] {
-      while (read_control_input()) continue;
+      while (!server_->is_interrupted() && read_control_input()) continue;
       execute_lines(kInputRequest, input_buffer_);
     });
   }
@@ -375,10 +401,11 @@ class SocketFrontend::Impl final : public Transport {
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
-  std::optional<ProgramRunner> program_;         // set during run_program()
-  std::uint64_t real_origin_ = 0;                // real time at virtual_origin_, in microseconds
-  sim::Instant virtual_origin_;                  // virtual time at real_origin_
-  std::optional<std::uint64_t> timer_deadline_;  // real time, in microseconds
+  std::optional<std::uint64_t> current_request_;  // the ID of the control command in progress
+  std::optional<ProgramRunner> program_;          // set during run_program()
+  std::uint64_t real_origin_ = 0;                 // real time at virtual_origin_, in microseconds
+  sim::Instant virtual_origin_;                   // virtual time at real_origin_
+  std::optional<std::uint64_t> timer_deadline_;   // real time, in microseconds
 };
 
 SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options) try
@@ -387,7 +414,9 @@ SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions opti
   throw make_system_error(error);
 }
 SocketFrontend::~SocketFrontend() = default;
-void SocketFrontend::run() try { impl_->run(); } catch (const boost::system::system_error& error) {
+bool SocketFrontend::run() try {
+  return impl_->run();
+} catch (const boost::system::system_error& error) {
   throw make_system_error(error);
 }
 ProgramResult SocketFrontend::run_program(const ProgramOptions& options) try {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "sim/parallel/budget.h"
+#include "sim/os/clock.h"
 #include "tools/cluster/serve/cluster_server.h"
 
 namespace slotlab::serve {
@@ -49,8 +49,9 @@ class SocketFrontend {
   SocketFrontend(ClusterServerOptions server, FrontendOptions options);
   ~SocketFrontend();
 
-  // Serves until SIGINT or SIGTERM, or until the end of an input stream.
-  void run();
+  // Serves until the server's `interrupt` is set, or until the end of an input stream. Returns
+  // false if the interrupt has stopped a control command.
+  bool run();
 
   // Starts a program and serves until it ends. The server's `interrupt` counts as a timeout.
   // ERRORS: throws InputError if it cannot be started.

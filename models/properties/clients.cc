@@ -32,6 +32,7 @@ struct KeyExpectation {
   std::string key;
   std::set<RegisterValue> acceptable;
   bool bad_read = false;
+  bool is_final = false;  // The run has ended, so a copy that is left on a replica does not count.
 };
 
 RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id,
@@ -62,6 +63,7 @@ bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view,
                       const KeyExpectation& expectation, bool permanently_down) {
   return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
     if ((status(view, id) == sim::Status::permanently_down) != permanently_down) return false;
+    if (expectation.is_final && is_left_on_replica(roles, view, id, expectation.slot)) return false;
     const RegisterValue value = find_stored_value(view, id, expectation);
     return value.has_value() && expectation.acceptable.contains(value);
   });
@@ -237,6 +239,7 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
   std::vector<KeyStatus> keys;
   const client::Clients* clients = is_final ? find_clients(roles, view) : nullptr;
   for (KeyExpectation& key : collect_expectations(roles, view)) {
+    key.is_final = is_final;
     if (clients != nullptr) key.acceptable = list_final_values(*clients, key.key);
     keys.push_back({key.slot, key.key, key.acceptable, {}, is_lost_with_node(roles, view, key)});
     if (!is_readable(roles, view, key))

@@ -5,6 +5,7 @@
 #include "models/client/client.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/ranges.h"
 
@@ -49,10 +50,10 @@ DamageMonitor::DamageMonitor(const ActorRoles& roles, const sim::SystemView& ini
     : roles_(roles) {
   for (const sim::ActorId id : roles.nodes) {
     nodes_.push_back({.id = id, .state = &node_state(initial, id), .status = status(initial, id)});
-    for (const node::Keys& keys : nodes_.back().state->keys) {
-      for (const auto& [key, value] : keys) nodes_.back().values[key].push_back(value);
-    }
+    observe_loaded_keys(nodes_.back());
+    nodes_.back().shard = nodes_.back().state->config.me;
   }
+  for (NodeHistory& node : nodes_) observe_shard(node);
 }
 
 const std::string& DamageMonitor::name(const NodeHistory& node) const {
@@ -78,9 +79,11 @@ void DamageMonitor::observe(const sim::SystemView& view) {
       node.had_fault = node.has_failed = true;
     }
     const node::NodeState& before = *std::exchange(node.state, &node_state(view, node.id));
+    if (old_status == sim::Status::down && is_live(view, node.id)) observe_loaded_keys(node);
     if (&before == node.state) continue;
     for (const auto& [key, expiry] : before.expires) expiring_keys_.insert(key);
     observe_role(node, before);
+    observe_shard(node);
     const bool loses_memory =
         old_status <= sim::Status::paused && !is_live(view, node.id) &&
         !static_cast<const node::Node&>(view.actor(node.id)).settings().persist_keys;
@@ -114,6 +117,20 @@ void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& befor
   }
 }
 
+void DamageMonitor::observe_loaded_keys(NodeHistory& node) {
+  for (const node::Keys& keys : node.state->keys) {
+    for (const auto& [key, value] : keys) node.values[key].push_back(value);
+  }
+}
+
+void DamageMonitor::observe_shard(NodeHistory& node) {
+  const node::DurableState& config = node.state->config;
+  if (config.nodes.size() == 1) node.shard = config.me;  // as after CLUSTER RESET
+  for (const NodeHistory& master : nodes_) {
+    if (master.state->config.me == config.nodes.at(config.me).master) node.shard = master.shard;
+  }
+}
+
 void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& successor) {
   add_milestone(Milestone::Kind::promotion, successor, "replaces " + name(master) + " as master");
   master.successor = &successor;
@@ -140,7 +157,13 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
     const bool has_missed_all = copy == nullptr && std::ranges::any_of(nodes_, has_key);
     for (auto value = values.rbegin(); value != values.rend(); ++value) {
       if (*value == replicated && !has_missed_all) break;
-      if (*value != replicated) add_unreplicated_write(master, key, *value);
+      // The failover has not lost a value that the master had already destroyed.
+      const auto has_value = [&, &written = key](const NodeHistory& node) {
+        return node.values.contains(written) && node.values.at(written).back() == *value;
+      };
+      if (*value == replicated) continue;
+      if (std::ranges::any_of(nodes_, has_value) || unprotected_writes_.contains({key, *value}))
+        add_unreplicated_write(master, key, *value);
     }
   }
 }
@@ -159,7 +182,10 @@ void DamageMonitor::add_unreplicated_write(const NodeHistory& master, const std:
                                            const Value& value) {
   LossFacts facts = describe_holder(master, key);
   facts.was_unreplicated = true;
-  if (!classify(facts).excuse.empty()) unprotected_writes_[{key, value}] = std::move(facts);
+  if (classify(facts).excuse.empty()) return;
+  unprotected_writes_[{key, value}] = std::move(facts);
+  if (const auto* copy = find_or_null(master.successor->values, key); copy && copy->back())
+    replicated_values_[{key, value}] = copy->back();
 }
 
 void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& before,
@@ -175,8 +201,10 @@ void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& befor
     return;
   }
   add(Milestone::Kind::claim, claims(config, slot) ? "takes " : "releases ");
-  node.contested.erase(slot);
+  if (node.contested.erase(slot) > 0 && node.contested.empty()) node.successor = nullptr;
   for (NodeHistory& master : nodes_) {
+    if (before.config.owner[slot] == protocol::kNoNode && master.status >= sim::Status::down)
+      master.was_down_at_repair = true;
     if (master.successor != &node || !master.contested.contains(slot) ||
         config.owner[slot] != master.state->config.me) {
       continue;
@@ -198,8 +226,9 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
     const Value value = find_value(node.state->keys[slot], key);
     if (value == old_value) continue;
     add_milestone(Milestone::Kind::data, node, (value ? "stores " : "deletes ") + key);
-    node.values[key].push_back(value);
-    if (loses_memory && !value && is_master(before.config)) {
+    // Its files may have a value that it had deleted, and which this crash therefore has not lost.
+    node.values[key].push_back(node.status >= sim::Status::down ? Value() : value);
+    if (loses_memory && is_master(before.config)) {
       unprotected_writes_[{key, old_value}] = {
           .key = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
     } else if (node.successor != nullptr) {
@@ -227,16 +256,23 @@ void DamageMonitor::observe_served_writes(const NodeHistory& node) {
 
 // Rates the absence of the expected value of a key.
 Rating DamageMonitor::rate_lost_key(const KeyStatus& key) const {
+  // A failover that has kept an older value does not explain why that is gone too.
+  const bool is_gone = key.problem && key.problem->kind == Violation::Kind::lost_key;
+  std::set<Value> lost;
   for (const Value& value : key.acceptable) {
+    const Value* const older = find_or_null(replicated_values_, std::pair(key.key, value));
+    lost.insert(is_gone && older ? *older : value);
+  }
+  for (const Value& value : lost) {
     const auto write = unprotected_writes_.find({key.key, value});
     if (write == unprotected_writes_.end()) continue;
     if (Rating rating = classify(write->second); !rating.excuse.empty()) return rating;
   }
   for (const NodeHistory& node : nodes_) {
-    const Value value = find_value(node.state->keys[key.slot], key.key);
-    if (!value || !key.acceptable.contains(value)) continue;
+    const Value value = node.values.contains(key.key) ? node.values.at(key.key).back() : Value();
+    if (!value || !lost.contains(value)) continue;
     LossFacts facts = describe_holder(node, key.key);
-    facts.is_only_copy = key.is_lost_with_node;
+    facts.is_only_copy = key.is_lost_with_node || is_gone;
     if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
   }
   return {};
@@ -271,38 +307,51 @@ bool DamageMonitor::is_open_on_any(protocol::SlotClass slot) const {
   });
 }
 
-// Whether the live nodes have given a slot to another node than `former_owner`.
-bool DamageMonitor::is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const {
+// Whether the shard of `member` includes the node `id`, and all of it is permanently down.
+bool DamageMonitor::is_in_gone_shard(protocol::NodeId id, const NodeHistory& member) const {
+  bool is_included = false;
+  for (const NodeHistory& node : nodes_) {
+    if (node.shard != member.shard) continue;
+    if (node.status != sim::Status::permanently_down) return false;
+    is_included = is_included || node.state->config.me == id;
+  }
+  return is_included;
+}
+
+// Whether the live nodes have given a slot to another node than `former_owner`. If its whole shard
+// is gone, it does not matter which of its failovers they have heard of.
+bool DamageMonitor::is_reassigned(protocol::SlotClass slot, const NodeHistory& former_owner) const {
   bool has_owner = false;
   for (const NodeHistory& node : nodes_) {
     if (node.status > sim::Status::paused) continue;
     const protocol::NodeId owner = node.state->config.owner[slot];
-    if (owner == former_owner) return false;
+    if (owner == former_owner.state->config.me || is_in_gone_shard(owner, former_owner))
+      return false;
     has_owner = has_owner || owner != protocol::kNoNode;
   }
   return has_owner;
 }
 
-// Whether a recovery has unassigned `slot`, and has reassigned only other slots of `former_owner`.
-bool DamageMonitor::is_left_out(protocol::SlotClass slot,
-                                const node::DurableState& former_owner) const {
+// Whether a recovery by hand has reassigned other slots of `former_owner`, but not `slot`.
+bool DamageMonitor::is_left_out(protocol::SlotClass slot, const NodeHistory& former_owner) const {
   const bool is_unassigned = std::ranges::any_of(nodes_, [&](const NodeHistory& node) {
     return node.status <= sim::Status::paused &&
            node.state->config.owner[slot] == protocol::kNoNode;
   });
   const auto has_moved = [&](protocol::SlotClass other) {
-    return claims(former_owner, other) && is_reassigned(other, former_owner.me);
+    return claims(former_owner.state->config, other) && is_reassigned(other, former_owner);
   };
-  return is_unassigned && find_slot(roles_, has_moved);
+  return (is_unassigned || former_owner.was_down_at_repair) && find_slot(roles_, has_moved);
 }
 
 // Rates a slot that only permanently down nodes claim, if any.
 Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
-    if (!claims(node.state->config, slot) || is_left_out(slot, node.state->config)) continue;
+    if (!claims(node.state->config, slot) || is_left_out(slot, node)) continue;
     LossFacts facts = describe_holder(node, /*key=*/"");
     facts.slots = format_slot_class(roles_, slot);
-    facts.was_served_later = is_reassigned(slot, node.state->config.me);
+    facts.was_served_later = is_reassigned(slot, node);
+    if (is_in_gone_shard(node.state->config.me, node)) facts.successor.clear();
     facts.is_only_copy = std::ranges::none_of(nodes_, [&](const NodeHistory& peer) {
       const node::DurableState& config = peer.state->config;
       return peer.status != sim::Status::permanently_down &&
@@ -321,7 +370,8 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
     const bool has_stopped = !std::ranges::all_of(roles_.operators, is_done);
     return classify({.is_unfinished = true, .was_interrupted = had_fault || has_stopped});
   }
-  LossFacts facts{.is_partitioned = !is_connected(roles_, view),
+  // A partition explains differing views, but not a slot that no node claims.
+  LossFacts facts{.is_partitioned = property != kSlotHasOwner && !is_connected(roles_, view),
                   .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,
                   .was_interrupted = is_interrupted(roles_, view)};
   for (protocol::SlotClass slot = 0; property == kNoOrphanedKeys && slot < roles_.slots.count();
@@ -380,7 +430,7 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
   }
   const std::size_t event = find_last_event(Milestone::Kind::claim);
   const bool compares_views = is_connected(roles_, view);
-  std::map<Damage::Kind, Damage> slots;  // the first of each kind
+  std::map<Damage::Kind, Damage> slots;  // the first of each kind, but a loss before a dispute
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
     std::optional<Violation> violation = check_owner(roles_, view, slot);
     const bool is_unowned = violation.has_value();
@@ -392,7 +442,9 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
     violation->set_rating(is_unowned ? rate_gone_owner(slot) : classify(dispute));
     Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
     if (!violation->excuse.empty()) kind = Damage::Kind::documented_slot;
-    slots.try_emplace(kind, Damage{kind, *violation, event});
+    Violation& first =
+        slots.try_emplace(kind, Damage{kind, *violation, event}).first->second.violation;
+    if (violation->is_documented_loss() && !first.is_documented_loss()) first = *violation;
   }
   if (slots.contains(Damage::Kind::unowned_slot)) slots.erase(Damage::Kind::views);
   for (const auto& [kind, damage] : slots) list.push_back(damage);

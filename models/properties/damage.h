@@ -67,8 +67,11 @@ class DamageMonitor {
     bool had_fault = false;  // it was down, paused or partitioned
     // Likewise, but a failover resets this to whether a failure caused it.
     bool has_failed = false;
-    bool was_forced_out = false;  // the latest failover was forced
-    // The promoted replica that has replaced this master, until this node is demoted.
+    bool was_forced_out = false;      // the latest failover was forced
+    bool was_down_at_repair = false;  // when another node took an unassigned slot
+    // Equal for a master, its replicas and their successors.
+    protocol::NodeId shard = protocol::kNoNode;
+    // The promoted replica that has replaced this master, until this node gives up those slots.
     const NodeHistory* successor = nullptr;
     std::set<protocol::SlotClass> contested = {};           // claimed by both since the promotion
     std::map<std::string, std::vector<Value>> values = {};  // by key, oldest first; never empty
@@ -78,6 +81,8 @@ class DamageMonitor {
   void add_milestone(Milestone::Kind kind, const NodeHistory& node, const std::string& action);
   std::size_t find_last_event(Milestone::Kind up_to) const;
   void observe_role(NodeHistory& node, const node::NodeState& before);
+  static void observe_loaded_keys(NodeHistory& node);
+  void observe_shard(NodeHistory& node);
   void observe_failover(NodeHistory& master, const NodeHistory& successor);
   void observe_slot(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot);
   void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
@@ -90,8 +95,9 @@ class DamageMonitor {
   Rating rate_lost_key(const KeyStatus& key) const;
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
-  bool is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const;
-  bool is_left_out(protocol::SlotClass slot, const node::DurableState& former_owner) const;
+  bool is_in_gone_shard(protocol::NodeId id, const NodeHistory& member) const;
+  bool is_reassigned(protocol::SlotClass slot, const NodeHistory& former_owner) const;
+  bool is_left_out(protocol::SlotClass slot, const NodeHistory& former_owner) const;
   bool is_open_on_any(protocol::SlotClass slot) const;
 
   const ActorRoles& roles_;
@@ -101,6 +107,8 @@ class DamageMonitor {
   std::vector<Damage> damage_;  // the irreversible damage so far
   // The writes (key and value) that a failover or a crash may have destroyed.
   std::map<std::pair<std::string, Value>, LossFacts> unprotected_writes_;
+  // For an unreplicated one of them, the older value that the promoted replica had, if any.
+  std::map<std::pair<std::string, Value>, Value> replicated_values_;
   std::set<std::string> expiring_keys_, keys_with_bad_reply_;
 };
 

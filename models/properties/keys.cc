@@ -26,20 +26,6 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
   return std::nullopt;
 }
 
-// Before Redis 7.2, a master that loses a slot deletes its keys without informing its replicas.
-bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
-                        SlotClass slot) {
-  const node::DurableState& config = node_state(view, id).config;
-  const protocol::NodeId master_id = config.nodes.at(config.me).master;
-  if (is_master(config) || master_id == protocol::kNoNode || config.owner[slot] == master_id) {
-    return false;
-  }
-  const sim::ActorId master = roles.directory[master_id].actor;
-  const node::DurableState& source = node_state(view, master).config;
-  return is_live(view, master) && is_master(source) && !claims(source, slot) &&
-         source.importing_from[slot] == protocol::kNoNode;
-}
-
 bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
                 const std::string& key) {
   return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
@@ -59,6 +45,19 @@ std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::Syste
 }
 
 }  // namespace
+
+bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
+                        SlotClass slot) {
+  const node::DurableState& config = node_state(view, id).config;
+  const protocol::NodeId master_id = config.nodes.at(config.me).master;
+  if (is_master(config) || master_id == protocol::kNoNode || config.owner[slot] == master_id) {
+    return false;
+  }
+  const sim::ActorId master = roles.directory[master_id].actor;
+  const node::DurableState& source = node_state(view, master).config;
+  return is_live(view, master) && is_master(source) && !claims(source, slot) &&
+         source.importing_from[slot] == protocol::kNoNode;
+}
 
 std::vector<PropertyInfo> list_key_properties() {
   return {

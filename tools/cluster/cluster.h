@@ -145,7 +145,7 @@ class Cluster {
   // hides in slots that it does not own. Returns nullopt if they are unknown. Takes no time.
   virtual std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                                      const std::vector<std::string>& keys) = 0;
-  // Whether a partition separates the node from another one, in either direction.
+  // Whether a partition separates the node from one that is not down, in either direction.
   virtual bool is_partitioned(const std::string& node) const = 0;
   // Reports all later faults and events to `listener`, or to none if it is null.
   virtual void set_listener(ClusterListener* listener) = 0;

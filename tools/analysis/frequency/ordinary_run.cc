@@ -85,38 +85,24 @@ std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutco
   return plan;
 }
 
-// Whether a running replica still follows a master that is down and has slots.
-bool awaits_manual_failover(cluster::Cluster& cluster) {
-  return std::ranges::any_of(cluster.snapshot().nodes, [&](const properties::NodeSnapshot& node) {
-    if (node.status != sim::Status::up || !node.view) return false;
-    const protocol::NodeLine* const master = node.view->find_node(node.view->myself().master_id);
-    return master && !master->slots.empty() && cluster::is_unavailable_peer(cluster, *master);
-  });
+// Whether a running replica still follows a master that is down and has slots, and each of `slots`
+// has a claimant if the nodes that are down count too.
+bool awaits_manual_failover(cluster::Cluster& cluster, protocol::SlotRanges slots) {
+  const properties::ClusterSnapshot all = cluster.snapshot();
+  for (const properties::NodeSnapshot& node : all.nodes)
+    if (node.view) slots = subtract_ranges(slots, node.view->myself().slots);
+  return slots.empty() && std::ranges::any_of(all.nodes, [&](const auto& node) {
+           if (node.status != sim::Status::up || !node.view) return false;
+           const protocol::NodeLine* const master =
+               node.view->find_node(node.view->myself().master_id);
+           return master && !master->slots.empty() &&
+                  cluster::is_unavailable_peer(cluster, *master);
+         });
 }
 
-// The monitor also makes checks that a scenario with its own properties has not asked for.
-OrdinaryRun add_verdict(OrdinaryRun run, const fuzz::server::RunContext& context,
-                        RunOutcome outcome) {
-  if (const auto& failures = context.cluster.failures(); !failures.empty())
-    outcome.violations = {{cluster::describe_server_failure(failures.front())}};
-  for (const fuzz::server::RunViolation& violation : outcome.violations) {
-    const bool is_asked =
-        scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
-        contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
-    if (!is_asked || classify_damage(violation) <= run.damage) continue;
-    run.damage = classify_damage(violation);
-    run.violation = violation;
-  }
-  if (run.damage >= Damage::other) {
-    const bool is_about_slots =
-        run.damage != Damage::writes && context.cluster.failures().empty() &&
-        (run.violation->key.empty() ||
-         run.violation->kind == properties::Violation::Kind::unreadable_key);
-    if (is_about_slots && awaits_manual_failover(context.cluster)) run.damage = Damage::unavailable;
-  } else if (!outcome.is_complete) {
-    run.unchecked = *outcome.unchecked.begin();
-  }
-  return run;
+bool is_loss_of_data(const properties::Violation& violation) {
+  return classify_damage(violation) == Damage::writes ||
+         (!violation.key.empty() && violation.kind != properties::Violation::Kind::unreadable_key);
 }
 
 struct StartedCluster {
@@ -190,7 +176,8 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
   fuzz::server::Execution execution(context, actors);
   execution.start();
   execution.finish_work();
-  const RunOutcome outcome = execution.judge(execution.observe_end());
+  const std::optional<cluster::Evidence> end = execution.observe_end();
+  const RunOutcome outcome = execution.judge(end);
   for (const PlannedFault& fault : request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
@@ -199,7 +186,7 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
   run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
     return get_operator(execution, id).is_done();
   });
-  return add_verdict(std::move(run), context, outcome);
+  return add_verdict(std::move(run), context, outcome, end);
 }
 
 std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
@@ -238,6 +225,32 @@ Damage classify_damage(const properties::Violation& violation) {
   if (name == properties::kViewsAgree) return Damage::split;
   if (name == properties::kNoUndoneFailover) return Damage::writes;
   return violation.key.empty() ? Damage::other : Damage::keys;
+}
+
+// The monitor also makes checks that a scenario with its own properties has not asked for.
+OrdinaryRun add_verdict(OrdinaryRun run, const fuzz::server::RunContext& context,
+                        RunOutcome outcome, const std::optional<cluster::Evidence>& end) {
+  const auto add = [&](const fuzz::server::RunViolation& violation) {
+    const bool is_asked =
+        scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
+        contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
+    if (!is_asked || classify_damage(violation) <= run.damage) return;
+    run.damage = classify_damage(violation);
+    run.violation = violation;
+  };
+  const auto& failures = context.cluster.failures();
+  if (!failures.empty())
+    outcome.violations = {{cluster::describe_server_failure(failures.front())}};
+  std::ranges::for_each(outcome.violations, add);
+  if (run.damage < Damage::other) {
+    if (!outcome.is_complete) run.unchecked = *outcome.unchecked.begin();
+  } else if (end && failures.empty() && !is_loss_of_data(*run.violation) &&
+             awaits_manual_failover(context.cluster, end->task.slots)) {
+    run.damage = Damage::unavailable;  // unless data is lost too, which `outcome` omits
+    for (const properties::Violation& each : judge_end_state(*end).violations)
+      if (is_loss_of_data(each)) add({each});
+  }
+  return run;
 }
 
 std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,

@@ -215,7 +215,8 @@ void SimulatedCluster::report_role_changes() {
 bool SimulatedCluster::is_partitioned(const std::string& node) const {
   const sim::ActorId actor = find_actor(node);
   return std::ranges::any_of(nodes(), [&](sim::ActorId peer) {
-    return peer != actor && !world_->system().is_open(world_->environment(), actor, peer);
+    return peer != actor && world_->environment().status[index(peer)] < sim::Status::down &&
+           !world_->system().is_open(world_->environment(), actor, peer);
   });
 }
 

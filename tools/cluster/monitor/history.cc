@@ -109,6 +109,7 @@ void History::on_event(const NodeEvent& event) {
       shut_down_.erase(node);
       failovers_.record_restart(node);
       persistence_.at(node).saved_at_shutdown = false;
+      if (failovers_.is_stale(node)) observer_.refresh(node, keys());  // Loading is no new write.
       return update_from(node, keys());
     case NodeEvent::Kind::last_save:  // so all of its keys survive the shutdown
       persistence_.at(node).saved_at_shutdown = true;
@@ -143,9 +144,10 @@ void History::record_command(const std::string& node, const protocol::Args& args
     failovers_.record_request(node, is_forced);
     if (is_forced) was_disrupted_ = true;
   }
-  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
+  for (const std::string name : {"ADDSLOTS", "ADDSLOTSRANGE", "DELSLOTS", "DELSLOTSRANGE"}) {
+    if (!is_call_of(args, "CLUSTER " + name)) continue;
     for (const Endpoint& peer : cluster_.endpoints()) {
-      if (cluster_.status(peer.name) >= sim::Status::down) down_at_addslots_.insert(peer.name);
+      if (cluster_.status(peer.name) >= sim::Status::down) down_at_repair_.insert(peer.name);
     }
   }
   // The command may remove keys, so the risks must be brought up to date before it executes.

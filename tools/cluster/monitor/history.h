@@ -70,9 +70,7 @@ class History final : private ClusterListener {
   bool is_checked(const std::string& name) const;
   // Nodes that are down at the end of a random run stay down. In `test`, they may still return.
   bool is_tool_test() const { return subcommand == properties::kToolTest; }
-  bool was_down_at_addslots(const std::string& node) const {
-    return down_at_addslots_.contains(node);
-  }
+  bool was_down_at_repair(const std::string& node) const { return down_at_repair_.contains(node); }
   const std::vector<std::string>& keys() const { return observer_.keys(); }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_.log(); }
   const std::optional<Violation>& undone_failover() const { return failovers_.first_undone(); }
@@ -118,7 +116,7 @@ class History final : private ClusterListener {
   std::map<std::string, Persistence> persistence_;  // by node
   std::map<std::string, Read> last_reads_;          // by key
   std::set<std::string> shut_down_;                 // and not started since
-  std::set<std::string> down_at_addslots_;          // when ADDSLOTS was sent
+  std::set<std::string> down_at_repair_;            // when ADDSLOTS or DELSLOTS was sent
   bool was_disrupted_ = false;
 };
 

@@ -22,12 +22,20 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
 }
 
 // Returns the slots that some live node lists under another node, and none under `former_owner`.
-SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
+// If its whole shard is gone, the master that it has replaced stands for it.
+SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members,
+                                 const History& history) {
+  std::set<std::string> own_ids = {former_owner.view->myself().id};
+  for (const Failover& failover : history.failovers()) {
+    const NodeSnapshot* old = find_by(members.nodes, &NodeSnapshot::name, failover.master);
+    if (failover.successor != former_owner.name || !old || !old->view || !is_down(*old)) continue;
+    if (!has_surviving_replica(*old, members)) own_ids.insert(old->view->myself().id);
+  }
   SlotRanges own, others;
   for (const NodeSnapshot& node : members.nodes) {
     if (!node.view || is_down(node)) continue;
     for (const protocol::NodeLine& line : node.view->nodes) {
-      append_range(line.id == former_owner.view->myself().id ? own : others, line.slots);
+      append_range(own_ids.contains(line.id) ? own : others, line.slots);
     }
   }
   return subtract_ranges(std::move(others), own);
@@ -55,13 +63,14 @@ std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const 
     if (node.status != sim::Status::permanently_down || !node.view) continue;
     if (history.is_shut_down(node.name)) continue;  // by an operator, which is no excuse
     const protocol::NodeLine& line = node.view->myself();
-    const SlotRanges taken = intersect_ranges(line.slots, list_reassigned_slots(node, members));
+    const SlotRanges taken =
+        intersect_ranges(line.slots, list_reassigned_slots(node, members, history));
     const SlotRanges left = subtract_ranges(line.slots, taken);
     // An operator who reassigns some of its slots by hand is to blame for leaving out the rest.
     const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
       return peer.view && !is_down(peer) && peer.view->find_node(line.id) == nullptr;
     });
-    const bool has_operator_intervened = is_forgotten || history.was_down_at_addslots(node.name);
+    const bool has_operator_intervened = is_forgotten || history.was_down_at_repair(node.name);
     if (has_operator_intervened && !taken.empty()) continue;
     const bool has_replica = has_surviving_replica(node, members);
     const Rating rating = properties::classify({.holder = node.name,

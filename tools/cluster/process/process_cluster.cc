@@ -170,8 +170,9 @@ std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& no
 
 bool ProcessCluster::is_partitioned(const std::string& node) const {
   return std::ranges::any_of(endpoints(), [&](const Endpoint& peer) {
-    return peer.name != node && (simulation_.network().link(host(node), host(peer.name)).blocked ||
-                                 simulation_.network().link(host(peer.name), host(node)).blocked);
+    return peer.name != node && status(peer.name) < sim::Status::down &&
+           (simulation_.network().link(host(node), host(peer.name)).blocked ||
+            simulation_.network().link(host(peer.name), host(node)).blocked);
   });
 }
 

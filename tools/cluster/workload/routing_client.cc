@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/slot_ranges.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -10,6 +11,27 @@ namespace {
 constexpr unsigned kMaxClientRedirections = 5;
 // Outlasts the write pause of an atomic slot migration, so that paused writes get their replies.
 constexpr sim::Duration kClientTimeout = sim::seconds(15);
+
+// Returns what the node would reply if it did not consider the cluster down, if that is known.
+std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const std::string& node,
+                                                      const protocol::Args& args) {
+  if (const auto refusal = cluster.query(node, args)) {
+    if (refusal->text != "CLUSTERDOWN The cluster is down") return std::nullopt;
+    cluster.query(node, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
+    const auto reply = cluster.query(node, args);
+    cluster.query(node, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
+    return reply;
+  }
+  // A model node answers no query, but reveals its values.
+  const protocol::Slot slot = protocol::key_slot(args[1]);
+  const auto view = cluster.snapshot_node(node).view;
+  const auto stored = cluster.read_stored_keys(node, {args[1]});
+  if (args[0] != "GET" || !stored || !view || view->state_ok || !view->claims(slot)) return {};
+  if (stored->empty() && !contains_slot(view->myself().migrating, slot))
+    return protocol::Reply::nil();
+  if (stored->empty() || !stored->at(args[1]).value) return std::nullopt;
+  return protocol::Reply::bulk(*stored->at(args[1]).value);
+}
 
 }  // namespace
 
@@ -77,11 +99,7 @@ std::optional<protocol::Reply> RoutingClient::read_even_if_down(const protocol::
   Cluster& cluster = loop_.cluster();
   for (const Endpoint& node : cluster.endpoints()) {
     if (loop_.foreign_nodes.contains(node.name)) continue;
-    const auto refusal = cluster.query(node.name, args);
-    if (!refusal || refusal->text != "CLUSTERDOWN The cluster is down") continue;
-    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
-    const Exchange exchange{node.name, args, cluster.query(node.name, args)};
-    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
+    const Exchange exchange{node.name, args, read_from_down_cluster(cluster, node.name, args)};
     if (!exchange.succeeded()) continue;
     if (observer_) observer_(exchange);
     return exchange.reply;

@@ -107,7 +107,11 @@ slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
 slotlab_gtest(ownership_test properties_test SlotOwnership.*
   LABELS slow ENVIRONMENT SLOTLAB_CASES=250)
 slotlab_gtest(ownership_controls_test properties_test OwnershipControls.* LABELS slow)
-slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*
+slotlab_gtest(excuses_test properties_test Excuses*)
+slotlab_gtest(judges_test properties_test Judges.* LABELS slow ENVIRONMENT SLOTLAB_CASES=500)
+slotlab_gtest(judges_huge_test properties_test Judges.*
+  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=10000)
+slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*:Excuses*:Judges.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
 slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)

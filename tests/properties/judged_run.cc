@@ -1,0 +1,279 @@
+#include "tests/properties/judged_run.h"
+
+#include <fmt/format.h>
+
+#include <iterator>
+#include <sstream>
+
+#include "models/properties/damage.h"
+#include "models/properties/predicates.h"
+#include "models/scenario/load.h"
+#include "tools/analysis/frequency/ordinary_run.h"
+#include "tools/analysis/fuzz/server/execution.h"
+#include "tools/cluster/model/simulated_cluster.h"
+
+namespace slotlab::judges {
+namespace {
+
+using fuzz::server::Execution, fuzz::server::RunContext, fuzz::server::RunOutcome;
+using properties::Violation;
+
+constexpr std::array kDamageNames = {"none", "documented_loss", "unavailable", "other",
+                                     "keys", "writes",          "split",       "lost"};
+
+std::vector<std::string> list_words(const std::string& text) {
+  std::istringstream in(text);
+  return {std::istream_iterator<std::string>(in), {}};
+}
+
+scenario::Scenario make_scenario(const History& history) {
+  std::array epochs = {1, 2, 3};
+  for (std::uint64_t i = 0; i < history.seed % 6; ++i) std::ranges::next_permutation(epochs);
+  std::string text = fmt::format(R"(
+title: A history
+servers: {{node-timeout-ms: 2000, persist-keys: {}}}
+cluster:
+  A: {{epoch: {}, slots: [0-5460], keys: {{3300: [b]}}}}
+  B: {{epoch: {}, slots: [5461-10922]}}
+  C: {{epoch: {}, slots: [10923-16383]}}
+)",
+                                 history.persists_keys, epochs[0], epochs[1], epochs[2]);
+  for (const std::string& name : list_words(history.replicas))
+    text += fmt::format("  {}: {{replica-of: {}}}\n", name, name[0]);
+  return scenario::load_text(text + history.sections, "history.yaml");
+}
+
+// Each fault of the scenario occurs as soon as its window opens.
+fuzz::server::RunRequest make_request(const scenario::Scenario& scenario, std::uint64_t seed) {
+  fuzz::server::RunRequest request{.seed = seed, .ordinary = {{.adds_latency = true}}};
+  for (const scenario::FaultSpec& rule : scenario.faults)
+    request.ordinary->faults.push_back(
+        {rule, fuzz::server::resolve_window(scenario, *rule.window)});
+  return request;
+}
+
+scenario::Scenario remove_clients_and_checks(scenario::Scenario scenario) {
+  scenario.clients = {};
+  scenario.checks.clear();
+  return scenario;
+}
+
+// A state as the search presents it: an actor is immutable, and shared until it changes.
+struct State final : sim::SystemView {
+  const sim::Actor& actor(sim::ActorId id) const override { return *actors[sim::index(id)]; }
+  const sim::Environment& environment() const override { return faults; }
+  const sim::System& system() const override { return *definition; }
+
+  std::vector<std::shared_ptr<const sim::Actor>> actors;
+  sim::Environment faults;
+  const sim::System* definition = nullptr;
+};
+
+// Unlike a timed run, a search knows at a crash whether it is permanent.
+void mark_permanent_crashes(std::vector<State>& states) {
+  for (std::size_t node = 0; node < states.back().faults.status.size(); ++node) {
+    for (auto state = states.rbegin(); state->faults.status[node] == sim::Status::down; ++state)
+      state->faults.status[node] = sim::Status::permanently_down;
+  }
+}
+
+// Returns what a Classifier selects from: the damage, and the properties that stay violated.
+std::vector<Violation> judge_states(const scenario::Scenario& scenario,
+                                    const properties::ActorRoles& roles,
+                                    const std::vector<State>& states) {
+  properties::DamageMonitor monitor(roles, states.front());
+  for (const State& state : states) monitor.observe(state);
+  const State& end = states.back();
+  using properties::Damage;
+  const std::vector<Damage> damage = monitor.list_damage(end);
+  std::vector<Violation> violations = map_to_vector(damage, &Damage::violation);
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    const properties::PropertyInfo* property = properties::find_property(check.property.value);
+    if (check.modality == sim::Modality::leads_to) {
+      if (!property->is_true(roles, end)) continue;
+      property = properties::find_property(check.then);
+    }
+    std::optional<Violation> violation = property->find_violation(roles, end);
+    if (violation && property->scope == properties::Scope::history)
+      violation = properties::find_redirection_loop(roles, end);
+    const bool is_about_data = property->scope == properties::Scope::data;
+    if (!violation ||
+        (is_about_data && contains(damage, Damage::Kind::documented_data, &Damage::kind)))
+      continue;
+    if (!is_about_data && violation->excuse.empty())
+      violation->set_rating(monitor.rate_lasting_violation(property->name, end));
+    violations.push_back(*violation);
+  }
+  return violations;
+}
+
+// The monitor reports one of the worst violations, and the search must have the same damage.
+bool has_same_damage(const std::vector<Violation>& search, const RunOutcome& outcome,
+                     const frequency::OrdinaryRun& verdict) {
+  using frequency::classify_damage, frequency::Damage;
+  const sim::Severity severity = find_worst_severity(search);
+  if (severity != find_worst_severity({outcome.violations.begin(), outcome.violations.end()}))
+    return false;
+  const auto has = [&](Damage damage) { return contains(search, damage, classify_damage); };
+  if (severity != sim::Severity::permanent)
+    return verdict.damage ==
+           (has(Damage::documented_loss) ? Damage::documented_loss : Damage::none);
+  if (verdict.damage != Damage::unavailable)
+    return verdict.damage >= Damage::other && has(verdict.damage);
+  // The search has no such class. A key may be waiting on the replica, but none may be lost.
+  return has(classify_damage(*verdict.violation)) && !has(Damage::writes) &&
+         std::ranges::all_of(search, [](const Violation& each) {
+           return classify_damage(each) != Damage::keys ||
+                  each.kind == Violation::Kind::unreachable_key ||
+                  each.kind == Violation::Kind::unreachable_write;
+         });
+}
+
+bool hides_migrated_key(const cluster::Evidence& end) {
+  const auto is_migrating = [](const properties::NodeSnapshot& node) {
+    return node.status == sim::Status::up && !node.view->myself().migrating.empty();
+  };
+  return contains(judge_end_state(end).unchecked, "b", &cluster::Unchecked::unserved_key) &&
+         std::ranges::any_of(end.members.nodes, is_migrating);
+}
+
+class Runner {
+ public:
+  explicit Runner(const History& history)
+      : scenario_(make_scenario(history)),
+        compiled_(scenario::build(scenario_)),
+        nodes_(remove_clients_and_checks(scenario_),
+               {.seed = history.seed,
+                .slots = scenario::named_slots(scenario_),
+                .settle = false,
+                .observer = [this](const auto&, const auto& step) { record(step.event.touched); },
+                .latency = scenario_.timing.get(scenario::Delay::latency),
+                .delivers_sent_data = true,
+                .keeps_time = true}),
+        context_(scenario_, compiled_, nodes_, make_request(scenario_, history.seed)) {
+    context_.set_fault_handler([] {});
+    record(nodes_.nodes());
+  }
+
+  void execute(std::vector<std::string> words) {
+    using enum sim::FaultKind;
+    static const std::map<std::string, std::pair<sim::FaultKind, bool>> kFaults = {
+        {"crash", {crash, false}}, {"restart", {crash, true}},  {"pause", {pause, false}},
+        {"resume", {pause, true}}, {"cut", {partition, false}}, {"heal", {partition, true}},
+        {"stop", {crash, false}}};
+    const std::string kind_name = words.at(0);
+    if (kind_name == "wait")
+      return context_.advance(sim::seconds(words.size() > 1 ? std::stoul(words[1]) : 6));
+    if (kind_name == "start") return start();
+    if (kind_name.ends_with(':'))
+      return send(kind_name.substr(0, kind_name.size() - 1), {words.begin() + 1, words.end()});
+    if (kind_name == "stop") context_.monitor.history().record_shutdown(words.at(1));
+    words.resize(3);
+    const auto [kind, is_recovery] = kFaults.at(kind_name);
+    context_.inject({.kind = kind, .actor = words[1], .peer = words[2], .recovery = is_recovery});
+  }
+
+  JudgedRun judge() {
+    if (!execution_) start();
+    execution_->finish_work();
+    const std::optional<cluster::Evidence> end = execution_->observe_end();
+    if (!end) return {};
+    const RunOutcome outcome = execution_->judge(end);
+    const frequency::OrdinaryRun verdict = frequency::add_verdict({}, context_, outcome, end);
+
+    record(nodes_.nodes());
+    mark_permanent_crashes(states_);
+    properties::ActorRoles roles = *nodes_.roles();
+    roles.clients = compiled_.roles->clients;
+    roles.can_lose_members = true;
+    JudgedRun run{.is_settled = true,
+                  .hides_migrated_key = hides_migrated_key(*end),
+                  .search = judge_states(scenario_, roles, states_),
+                  .monitor = judge_end_state(*end).violations,
+                  .damage = kDamageNames.at(static_cast<std::size_t>(verdict.damage))};
+    for (const Violation& reported : outcome.violations) append_if_absent(run.monitor, reported);
+    std::erase_if(run.monitor,
+                  [](auto& each) { return each.severity == sim::Severity::transient; });
+    run.do_judges_agree = has_same_damage(run.search, outcome, verdict);
+    return run;
+  }
+
+ private:
+  void start() {
+    execution_.emplace(context_, sim::World(compiled_.system)).start();
+    context_.advance(sim::milliseconds(100));
+  }
+
+  void send(const std::string& node, const std::vector<std::string>& words) {
+    protocol::Args args;
+    for (const std::string& word : words) {
+      if (!context_.is_node(word)) {
+        args.push_back(word);
+      } else if (const cluster::Endpoint& peer = nodes_.endpoint(word); words[0] == "MIGRATE") {
+        args.insert(args.end(), {peer.ip, std::to_string(peer.port)});
+      } else {
+        args.push_back(peer.id);
+      }
+    }
+    if (context_.is_up(node))
+      context_.call("test", node, args, context_.loop.allocate_connection(), [](const auto&) {});
+    context_.advance(sim::milliseconds(10));
+  }
+
+  // The operators and clients run outside the cluster's world, as they do with binaries.
+  void record(const std::vector<sim::ActorId>& touched) {
+    State state;
+    state.actors = states_.empty() ? compiled_.system->spec().actors : states_.back().actors;
+    state.faults = nodes_.world().environment();
+    state.definition = &nodes_.world().system();
+    const std::size_t node_count = nodes_.nodes().size();
+    for (const sim::ActorId id : touched) {
+      if (sim::index(id) < node_count)
+        state.actors[sim::index(id)] = nodes_.world().actor(id).clone();
+    }
+    for (std::size_t i = node_count; execution_ && i < state.actors.size(); ++i)
+      state.actors[i] = execution_->actors().actor(static_cast<sim::ActorId>(i)).clone();
+    states_.push_back(std::move(state));
+  }
+
+  const scenario::Scenario scenario_;
+  const scenario::CompiledScenario compiled_;
+  std::vector<State> states_;
+  cluster::SimulatedCluster nodes_;
+  RunContext context_;
+  std::optional<Execution> execution_;
+};
+
+}  // namespace
+
+JudgedRun run_and_judge(const History& history) {
+  Runner runner(history);
+  std::istringstream events(history.events);
+  for (std::string event; std::getline(events >> std::ws, event, ';');)
+    runner.execute(list_words(event));
+  return runner.judge();
+}
+
+sim::Severity find_worst_severity(const std::vector<Violation>& violations) {
+  if (violations.empty()) return sim::Severity::transient;
+  return std::ranges::max(violations, {}, &Violation::severity).severity;
+}
+
+std::ostream& operator<<(std::ostream& out, const History& history) {
+  return out << fmt::format("{{{:?}, {:?}, {:?}, {}, {}}}", history.events, history.sections,
+                            history.replicas, history.persists_keys, history.seed);
+}
+
+std::ostream& operator<<(std::ostream& out, const JudgedRun& run) {
+  if (!run.is_settled) return out << "the run has not settled\n";
+  for (const auto* violations : {&run.search, &run.monitor}) {
+    for (const Violation& each : *violations) {
+      out << fmt::format("{}: {}, {}: {}\n", violations == &run.search ? "search" : "monitor",
+                         each.detected_by(), severity_name(each.severity),
+                         properties::format_outcome(each));
+    }
+  }
+  return out << "verdict: " << run.damage << "\n";
+}
+
+}  // namespace slotlab::judges

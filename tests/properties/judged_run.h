@@ -1,0 +1,50 @@
+// Makes one run of model nodes in virtual time, and gives it to both judges of damage: that of the
+// search, which sees every state, and the monitor, which samples the nodes as it does binaries.
+#pragma once
+
+#include <cstdint>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "models/properties/violation.h"
+
+namespace slotlab::judges {
+
+// The masters A, B and C share all slots. A has 0-5460, with the key "b" in slot 3300.
+struct History {
+  // Separated by ";". A node that is down at the end has crashed permanently.
+  //   crash A, restart A, pause A, resume A
+  //   stop A              a crash that the monitor knows as SHUTDOWN, which a search lacks
+  //   cut A B, heal A B   a partition; without B, between A and all other nodes
+  //   A: COMMAND          a name stands for a node's ID, or in MIGRATE for its address
+  //   start               runs the operators and clients, with the scenario's faults, for 100 ms
+  //   wait, wait 3        long enough for a failover, or so many seconds
+  std::string events;
+  std::string sections = {};       // further YAML for the scenario
+  std::string replicas = "A1 B1";  // each follows the master with its letter
+  bool persists_keys = true;
+  std::uint64_t seed = 1;  // of latencies, timers and the order of the config epochs
+};
+std::ostream& operator<<(std::ostream& out, const History& history);
+
+struct JudgedRun {
+  bool is_settled = false;  // If not, the other members are empty.
+  // A key has left a slot that is still migrating, and the cluster is down. The monitor cannot
+  // follow the redirection, and so does not rate the key.
+  bool hides_migrated_key = false;
+  // The lasting violations that each judge finds.
+  std::vector<properties::Violation> search = {}, monitor = {};
+  // The result of add_verdict(), as the name of a frequency::Damage.
+  std::string damage = {};
+  // Whether the worst severities are equal, and the search has that damage too.
+  bool do_judges_agree = false;
+};
+std::ostream& operator<<(std::ostream& out, const JudgedRun& run);
+
+JudgedRun run_and_judge(const History& history);
+
+// Returns `transient` if there is no violation.
+sim::Severity find_worst_severity(const std::vector<properties::Violation>& violations);
+
+}  // namespace slotlab::judges

@@ -35,12 +35,13 @@ endif()
 include(CPack)
 
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
-install(FILES tools/analysis/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
+install(FILES tools/analysis/api/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
 install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"
         CODE "set(SLOTLAB_INCLUDES [[${SLOTLAB_INCLUDES}]])"
         SCRIPT cmake/install_headers.cmake)
 target_compile_features(slotlab_sim INTERFACE cxx_std_20)
-install(TARGETS slotlab_sim slotlab_node slotlab_actors slotlab_scenario slotlab_check slotlab_api
+install(TARGETS slotlab_sim slotlab_node slotlab_actors slotlab_scenario slotlab_process
+                slotlab_cluster slotlab_check slotlab_api
         EXPORT slotlab
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} INCLUDES DESTINATION ${SLOTLAB_INCLUDES})
 set(SLOTLAB_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/slotlab)

@@ -62,8 +62,8 @@ function(slotlab_pytest name)
 endfunction()
 
 set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
-set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_check slotlab_analysis
-  slotlab_cli)
+set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_servers slotlab_check
+  slotlab_analysis slotlab_cli)
 
 # These need the simulation of processes. The guest stands for a foreign binary, so it is built
 # without this build's flags.

@@ -1,28 +1,24 @@
 # Running clusters, the analyses and the program. tests/lint/rules.py defines the layers within each
 # library.
-# The analyses that need only the model. They also compile to WebAssembly.
-set(portable analysis/cause/*.cc analysis/check/*.cc analysis/show/*.cc)
-slotlab_library(slotlab_check OPTIMIZE -Og
-  SOURCES ${portable}
+
+# All that answers a question on the model. The public API and WebAssembly have it too.
+set(servers cluster/process/*.cc cluster/serve/*.cc)
+set(check analysis/search/*.cc analysis/cause/*.cc analysis/frequency/*.cc analysis/check/*.cc
+          analysis/show/*.cc)
+slotlab_library(slotlab_cluster OPTIMIZE -O1
+  SOURCES cluster/*.cc EXCLUDE ${servers}
   LINKS slotlab_scenario)
+slotlab_library(slotlab_check OPTIMIZE -Og SOURCES ${check} LINKS slotlab_cluster)
 
 if(SLOTLAB_WASM)
-  # Native builds have these sources in slotlab_analysis and slotlab_cluster.
-  slotlab_library(slotlab_cluster OPTIMIZE -O1
-    SOURCES cluster/actor_driver.cc cluster/call_table.cc cluster/cluster.cc cluster/model/*.cc
-            cluster/monitor/*.cc cluster/serve/control_syntax.cc cluster/workload/*.cc
-    LINKS slotlab_scenario nlohmann_json::nlohmann_json)
-  set(timed_run actor_group direct_writes execution participants random_faults run_context
-                run_verdict)
-  list(TRANSFORM timed_run REPLACE ".+" "analysis/fuzz/server/\\0.cc")
-  slotlab_library(slotlab_learn OPTIMIZE -Og
-    SOURCES analysis/crash_points/*.cc analysis/frequency/*.cc analysis/learn/*.cc ${timed_run}
-            EXCLUDE analysis/frequency/server_backend.cc
-    LINKS slotlab_cluster slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
+  slotlab_library(slotlab_analysis OPTIMIZE -Og
+    SOURCES analysis/crash_points/*.cc analysis/learn/*.cc cluster/serve/syntax/*.cc
+    LINKS slotlab_check nlohmann_json::nlohmann_json)
 else()
-  slotlab_library(slotlab_cluster OPTIMIZE -O1
-    SOURCES cluster/*.cc
-    LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  target_link_libraries(slotlab_check PUBLIC slotlab_process)  # for the threads of a batch
+  slotlab_library(slotlab_servers OPTIMIZE -O1
+    SOURCES ${servers}
+    LINKS slotlab_cluster slotlab_process nlohmann_json::nlohmann_json OpenSSL::Crypto)
   file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/transcripts/*.json)
   set(builtin_transcripts ${CMAKE_CURRENT_BINARY_DIR}/builtin_transcripts.cc)
   add_custom_command(OUTPUT ${builtin_transcripts}
@@ -34,14 +30,14 @@ else()
             ${PROJECT_SOURCE_DIR}/scenarios/suite/timed.runs
     VERBATIM)
   slotlab_library(slotlab_analysis OPTIMIZE -Og
-    SOURCES analysis/*.cc EXCLUDE ${portable} analysis/slotlab.cc
+    SOURCES analysis/*.cc EXCLUDE ${check} analysis/api/*.cc
             SEPARATE ${builtin_transcripts}
-    LINKS slotlab_cluster slotlab_check)
+    LINKS slotlab_servers slotlab_check)
 
   # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.
-  slotlab_library(slotlab_api OPTIMIZE -Og SOURCES analysis/slotlab.cc LINKS slotlab_check)
+  slotlab_library(slotlab_api OPTIMIZE -Og SOURCES analysis/api/*.cc LINKS slotlab_check)
   add_library(slotlab::slotlab ALIAS slotlab_api)
-  configure_file(analysis/slotlab.h include/slotlab.h COPYONLY)
+  configure_file(analysis/api/slotlab.h include/slotlab.h COPYONLY)
   target_compile_features(slotlab_api INTERFACE cxx_std_20)
   set_target_properties(slotlab_api PROPERTIES
     EXPORT_NAME slotlab

@@ -30,7 +30,7 @@ def make_header(body):
     ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
     ("tools/cluster/process", "tools/analysis/compare"),
-    ("tools/analysis/check", "tools/analysis/fuzz"),
+    ("tools/analysis/search", "tools/analysis/fuzz"),
     ("models/node/ownership", "models/node/failover"),
     ("models/node/serving", "models/node/commands")])
 def test_includes_point_down(check, lower, higher):

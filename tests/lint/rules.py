@@ -19,11 +19,11 @@ LAYERS = {
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",
                       "call_table", "model process workload",
-                      "monitor", "serve"],
-    "tools/analysis": ["context", "check", "cause", "replay show", "fuzz learn test", "frequency",
-                       "compare crash_points route slotlab"],
-    "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
-                  "main wasm"],
+                      "monitor", "run serve"],
+    "tools/analysis": ["context", "search replay", "cause", "server frequency", "campaign check",
+                       "api confirm crash_points fuzz learn route show test", "compare"],
+    "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "options",
+                  "server_check", "check commands", "program", "main native wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
 STRICT = ("models", "tools/cluster", "tools/analysis")
@@ -61,12 +61,12 @@ BANS = [
     Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("tools/cli/",)),
     # No command may bypass the guards of a search.
     Ban(r"\bsim::explore\s*\(|\bsearch_bounded\s*\(", "a search engine",
-        "call search() of tools/analysis/check", ("sim/", "tools/analysis/check/search.cc")),
+        "call search() of tools/analysis/search", ("sim/", "tools/analysis/search/engines.cc")),
     # One definition of a failure. Comparisons are permitted; the others name or format severities.
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
-        ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
-         "tools/analysis/fuzz/server/run_verdict.cc", "tools/cli/report/")),
+        ("sim/", "models/properties/violation.cc", "tools/analysis/api/slotlab.cc",
+         "tools/cluster/run/execution.cc", "tools/cli/report/", "tools/cli/commands/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",

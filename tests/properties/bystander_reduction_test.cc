@@ -9,28 +9,28 @@
 
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 namespace bystander_reduction_test {
 
 constexpr std::uint64_t kMaxStates = 60000;
 
-slotlab::CheckResult check_with_limit(slotlab::CheckTarget& target) {
+slotlab::SearchResult check_with_limit(slotlab::CheckTarget& target) {
   slotlab::SearchOptions options;
   options.max_states = kMaxStates;
-  return slotlab::check_target(target, options, {});
+  return slotlab::search_target(target, options, {});
 }
 
 // A search ends early once each property has a counterexample or witness.
-bool is_decided(const slotlab::CheckResult& result) {
+bool is_decided(const slotlab::SearchResult& result) {
   return result.search.complete ||
          std::ranges::all_of(result.search.properties,
                              [](const auto& each) { return each.run.has_value(); });
 }
 
 // Describes the verdicts that differ. Returns an empty string if either search is undecided.
-std::string diff_verdicts(const slotlab::CheckResult& reduced, const slotlab::CheckResult& full) {
+std::string diff_verdicts(const slotlab::SearchResult& reduced, const slotlab::SearchResult& full) {
   if (!is_decided(reduced) || !is_decided(full)) return "";
   std::string text;
   for (std::size_t i = 0; i < full.search.properties.size(); ++i) {
@@ -49,7 +49,7 @@ TEST(BystanderReduction, KeepsAllVoters) {
     prune_bystanders(target);
     SearchOptions options;
     options.max_delays = 0;
-    EXPECT_EQ(check_target(target, options).status, Status::passed) << dialect;
+    EXPECT_EQ(search_target(target, options).status, Status::passed) << dialect;
   }
 }
 
@@ -70,10 +70,10 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
       if (!target.pruned) continue;
       SCOPED_TRACE(file + " " + dialect + " without " + target.pruned_description);
       ++reducible;
-      const slotlab::CheckResult reduced = check_with_limit(target);
+      const slotlab::SearchResult reduced = check_with_limit(target);
       EXPECT_TRUE(target.pruned) << "a reduced trace does not replay on the full cluster";
       slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
-      const slotlab::CheckResult full = check_with_limit(full_target);
+      const slotlab::SearchResult full = check_with_limit(full_target);
       EXPECT_EQ(diff_verdicts(reduced, full), "");
       if (is_decided(full)) ++compared;
     }
@@ -170,11 +170,11 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   slotlab::prune_bystanders(target);
   const bool is_reduced = target.pruned != nullptr;
   RC_PRE(is_reduced);
-  const slotlab::CheckResult reduced = check_with_limit(target);
+  const slotlab::SearchResult reduced = check_with_limit(target);
   const bool confirmed = target.pruned != nullptr;
   RC_ASSERT(confirmed);
   slotlab::CheckTarget full_target = slotlab::parse_target("random", text, {}, {});
-  const slotlab::CheckResult full = check_with_limit(full_target);
+  const slotlab::SearchResult full = check_with_limit(full_target);
   RC_CLASSIFY(full.search.complete, "searched in full");
   RC_CLASSIFY(full.verdict == sim::Verdict::violated, "violated");
   const std::string changed = diff_verdicts(reduced, full);

@@ -9,14 +9,14 @@
 #include "models/properties/predicates.h"
 #include "models/scenario/load.h"
 #include "tools/analysis/frequency/ordinary_run.h"
-#include "tools/analysis/fuzz/server/execution.h"
 #include "tools/cluster/model/simulated_cluster.h"
+#include "tools/cluster/run/execution.h"
 
 namespace slotlab::judges {
 namespace {
 
-using fuzz::server::Execution, fuzz::server::RunContext, fuzz::server::RunOutcome;
 using properties::Violation;
+using run::Execution, run::RunContext, run::RunOutcome;
 
 constexpr std::array kDamageNames = {"none", "documented_loss", "unavailable", "other",
                                      "keys", "writes",          "split",       "lost"};
@@ -44,11 +44,10 @@ cluster:
 }
 
 // Each fault of the scenario occurs as soon as its window opens.
-fuzz::server::RunRequest make_request(const scenario::Scenario& scenario, std::uint64_t seed) {
-  fuzz::server::RunRequest request{.seed = seed, .ordinary = {{.adds_latency = true}}};
+run::RunRequest make_request(const scenario::Scenario& scenario, std::uint64_t seed) {
+  run::RunRequest request{.seed = seed, .ordinary = {{.adds_latency = true}}};
   for (const scenario::FaultSpec& rule : scenario.faults)
-    request.ordinary->faults.push_back(
-        {rule, fuzz::server::resolve_window(scenario, *rule.window)});
+    request.ordinary->faults.push_back({rule, run::resolve_window(scenario, *rule.window)});
   return request;
 }
 

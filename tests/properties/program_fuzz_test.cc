@@ -14,11 +14,10 @@
 #include "sim/base/ranges.h"
 #include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/run_verdicts.h"
-#include "tools/analysis/check/search.h"
-#include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/run_verdicts.h"
+#include "tools/analysis/search/search.h"
+#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {
@@ -44,7 +43,7 @@ void expect_agreement(const Verdicts& full, const Verdicts& other, const std::st
 }
 
 // Saves and reloads a counterexample or witness, and checks that it reproduces the verdict.
-void expect_replay(const CheckTarget& target, const CheckResult& checked, std::size_t property) {
+void expect_replay(const CheckTarget& target, const SearchResult& checked, std::size_t property) {
   const sim::PropertyResult& result = checked.search.properties[property];
   const std::string text = sim::format_trace(make_trace(target, checked, property));
   const sim::Trace trace = sim::parse_trace(text, "random.trace");
@@ -62,7 +61,7 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
   CheckTarget target = parse_target("random.yaml", text, std::nullopt, kind);
   SearchOptions options;
   options.max_states = kMaxStates;
-  const CheckResult checked = check_target(target, options);
+  const SearchResult checked = search_target(target, options);
   Verdicts verdicts;
   for (std::size_t p = 0; p < checked.search.properties.size(); ++p) {
     const sim::PropertyResult& result = checked.search.properties[p];

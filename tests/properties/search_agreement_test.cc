@@ -6,10 +6,9 @@
 #include "sim/drive/replay.h"
 #include "sim/shrink.h"
 #include "tests/properties/cluster_case.h"
-#include "tools/analysis/check/initial_orders.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/search.h"
-#include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/initial_orders.h"
+#include "tools/analysis/search/trace_replay.h"
 
 namespace slotlab::generators {
 namespace search_agreement_test {
@@ -78,7 +77,7 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   SearchOptions options;
   options.max_states = 5000;
   prune_bystanders(target);
-  const sim::ExploreResult checked = check_target(target, options).search;
+  const sim::ExploreResult checked = search_target(target, options).search;
   const sim::ExploreResult unreduced =
       sim::explore(*target.full_space(), {.max_states = checked.complete ? 50'000u : 5000u});
   const sim::ExploreResult walked = search_by_walks(target);

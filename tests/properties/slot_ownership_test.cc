@@ -13,8 +13,8 @@
 
 #include "models/protocol/dialect.h"
 #include "tests/properties/cluster_case.h"
-#include "tools/analysis/check/search.h"
-#include "tools/analysis/check/timeline.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/timeline.h"
 
 namespace slotlab::generators {
 namespace slot_ownership_test {

@@ -10,40 +10,16 @@ add_custom_command(
           -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
   DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
   VERBATIM)
-# Sources shared by the native and WebAssembly builds.
-set(portable_sources
-  web/cluster_json.cc
-  web/page_api.cc
-  report/answer_banner.cc
-  report/answer_report.cc
-  report/brief_report.cc
-  report/colour.cc
-  report/estimate_report.cc
-  report/help_formatter.cc
-  report/json_report.cc
-  report/output.cc
-  report/progress.cc
-  report/check_summary.cc
-  report/report.cc
-  report/run_table_report.cc
-  report/suite_report.cc
-  report/wrap.cc
-  program.cc
-  mpi_context.cc
-  commands/check.cc
-  commands/options.cc
-  commands/variation_options.cc
-  report/table.cc
-  report/ci_formats.cc
-  report/verdicts.cc)
 
 if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
   slotlab_library(slotlab_cli OPTIMIZE -Og
-    SOURCES ${portable_sources} wasm/unsupported.cc
-    LINKS slotlab_learn CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
-  add_executable(engine wasm/engine.cc wasm/memory.cc)
-  add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
+    SOURCES *.cc EXCLUDE main.cc commands/*.cc native/*.cc wasm/*.cc web/server/*.cc
+    LINKS slotlab_analysis CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+  add_executable(engine)
+  add_executable(command_line)
+  slotlab_sources(engine wasm/*.cc EXCLUDE wasm/command_line/*.cc)
+  slotlab_sources(command_line wasm/*.cc)
   foreach(module engine command_line)
     target_link_libraries(${module} PRIVATE slotlab_cli)
     target_link_options(${module} PRIVATE -L${SLOTLAB_WASM_HOME}/lib -mexec-model=reactor -lunwind
@@ -82,7 +58,7 @@ endif()
 
 # The linker keeps the first copy of a template instance, so the most optimized objects come first.
 add_executable(slotlab main.cc)
-foreach(library sim node actors process scenario cluster)
+foreach(library sim node actors process scenario cluster servers)
   target_sources(slotlab PRIVATE $<TARGET_OBJECTS:slotlab_${library}>)
 endforeach()
 target_link_libraries(slotlab PRIVATE slotlab_cli)

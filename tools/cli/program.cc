@@ -13,9 +13,8 @@
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/budget.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
 #include "tools/cli/mpi_context.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/help_formatter.h"
 #include "tools/cli/report/output.h"
 

@@ -1,7 +1,7 @@
 // A bounded verdict meets `expect: holds` only if the bound was requested.
 #include <gtest/gtest.h>
 
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 namespace expectations_test {
@@ -10,7 +10,7 @@ TEST(Expectations, BoundedCountsAsHolds) {
   CheckTarget target;
   target.expected = {sim::Verdict::holds};
   target.expected_severity = {std::nullopt};
-  CheckResult result;
+  SearchResult result;
   result.search.properties.emplace_back().verdict = sim::Verdict::bounded;
   for (const bool has_expectations : {false, true}) {
     target.has_expectations = has_expectations;

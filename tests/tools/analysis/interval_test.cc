@@ -1,5 +1,5 @@
 // Tests that printed percentages and intervals are true.
-#include "tools/analysis/frequency/interval.h"
+#include "tools/analysis/frequency/estimate.h"
 
 #include <gtest/gtest.h>
 

@@ -4,11 +4,11 @@
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
 #include "models/scenario/write.h"
-#include "tools/analysis/fuzz/server/generator.h"
-#include "tools/analysis/fuzz/server/reduction.h"
+#include "tools/analysis/campaign/reduction.h"
+#include "tools/analysis/fuzz/script_generator.h"
 #include "tools/cluster/monitor/server_checks.h"
 
-namespace slotlab::fuzz::server {
+namespace slotlab::run {
 namespace server_fuzz_test {
 
 using cluster::check_failure_flags;
@@ -22,7 +22,7 @@ const cluster::ServerBinaries kBinaries = {
 // A saved failure must repeat, so the file has to describe the same servers and steps.
 TEST(ServerFuzz, GeneratedScenariosSurviveSaving) {
   for (std::uint64_t seed = 0; seed < 1000; seed += 13) {
-    const scenario::Scenario generated = generate_scenario(seed, kBinaries);
+    const scenario::Scenario generated = fuzz::generate_script(seed, kBinaries);
     const std::string text = scenario::to_yaml(generated);
     EXPECT_TRUE(scenario::load_text(text, "saved") == generated) << text;
   }
@@ -93,4 +93,4 @@ TEST(ServerFuzz, FailureFlagsMustMatchTheProcesses) {
 }
 
 }  // namespace server_fuzz_test
-}  // namespace slotlab::fuzz::server
+}  // namespace slotlab::run

@@ -1,5 +1,5 @@
 // Tests for timeline formatting.
-#include "tools/analysis/check/timeline.h"
+#include "tools/analysis/search/timeline.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests for option validators, shell quoting and edge cases of reports.
-#include "tools/cli/commands/options.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/ci_formats.h"
 #include "tools/cli/report/shell_quote.h"
 

@@ -1,5 +1,5 @@
 // Tests the conversion between the control language and typed actions.
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/cluster/serve/syntax/control_syntax.h"
 
 #include <gtest/gtest.h>
 

@@ -16,7 +16,7 @@
 #include "sim/os/memory.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/tools/cluster/test_cluster.h"
-#include "tools/analysis/fuzz/server/reason_recorder.h"
+#include "tools/analysis/server/reason_recorder.h"
 #include "tools/cluster/process/reference_run.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -371,15 +371,14 @@ TEST(RedisLogs, ReportEventsAfterTheLogShrinks) {
 TEST(RedisLogs, TimelineMissesNoLineWhenTheLogShrinks) {
   ProcessCluster cluster = start(kTwoMasters);
   const std::vector<std::string> keys;
-  fuzz::server::ReasonRecorder recorder(cluster, parse(kTwoMasters), keys);
+  run::ReasonRecorder recorder(cluster, parse(kTwoMasters), keys);
   const std::string line = "== CRITICAL ==" + std::string(30'000, '.');
   for (int i = 0; i < 300; ++i) {
     cluster.query("A", {"EVAL", "redis.log(redis.LOG_WARNING, ARGV[1])", "0", line});
     recorder.update();
   }
   EXPECT_LT(cluster.log("A").size(), 300 * line.size());
-  EXPECT_EQ(std::ranges::count(recorder.changes(), line, &fuzz::server::RecordedReason::message),
-            300);
+  EXPECT_EQ(std::ranges::count(recorder.changes(), line, &run::RecordedReason::message), 300);
 }
 
 TEST(Binaries, WorkloadReportsADuplicatedElementOnceAndAnExpiry) {

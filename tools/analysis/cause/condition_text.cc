@@ -8,7 +8,7 @@
 
 #include "sim/base/text.h"
 #include "tools/analysis/cause/mention.h"
-#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
 namespace {

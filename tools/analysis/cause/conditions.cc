@@ -13,7 +13,7 @@
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
-#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
 namespace {

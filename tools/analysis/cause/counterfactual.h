@@ -12,7 +12,7 @@
 #include "tools/analysis/cause/procedure_difference.h"
 #include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_history.h"
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 

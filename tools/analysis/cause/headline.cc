@@ -8,7 +8,7 @@
 #include "models/properties/violation_text.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab {
 namespace {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "tools/analysis/check/continuation.h"
+#include "tools/analysis/search/continuation.h"
 
 namespace slotlab {
 

@@ -7,7 +7,7 @@
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
-#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
 namespace {

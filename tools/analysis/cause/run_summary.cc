@@ -12,8 +12,8 @@
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/cause/model_history.h"
 #include "tools/analysis/cause/run_table.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab {
 namespace {
@@ -190,7 +190,8 @@ class RunDescriber {
 
 }  // namespace
 
-void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
+void explain_violations(const CheckTarget& target, const sim::Budget& budget,
+                        SearchResult& result) {
   const sim::BudgetScope for_all(budget, sim::kGraceSeconds);
   for (std::size_t i = 0; i < result.violations.size(); ++i) {
     if (!result.violations[i]) continue;

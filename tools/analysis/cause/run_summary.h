@@ -5,12 +5,12 @@
 #include <cstddef>
 #include <string>
 
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 
 // Completes result.violations for a report, with the causes. This replays each run many times.
-void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result);
+void explain_violations(const CheckTarget& target, const sim::Budget& budget, SearchResult& result);
 
 // Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);

@@ -17,7 +17,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/prompt_replay.h"
-#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
 namespace {

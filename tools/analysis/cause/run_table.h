@@ -5,7 +5,7 @@
 #include <set>
 
 #include "tools/analysis/cause/run_history.h"
-#include "tools/analysis/check/run_table.h"
+#include "tools/analysis/search/run_table.h"
 
 namespace slotlab {
 

@@ -10,11 +10,11 @@
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
-#include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/client_probes.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/stages.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/client_probes.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/stages.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab {
 namespace {
@@ -23,13 +23,13 @@ constexpr std::uint64_t kMaxVariantStates = 150'000;  // for each search that a 
 constexpr std::size_t kMaxCorrections = 32;
 
 // Searches the runs of `scenario` with up to `max_delays` delays, in the dialect of `original`.
-CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
-                          std::uint32_t max_delays, SearchOptions options) {
+SearchResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
+                           std::uint32_t max_delays, SearchOptions options) {
   options.max_delays = max_delays;
   options.max_states = std::min(options.max_states.value_or(UINT64_MAX), kMaxVariantStates);
   scenario.expects.clear();  // The expected verdicts are those of the original.
   CheckTarget target = make_target(scenario, original.dialect);
-  return check_pruned_target(target, options);  // as `slotlab check` does
+  return search_pruned_target(target, options);  // as `slotlab check` does
 }
 
 void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
@@ -67,7 +67,7 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
 
 // Returns all violations, including those too mild to fail the check. The most severe come first,
 // and among equally mild ones those that a client notices, which the check lists last.
-std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
+std::vector<properties::Violation> list_found_violations(const SearchResult& result) {
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
   for (const auto& summary : result.violations) {
     if (summary) found.push_back(summary->violation);
@@ -80,8 +80,8 @@ std::vector<properties::Violation> list_found_violations(const CheckResult& resu
 std::optional<properties::Violation> find_own_violation(const CheckTarget& target,
                                                         const scenario::Scenario& documented,
                                                         const SearchOptions& options) {
-  const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
-  const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
+  const SearchResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
+  const SearchResult other = check_variant(make_fault_free(documented), target, 0, options);
   if (other.status != Status::passed) return {};  // All violations of a pass are in `tolerated`.
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
@@ -108,7 +108,7 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
 // Whether `documented` violates `property` permanently in the conditions of its counterexample: as
 // many delays, the same clients (`check` may have added one), and faults only if it has any.
 bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
-                      const CheckResult& result, std::size_t property,
+                      const SearchResult& result, std::size_t property,
                       const SearchOptions& options) {
   const sim::PropertyResult& violated = result.search.properties[property];
   documented.clients = find_run_target(target, result, property).scenario->clients;
@@ -120,13 +120,13 @@ bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
 }
 
 // Whether a result of check_variant() covers all runs within its bound, for every property.
-bool is_fully_searched(const CheckResult& result) {
+bool is_fully_searched(const SearchResult& result) {
   return result.bounded && std::ranges::all_of(result.gaps, &std::string::empty);
 }
 
 // ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError
 // if they do not fit the rest of the scenario.
-ProcedureComparison compare_with_corrected(const CheckTarget& target, const CheckResult& result,
+ProcedureComparison compare_with_corrected(const CheckTarget& target, const SearchResult& result,
                                            const SearchOptions& options) {
   scenario::Scenario documented = *target.scenario;
   const std::vector<std::string> differences = correct_procedure(documented);
@@ -155,7 +155,7 @@ ProcedureComparison compare_with_corrected(const CheckTarget& target, const Chec
 
 }  // namespace
 
-std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResult& result,
                                     std::size_t property, const SearchOptions& options) {
   const sim::PropertyResult& violated = result.search.properties[property];
   const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
@@ -166,7 +166,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
     if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
     const std::uint32_t needed = std::max(kRequiredDelays, result.origins.at(property).delays);
     const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
-    const CheckResult found = check_variant(change.scenario, target, delays, options);
+    const SearchResult found = check_variant(change.scenario, target, delays, options);
     const std::string advice = make_sentence(change.advice);
     if (std::ranges::any_of(found.search.properties, is_as_severe)) {
       fixes.push_back(advice + " That prevents this run, but not every failure.");
@@ -181,7 +181,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   return fixes;
 }
 
-ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
+ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
                                             const SearchOptions& options) {
   if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
   try {

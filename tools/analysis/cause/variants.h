@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 
 // Returns sentences such as "Send step 4 before step 5. That prevents this run, but not every
 // failure." Each has been checked by a replay of the run, and by a search of the changed scenario.
 // REQUIRES: explain_violations() has described the violation of `property` in `result`.
-std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResult& result,
                                     std::size_t property, const SearchOptions& options);
 
 struct ProcedureComparison {
@@ -24,7 +24,7 @@ struct ProcedureComparison {
 
 // Compares the first operator's steps with the documented ones. The result is empty unless they
 // differ, and the scenario has the default properties.
-ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
+ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
                                             const SearchOptions& options);
 
 }  // namespace slotlab

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/target.h"
+#include "tools/analysis/search/target.h"
 
 namespace slotlab::compare {
 

@@ -2,15 +2,16 @@
 // procedure. A cell is the answer of `check` for that failure, between the previous step and this.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/variation.h"
 #include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/variation.h"
 
 namespace slotlab::crash_points {
 
@@ -87,5 +88,21 @@ struct CellLabel {
 CellLabel label_answer(const BriefAnswer& answer);
 // Returns the failures of the timed runs, worst first. Without any, returns the cell's answer.
 std::vector<CellLabel> label_cell(const Cell& cell);
+
+// The table of `slotlab crash-points --methods`: the ways to move a slot, each with a crash of the
+// source and of the destination at any time of the migration.
+
+struct MethodRow {
+  std::string method, dialect;
+  std::array<Cell, 2> cells = {};  // for a permanent crash of the source, and of the destination
+};
+
+// Returns the rows with the safest first. They are ranked by the time per slot during which a crash
+// does permanent damage, because a slow method dilutes its frequency. Ties are broken by the time
+// for unavailability, by whether a search finds a failure, and by the time for documented losses.
+// A cell is searched only if none of its timed runs fails. `keys` is the number per slot.
+std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& search,
+                                       const frequency::EstimateOptions& runs,
+                                       const AnalysisContext& context);
 
 }  // namespace slotlab::crash_points

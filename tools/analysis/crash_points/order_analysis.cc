@@ -81,7 +81,7 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
     return;
   }
   CheckTarget target = make_target(permuted);
-  const CheckResult check = check_pruned_target(target, options);
+  const SearchResult check = search_pruned_target(target, options);
   result.check = make_brief_answer(check);
   result.is_blocked = check.status == Status::inconclusive && !check.unreached_step.empty();
   if (check.answer != Answer::fail && !result.is_blocked)

@@ -12,7 +12,7 @@
 #include "models/scenario/load.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
-#include "tools/analysis/check/variation.h"
+#include "tools/analysis/search/variation.h"
 
 namespace slotlab::crash_points {
 

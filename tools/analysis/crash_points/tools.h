@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/analysis/check/target.h"
+#include "tools/analysis/search/target.h"
 
 namespace slotlab::crash_points {
 

@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/math/distributions/binomial.hpp>
 #include <cmath>
 
+#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/fuzz/server/run_request.h"
+#include "tools/cluster/run/run_request.h"
 
 namespace slotlab::frequency {
 namespace {
@@ -123,8 +125,8 @@ BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
                             std::optional<sim::Severity> fail_on) {
   if (searched.answer == Answer::fail || searched.status == Status::failed) return searched;
   const std::optional<properties::Violation>& violation = estimate.worst().violation;
-  if (violation && violation->severity >= fuzz::server::select_fail_on(
-                                              estimate.scenario, violation->property, fail_on))
+  if (violation &&
+      violation->severity >= run::select_fail_on(estimate.scenario, violation->property, fail_on))
     return {Answer::fail, Status::failed, violation};
   if (violation && !searched.violation) {
     searched.answer = Answer::documented_loss;
@@ -165,6 +167,33 @@ DamageText describe_damage(Damage damage) {
       {"LOST", "a slot is left without an owner"},
   }};
   return kTexts.at(static_cast<std::size_t>(damage));
+}
+
+Interval compute_interval(std::uint64_t count, std::uint64_t runs) {
+  SIM_ASSERT(count <= runs && runs > 0);
+  namespace policies =
+      boost::math::policies;  // The width of `long double` depends on the platform.
+  using Binomial =
+      boost::math::binomial_distribution<double, policies::policy<policies::promote_double<false>>>;
+  constexpr double kTail = 0.025;
+  const auto trials = static_cast<double>(runs), successes = static_cast<double>(count);
+  return {Binomial::find_lower_bound_on_p(trials, successes, kTail),
+          Binomial::find_upper_bound_on_p(trials, successes, kTail)};
+}
+
+std::string format_percentage(double probability, Rounding rounding) {
+  SIM_ASSERT(probability >= 0 && probability <= 1);
+  const double percent = 100 * probability, distance = std::min(percent, 100 - percent);
+  int decimals = 0;
+  double scale = 1;
+  if (distance > 0 && (percent < 2 || percent > 99)) {
+    for (; distance * scale < 10; scale *= 10) ++decimals;
+  }
+  double units = std::nearbyint(percent * scale);
+  if (rounding == Rounding::down) units = std::floor(percent * scale);
+  if (rounding == Rounding::up) units = std::ceil(percent * scale);
+  for (double rest = units; decimals > 0 && std::fmod(rest, 10) == 0; rest /= 10) --decimals;
+  return fmt::format("{:.{}f} %", units / scale, decimals);
 }
 
 }  // namespace slotlab::frequency

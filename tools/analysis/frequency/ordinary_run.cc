@@ -8,14 +8,14 @@
 #include "models/scenario/server_options.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/fuzz/server/execution.h"
 #include "tools/cluster/model/simulated_cluster.h"
+#include "tools/cluster/run/execution.h"
 
 namespace slotlab::frequency {
 namespace {
 
-using fuzz::server::PlannedFault;
-using fuzz::server::RunOutcome;
+using run::PlannedFault;
+using run::RunOutcome;
 
 // A run starts at a random point of this period, in which each node pings all others.
 constexpr sim::Duration kHeartbeatRound = sim::seconds(6);
@@ -37,7 +37,7 @@ sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_f
 // slot, but the question is about a single one.
 std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
   std::vector<std::vector<OpenWindow>> faults;
-  for (const scenario::FaultSpec& rule : fuzz::server::list_fault_rules(timed.scenario())) {
+  for (const scenario::FaultSpec& rule : run::list_fault_rules(timed.scenario())) {
     scenario::FaultSpec previous = faults.empty() ? rule : faults.back().back().rule;
     const bool may_repeat = timed.slots_in_a_row() > 1 && previous.window != rule.window;
     previous.window = rule.window;
@@ -64,7 +64,7 @@ std::string describe_planned_fault(const scenario::Scenario& scenario, const Pla
 std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& without_faults,
                                       sim::Random random, OrdinaryRun& run) {
   const scenario::TimeRange tail = timed.scenario().timing.get(scenario::Delay::after_last_step);
-  const sim::Duration end = without_faults.duration + fuzz::server::sample_uniformly(random, tail);
+  const sim::Duration end = without_faults.duration + run::sample_uniformly(random, tail);
   std::vector<PlannedFault> plan;
   for (std::vector<OpenWindow>& windows : list_windows(timed)) {
     sim::Duration total;
@@ -112,7 +112,7 @@ struct StartedCluster {
   bool adds_latency = false;
 };
 
-const oper::Operator& get_operator(const fuzz::server::Execution& execution, sim::ActorId id) {
+const oper::Operator& get_operator(const run::Execution& execution, sim::ActorId id) {
   return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
 }
 
@@ -121,7 +121,7 @@ const oper::Operator& get_operator(const fuzz::server::Execution& execution, sim
 // cluster.
 std::map<std::string, sim::Duration> plan_starts(const StartedCluster& started,
                                                  const std::function<cluster::Cluster&()>& prepare,
-                                                 fuzz::server::RunRequest request) {
+                                                 run::RunRequest request) {
   const std::vector<scenario::OperatorSpec>& operators = started.scenario.operators;
   std::map<std::string, sim::Duration> starts, lengths;
   for (const std::string& name : list_independent_operators(started.scenario))
@@ -130,8 +130,8 @@ std::map<std::string, sim::Duration> plan_starts(const StartedCluster& started,
   for (std::size_t i = 0; i < operators.size(); ++i) {
     request.ordinary->starts = starts;
     if (request.ordinary->starts.erase(operators[i].name.value) == 0) continue;
-    fuzz::server::RunContext context(started.scenario, started.compiled, prepare(), request);
-    fuzz::server::Execution execution(context, sim::World(started.compiled.system));
+    run::RunContext context(started.scenario, started.compiled, prepare(), request);
+    run::Execution execution(context, sim::World(started.compiled.system));
     const oper::Operator& alone = get_operator(execution, started.compiled.roles->operators[i]);
     execution.start();
     context.advance(context.node_timeout(), [&] { return !alone.is_running(); });
@@ -152,16 +152,16 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
   const sim::World actors(started.compiled.system);
   const auto prepare = [&]() -> cluster::Cluster& {
     cluster::Cluster& nodes = started.restore(seed);
-    if (fuzz::server::has_stable_start(scenario, nodes))
+    if (run::has_stable_start(scenario, nodes))
       nodes.advance({random.stream("age").below(kHeartbeatRound.us)});
     return nodes;
   };
-  fuzz::server::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
+  run::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
   request.ordinary->starts = plan_starts(started, prepare, request);
   OrdinaryRun run{.seed = seed};
-  if (!fuzz::server::list_fault_rules(scenario).empty()) {
-    fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
-    fuzz::server::Execution execution(context, actors);
+  if (!run::list_fault_rules(scenario).empty()) {
+    run::RunContext context(scenario, started.compiled, prepare(), request);
+    run::Execution execution(context, actors);
     execution.start();
     execution.finish_work();
     const RunOutcome without_faults = execution.summarize();
@@ -172,16 +172,15 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
         run.step_lengths.push_back({times[i].start.us - times[i - 1].start.us});
     }
   }
-  fuzz::server::RunContext context(scenario, started.compiled, prepare(), request);
-  fuzz::server::Execution execution(context, actors);
+  run::RunContext context(scenario, started.compiled, prepare(), request);
+  run::Execution execution(context, actors);
   execution.start();
   execution.finish_work();
   const std::optional<cluster::Evidence> end = execution.observe_end();
   const RunOutcome outcome = execution.judge(end);
   for (const PlannedFault& fault : request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
-    if (!outcome.achieved.contains({fuzz::server::Goal::fault_injected, name}))
-      run.lacks_fault = true;
+    if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
   }
   run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
     return get_operator(execution, id).is_done();
@@ -228,9 +227,9 @@ Damage classify_damage(const properties::Violation& violation) {
 }
 
 // The monitor also makes checks that a scenario with its own properties has not asked for.
-OrdinaryRun add_verdict(OrdinaryRun run, const fuzz::server::RunContext& context,
-                        RunOutcome outcome, const std::optional<cluster::Evidence>& end) {
-  const auto add = [&](const fuzz::server::RunViolation& violation) {
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome outcome,
+                        const std::optional<cluster::Evidence>& end) {
+  const auto add = [&](const run::RunViolation& violation) {
     const bool is_asked =
         scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
         contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "tools/analysis/frequency/timed_scenario.h"
-#include "tools/analysis/fuzz/server/run_context.h"
+#include "tools/cluster/run/run_context.h"
 
 namespace slotlab::frequency {
 
@@ -57,8 +57,7 @@ struct OrdinaryRun {
 };
 
 // Returns `run` with the worst damage in `outcome`. The cluster must still be in the state `end`.
-OrdinaryRun add_verdict(OrdinaryRun run, const fuzz::server::RunContext& context,
-                        fuzz::server::RunOutcome outcome,
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome outcome,
                         const std::optional<cluster::Evidence>& end);
 
 // Starts a cluster, and makes `count` runs on it with consecutive seeds.

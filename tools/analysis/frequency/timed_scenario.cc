@@ -6,8 +6,8 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/scenario/repetitions.h"
-#include "tools/analysis/check/initial_orders.h"
-#include "tools/analysis/fuzz/server/random_faults.h"
+#include "tools/analysis/search/initial_orders.h"
+#include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::frequency {
 namespace {
@@ -151,7 +151,7 @@ scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
 }
 
 std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec) const {
-  std::vector<sim::Window> windows = {fuzz::server::resolve_window(scenario_, spec)};
+  std::vector<sim::Window> windows = {run::resolve_window(scenario_, spec)};
   const scenario::OperatorSpec& op = scenario_.operators.front();
   if (spec.operator_name != op.name.value || windows[0].first < own_steps_ - steps_per_slot_)
     return windows;

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "sim/random/random.h"
-#include "tools/analysis/check/node_id_chooser.h"
+#include "tools/analysis/search/node_id_chooser.h"
 
 namespace slotlab::frequency {
 

@@ -10,9 +10,9 @@
 #include "sim/base/ranges.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/check/search.h"
-#include "tools/analysis/check/violation.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -64,7 +64,7 @@ struct WalkSummary {  // the combined results of one or more searches
 };
 
 // Executes random runs (walks), until one has a violation of at least options.fail_on.
-CheckResult search_walks(const CheckTarget& target, const RunOptions& options) {
+SearchResult search_walks(const CheckTarget& target, const RunOptions& options) {
   BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
                                     .max_total_work = UINT64_MAX,
                                     .max_walks = options.runs,
@@ -74,13 +74,13 @@ CheckResult search_walks(const CheckTarget& target, const RunOptions& options) {
                                     .stop_at = options.fail_on,
                                     .shrinks_counterexamples = false,
                                     .budget = options.budget}};
-  CheckResult walked = search(target, request);
+  SearchResult walked = search(target, request);
   // The systematic search got no work, and reports that as its state limit. It stops no walk.
   if (walked.search.stopped_by == sim::StopCause::states) walked.search.stopped_by.reset();
   return walked;
 }
 
-WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked,
+WalkSummary summarize_walks(const CheckTarget& target, const SearchResult& walked,
                             const RunOptions& options) {
   WalkSummary summary;
   summary.statistics = {.runs = walked.bounded->walks,
@@ -106,7 +106,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   Finding finding;
   CheckTarget& target = finding.target = std::move(scenario);
   target.has_expectations = false;
-  CheckResult& result = finding.result;
+  SearchResult& result = finding.result;
   result.assumptions = target.assumptions;
   result.timelines.resize(target.properties.size());
   for (const sim::Property& property : target.properties) {

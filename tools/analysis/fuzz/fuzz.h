@@ -1,5 +1,5 @@
 // Randomized testing on the model: runs the guided walks of `check` on generated scenarios.
-// A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
+// A violation becomes a SearchResult, shrunk and explained as by `check`. Unless a
 // time limit or an interrupt stops the search, results do not depend on the number of threads or
 // MPI ranks. See docs/reference/cli.md.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab::fuzz {
 
@@ -26,7 +26,7 @@ struct RunOptions {
 // A violation of at least the severity RunOptions::fail_on.
 struct Finding {
   CheckTarget target;      // The scenario, with its expected verdicts removed.
-  CheckResult result;      // Has a verdict only for its `selected_property`.
+  SearchResult result;     // Has a verdict only for its `selected_property`.
   std::uint64_t seed = 0;  // Pass it as RunOptions::seed to find the violation again.
 
   std::string scenario;  // YAML that checks only this property.

@@ -7,8 +7,8 @@
 
 #include "models/scenario/default_checks.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/check/variation.h"
-#include "tools/analysis/fuzz/server/sampling.h"
+#include "tools/analysis/search/variation.h"
+#include "tools/cluster/run/sampling.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -49,11 +49,11 @@ std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
   std::vector<std::string> initial_owners, final_owners;  // Indexed like kTaggedSlots.
   for (GeneratedProcedure& procedure : procedures) {
     const std::size_t used_slots = initial_owners.size();
-    procedure.kind = server::sample(random, list_supported_kinds(dialect));
+    procedure.kind = run::sample(random, list_supported_kinds(dialect));
     procedure.slot_index = used_slots;
     procedure.waits_for_previous = &procedure != &procedures.front() && random.bernoulli(1, 3);
     if (!migrates_slot(procedure)) {
-      procedure.from = server::sample(random, kMasters);
+      procedure.from = run::sample(random, kMasters);
       procedure.to = procedure.from + "1";  // The replica of A is A1.
       continue;
     }
@@ -64,7 +64,7 @@ std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
     if (reuse_slot) {
       procedure.slot_index = random.below(used_slots);
     } else {
-      initial_owners.push_back(server::sample(random, kMasters));
+      initial_owners.push_back(run::sample(random, kMasters));
       final_owners.push_back(initial_owners.back());
     }
     const auto& owners = procedure.waits_for_previous ? final_owners : initial_owners;
@@ -72,7 +72,7 @@ std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
     std::vector<std::string> others = kMasters;
     std::erase(others, procedure.from);
     if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
-    procedure.to = server::sample(random, others);
+    procedure.to = run::sample(random, others);
     const bool is_undone = procedure.kind == ProcedureKind::aborted_migration ||
                            procedure.kind == ProcedureKind::cancelled_atomic_migration;
     if (!is_undone) final_owners[procedure.slot_index] = procedure.to;
@@ -249,7 +249,7 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
   if (with_fault) {
     using enum sim::FaultKind;
     generated.fault =
-        server::sample<sim::FaultKind>(fault_random, {crash, partition, pause, drop_reply, abort});
+        run::sample<sim::FaultKind>(fault_random, {crash, partition, pause, drop_reply, abort});
   }
   return generated;
 }

@@ -7,7 +7,7 @@
 #include "models/scenario/command_parser.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/cluster/serve/syntax/control_syntax.h"
 
 namespace slotlab::learn {
 namespace {

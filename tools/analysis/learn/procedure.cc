@@ -11,8 +11,8 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/search.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/trace_replay.h"
 
 namespace slotlab::learn {
 namespace {

@@ -14,11 +14,10 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
 #include "sim/shrink.h"
-#include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/check/verdict_text.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab::show {
 namespace {
@@ -68,7 +67,7 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
 
 // Returns how certain it is that the property that the user has selected, or else every property,
 // has no counterexample. A `sometimes` property has none, so it `holds` even if it is unreachable.
-sim::Verdict judge_absence_of_violation(const CheckResult& result) {
+sim::Verdict judge_absence_of_violation(const SearchResult& result) {
   bool is_bounded = false;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (result.selected_property && *result.selected_property != i) continue;
@@ -82,7 +81,7 @@ sim::Verdict judge_absence_of_violation(const CheckResult& result) {
 
 // Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
 // Otherwise returns the answer of the whole check, which also says how far the search went.
-std::string describe_absence_of_violation(const CheckResult& result, sim::Verdict verdict) {
+std::string describe_absence_of_violation(const SearchResult& result, sim::Verdict verdict) {
   if (result.selected_property && verdict == sim::Verdict::holds) {
     const sim::PropertyResult& property = result.search.properties[*result.selected_property];
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
@@ -94,7 +93,7 @@ std::string describe_absence_of_violation(const CheckResult& result, sim::Verdic
 
 // Returns the counterexample or witness that `check` prints, or else the last witness, or else a
 // run in virtual time. Only a counterexample has a verdict.
-SelectedRun choose_run(const CheckTarget& target, const CheckResult& result) {
+SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
   std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
   if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
@@ -115,7 +114,7 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   SIM_ASSERT(target.scenario.has_value());
   std::optional<std::size_t> selected;
   if (property) selected = find_property_index(*target.space, *property, "--property");
-  CheckResult result = check_pruned_target(target, search, context);
+  SearchResult result = search_pruned_target(target, search, context);
   result.selected_property = selected;
   SelectedRun run = choose_run(target, result);
   if (run.verdict != sim::Verdict::violated) {

@@ -10,11 +10,11 @@
 
 #include "sim/trace/trace.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/check/run_verdicts.h"
-#include "tools/analysis/check/target.h"
-#include "tools/analysis/check/timeline.h"
-#include "tools/analysis/check/violation.h"
 #include "tools/analysis/context.h"
+#include "tools/analysis/search/run_verdicts.h"
+#include "tools/analysis/search/target.h"
+#include "tools/analysis/search/timeline.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab::show {
 

@@ -5,7 +5,7 @@
 #include "models/properties/violation_kinds.h"
 #include "models/scenario/import.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/check/search.h"
+#include "tools/analysis/search/engines.h"
 #include "tools/analysis/test/topology.h"
 #include "tools/cluster/monitor/membership.h"
 

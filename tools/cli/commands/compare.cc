@@ -9,12 +9,11 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/check/target.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/analysis/search/target.h"
+#include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
-#include "tools/cli/report/compare_report.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
 

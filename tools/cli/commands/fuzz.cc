@@ -12,19 +12,19 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/violation.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/analysis/fuzz/script_generator.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/violation.h"
+#include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/check_summary.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cli/report/server_fuzz_report.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/wrap.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
@@ -217,8 +217,7 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
 }
 
 // Saves the finding if --out is given, and returns the commands that repeat and show its run.
-FindingCommands save_server_finding(const FuzzOptions& options,
-                                    const fuzz::server::Finding& finding) {
+FindingCommands save_server_finding(const FuzzOptions& options, const run::Finding& finding) {
   const auto format_command = [&](const std::string& words, std::uint64_t seed) {
     return fmt::format("{} --seed {} --runs 1",
                        format_server_command(words, options.servers, options.fail_on), seed);
@@ -231,14 +230,15 @@ FindingCommands save_server_finding(const FuzzOptions& options,
 }
 
 Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
-  fuzz::server::CampaignOptions campaign = make_campaign_options(options.servers, options.against);
+  run::CampaignOptions campaign = make_campaign_options(options.servers, options.against);
   campaign.seed = options.seed.value_or(campaign.seed);
   const bool has_time_limit = options.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
+  campaign.generate = fuzz::generate_script;
   campaign.fail_on = options.fail_on;
   campaign.threads = options.threads;
   campaign.budget = options.budget;
-  const fuzz::server::CampaignResult result = fuzz::server::fuzz_servers(campaign, context);
+  const run::CampaignResult result = run::fuzz_servers(campaign, context);
   return make_campaign_report(
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
 }

@@ -5,13 +5,12 @@
 #include <csignal>
 
 #include "tools/analysis/learn/level.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/web/browser.h"
-#include "tools/cli/web/page_server.h"
 #include "tools/cli/web/page_template.h"
-#include "tools/cli/web/render_page.h"
+#include "tools/cli/web/server/browser.h"
+#include "tools/cli/web/server/page_server.h"
+#include "tools/cli/web/server/render_page.h"
 
 namespace slotlab::cli {
 namespace {

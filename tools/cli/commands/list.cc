@@ -10,11 +10,10 @@
 #include "models/textbook/textbook.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/report/table.h"
 
 namespace slotlab::cli {
 namespace {

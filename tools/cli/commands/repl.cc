@@ -14,12 +14,12 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/check/timeline.h"
 #include "tools/analysis/learn/narration.h"
+#include "tools/analysis/search/timeline.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/report/table.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::cli {

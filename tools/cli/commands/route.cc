@@ -8,11 +8,10 @@
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/check/target.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/analysis/search/target.h"
+#include "tools/cli/commands/report/route_report.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/report/route_report.h"
 
 namespace slotlab::cli {
 namespace {

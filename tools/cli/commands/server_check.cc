@@ -1,16 +1,16 @@
-#include "tools/cli/commands/server_check.h"
+#include "tools/cli/server_check.h"
 
 #include <fmt/format.h>
 
 #include "models/scenario/load.h"
 #include "sim/base/ranges.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/frequency/server_backend.h"
-#include "tools/cli/commands/options.h"
+#include "tools/analysis/confirm/server_backend.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/cli/commands/report/compare_report.h"
+#include "tools/cli/commands/report/server_report.h"
 #include "tools/cli/commands/server_option.h"
-#include "tools/cli/report/compare_report.h"
-#include "tools/cli/report/server_report.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
@@ -25,7 +25,7 @@ class BinaryCheck final : public ServerCheck {
         options_{.campaign = make_campaign_options(given.servers, given.against),
                  .wants_runs = given.runs || given.seed,
                  .search = search} {
-    fuzz::server::CampaignOptions& campaign = options_.campaign;
+    run::CampaignOptions& campaign = options_.campaign;
     campaign.seed = given.seed.value_or(campaign.seed);
     campaign.runs = given.runs.value_or(kDefaultRuns);
     campaign.fail_on = search.fail_on;
@@ -58,7 +58,7 @@ class BinaryCheck final : public ServerCheck {
     if (is_textbook(path))
       throw InputError("--server: a textbook model cannot run on a server; omit the option");
     return is_trace_file(path) ||
-           !fuzz::server::describe_obstacle_to_model(scenario::load_file(path)).empty();
+           !run::describe_obstacle_to_model(scenario::load_file(path)).empty();
   }
 
   CaseReport check_file(const std::string& path, const AnswerParts& parts,
@@ -66,19 +66,19 @@ class BinaryCheck final : public ServerCheck {
     if (is_trace_file(path)) return check_trace(path, parts, context);
     const scenario::Scenario scenario = scenario::load_file(path);
     require_writable_logs(parts.trace, scenario.node_names());
-    const auto result = fuzz::server::check_on_servers(scenario, options_, context);
+    const auto result = run::check_on_servers(scenario, options_, context);
     return make_server_report({.binaries = binaries(),
                                .result = result,
                                .model_note = "it cannot run this scenario, since " +
-                                             fuzz::server::describe_obstacle_to_model(scenario),
+                                             run::describe_obstacle_to_model(scenario),
                                .commands = make_commands(path, result, parts),
                                .parts = parts});
   }
 
-  CaseReport check_model(const CheckTarget& target, const CheckResult& model,
+  CaseReport check_model(const CheckTarget& target, const SearchResult& model,
                          const std::optional<std::string>& file, const AnswerParts& parts,
                          const AnalysisContext& context) const override {
-    const auto result = fuzz::server::check_on_servers(target, model, options_, context);
+    const auto result = run::check_on_servers(target, model, options_, context);
     CaseReport report = make_server_report({binaries(), result, &target, &model, /*model_note=*/"",
                                             make_commands(file, result, parts),
                                             /*prefers_run=*/given_.seed.has_value(), parts});
@@ -92,7 +92,7 @@ class BinaryCheck final : public ServerCheck {
   const cluster::ServerBinaries& binaries() const { return options_.campaign.binaries; }
 
   FindingCommands make_commands(const std::optional<std::string>& file,
-                                const fuzz::server::ServerCheckResult& result,
+                                const run::ServerCheckResult& result,
                                 const AnswerParts& parts) const {
     if (!result.runs || result.runs->findings.empty()) return {};
     const std::string start = file
@@ -112,7 +112,7 @@ class BinaryCheck final : public ServerCheck {
     const sim::Trace trace = read_trace_file(path);
     if (trace.driver != sim::kServerDriver) {
       const CheckTarget target = load_trace_target(trace, SearchKind::full);
-      const auto result = fuzz::server::check_on_servers(target, trace, path, options_);
+      const auto result = run::check_on_servers(target, trace, path, options_);
       return make_server_report({.binaries = binaries(), .result = result, .parts = parts});
     }
     ServerCheckOptions one_run = given_;
@@ -122,9 +122,8 @@ class BinaryCheck final : public ServerCheck {
     for (const auto& [name, value] : trace.settings) {
       if (name == "severity" && !search.fail_on) search.fail_on = sim::parse_severity(value);
     }
-    const auto result =
-        fuzz::server::check_on_servers(scenario::load_text(trace.scenario_text, path),
-                                       BinaryCheck(one_run, search).options_, context);
+    const auto result = run::check_on_servers(scenario::load_text(trace.scenario_text, path),
+                                              BinaryCheck(one_run, search).options_, context);
     const FindingCommands commands{
         format_server_command("check " + shell_quote(path), given_.servers, {})};
     return make_server_report(
@@ -132,7 +131,7 @@ class BinaryCheck final : public ServerCheck {
   }
 
   ServerCheckOptions given_;
-  fuzz::server::ServerCheckOptions options_;
+  run::ServerCheckOptions options_;
   std::optional<replay::MeasuredDialect> measured_;
 };
 

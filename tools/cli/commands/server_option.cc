@@ -7,11 +7,11 @@
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/cli/commands/options.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/options.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/table.h"
 
 namespace slotlab::cli {
 
@@ -20,9 +20,9 @@ CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path) {
                    "Report only the failures that this older binary does not have");
 }
 
-fuzz::server::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
-                                                    const std::optional<std::string>& against) {
-  fuzz::server::CampaignOptions campaign{load_servers(servers)};
+run::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
+                                           const std::optional<std::string>& against) {
+  run::CampaignOptions campaign{load_servers(servers)};
   if (!against) return campaign;
   campaign.old_binaries = campaign.binaries;
   campaign.old_binaries[""] = cluster::validate_server(*against, {.interrupt = &Interrupt::flag()});

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/fuzz/server/campaign.h"
+#include "tools/analysis/campaign/campaign.h"
 
 namespace slotlab::cli {
 
@@ -21,8 +21,8 @@ cluster::ServerBinaries load_servers(const std::vector<std::string>& values);
 
 CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path);
 // Returns options that have only the binaries of --server and --against. ERRORS: as load_servers().
-fuzz::server::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
-                                                    const std::optional<std::string>& against);
+run::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
+                                           const std::optional<std::string>& against);
 // Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
 std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
                                   std::optional<sim::Severity> fail_on);

@@ -10,11 +10,10 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/learn/level.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/commands/repl.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/web/page_template.h"
 

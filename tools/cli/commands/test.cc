@@ -8,14 +8,13 @@
 #include "sim/base/printable.h"
 #include "tools/analysis/test/campaign.h"
 #include "tools/analysis/test/scenario_export.h"
-#include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/report/test_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cli/report/test_report.h"
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/cluster/serve/syntax/control_syntax.h"
 
 namespace slotlab::cli {
 namespace {

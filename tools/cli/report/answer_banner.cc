@@ -15,8 +15,8 @@
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/verdict_text.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
 
 namespace slotlab::cli {
@@ -27,7 +27,7 @@ constexpr const char* kDocumentedRisk = "documented risk";
 enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violation, goal, pass };
 
 // Returns the banners in the order in which they are printed.
-std::vector<Banner> choose_banners(const CheckTarget& target, const CheckResult& result,
+std::vector<Banner> choose_banners(const CheckTarget& target, const SearchResult& result,
                                    const AnswerParts& parts) {
   if (parts.is_confirmed_failure) return {Banner::violation};
   const bool is_uncertain = conclude(result, parts) == Status::inconclusive;
@@ -50,7 +50,7 @@ bool leaves_slots_unmoved(const properties::Violation& violation) {
   return violation.detected_by() == properties::kSlotsMoved;
 }
 
-std::string describe_unexpected_verdict(const CheckTarget& target, const CheckResult& result,
+std::string describe_unexpected_verdict(const CheckTarget& target, const SearchResult& result,
                                         std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
   std::string found = to_lower(verdict_label(property.modality, property.verdict));
@@ -70,7 +70,7 @@ std::string format_version(const CheckTarget& target, std::vector<std::string> d
 }
 
 // Says how far the search went, and which option accepts that.
-std::string describe_early_stop(const CheckResult& result) {
+std::string describe_early_stop(const SearchResult& result) {
   const sim::StopCause cause = *result.search.stopped_by;
   const std::string text = fmt::format(
       "the search stopped after {} ({}){}", format_count(result.search.states, "state"),
@@ -85,7 +85,7 @@ std::string describe_early_stop(const CheckResult& result) {
 
 // Returns a clause for each property that lacks its expected verdict.
 std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
-                                                 const CheckResult& result) {
+                                                 const SearchResult& result) {
   // The default properties would each say only that the search has stopped.
   if (has_default_checks(target) && result.has_stopped_early()) return {};
   std::vector<std::string> clauses;
@@ -103,7 +103,7 @@ std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
 }
 
 // Lists what the search has left open.
-std::string describe_uncertainty(const CheckTarget& target, const CheckResult& result,
+std::string describe_uncertainty(const CheckTarget& target, const SearchResult& result,
                                  const AnswerParts& parts) {
   std::vector<std::string> clauses = {result.ignored_input};
   if (const auto cause = parts.comparison.cancelled_by)
@@ -131,7 +131,7 @@ std::string join_headline_and_cause(const std::string& headline, const std::stri
   return join_answer_parts({headline, cause, comparison.effect});
 }
 
-std::string describe_shown_violation(const CheckTarget& target, const CheckResult& result,
+std::string describe_shown_violation(const CheckTarget& target, const SearchResult& result,
                                      const AnswerParts& parts) {
   const std::size_t index = *find_reported_property_or_witness(result);
   const sim::PropertyResult& property = result.search.properties[index];
@@ -150,14 +150,14 @@ std::string describe_shown_violation(const CheckTarget& target, const CheckResul
   return is_always_stuck ? text + "\n" + make_sentence(format_procedure_stop(*result.stop)) : text;
 }
 
-std::string describe_reached_goal(const CheckTarget& target, const CheckResult& result) {
+std::string describe_reached_goal(const CheckTarget& target, const SearchResult& result) {
   const auto& goal = result.search.properties[*find_reported_property_or_witness(result)];
   const auto text = fmt::format("A run reaches {}{}.", goal.name, format_version(target));
   const bool is_scenario_goal = target.scenario && !result.selected_property;  // not from an option
   return is_scenario_goal ? join_answer_parts({text, target.scenario->description}) : text;
 }
 
-std::string format_shown_run_table(const CheckTarget& target, const CheckResult& result) {
+std::string format_shown_run_table(const CheckTarget& target, const SearchResult& result) {
   if (!target.scenario) return {};
   const std::size_t index = *find_reported_property_or_witness(result);
   if (shows_violation(result)) return format_run_table(result.violations[index]->table);
@@ -166,7 +166,7 @@ std::string format_shown_run_table(const CheckTarget& target, const CheckResult&
 }
 
 // Returns the subject of a sentence on all searched runs, such as "No run with up to 1 delay".
-std::string format_no_run(const CheckResult& result) {
+std::string format_no_run(const SearchResult& result) {
   if (!result.has_bounded_verdict()) return "No run";
   const std::string bound = sim::format_delay_bound(*result.bounded);
   if (result.bounded->walks == 0) return "No run " + bound;
@@ -175,7 +175,7 @@ std::string format_no_run(const CheckResult& result) {
 }
 
 // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
-std::string format_procedure_notes(const CheckResult& result, const AnswerParts& parts) {
+std::string format_procedure_notes(const SearchResult& result, const AnswerParts& parts) {
   std::vector<std::string> notes;
   if (result.stop) notes.push_back(make_sentence(format_procedure_stop(*result.stop)));
   for (const auto& unmoved : filter_to_vector(result.tolerated, leaves_slots_unmoved)) {
@@ -187,7 +187,7 @@ std::string format_procedure_notes(const CheckResult& result, const AnswerParts&
   return join_answer_parts(notes);
 }
 
-std::string describe_tolerated_loss(const CheckTarget& target, const CheckResult& result,
+std::string describe_tolerated_loss(const CheckTarget& target, const SearchResult& result,
                                     const AnswerParts& parts) {
   std::vector<std::string> losses, excuses;
   for (const properties::Violation& each : result.tolerated) {
@@ -208,7 +208,7 @@ std::string describe_tolerated_loss(const CheckTarget& target, const CheckResult
   return join_answer_parts(lines);
 }
 
-std::string describe_default_pass(const CheckTarget& target, const CheckResult& result,
+std::string describe_default_pass(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
   std::string text = fmt::format("{} loses a slot or does other permanent damage{}.",
                                  format_no_run(result), format_version(target));
@@ -219,7 +219,7 @@ std::string describe_default_pass(const CheckTarget& target, const CheckResult& 
   return join_answer_parts({text, format_procedure_notes(result, parts)});
 }
 
-std::string describe_passed_properties(const CheckTarget& target, const CheckResult& result) {
+std::string describe_passed_properties(const CheckTarget& target, const SearchResult& result) {
   const std::string version = format_version(target);
   if (std::ranges::all_of(result.search.properties, is_goal))
     return fmt::format("No run reaches the goal, as expected{}.", version);
@@ -237,7 +237,7 @@ std::string describe_passed_properties(const CheckTarget& target, const CheckRes
 
 }  // namespace
 
-std::string format_banners(const CheckTarget& target, const CheckResult& result,
+std::string format_banners(const CheckTarget& target, const SearchResult& result,
                            const AnswerParts& parts) {
   std::string text;
   for (const Banner banner : choose_banners(target, result, parts)) {
@@ -271,17 +271,17 @@ std::string format_banners(const CheckTarget& target, const CheckResult& result,
   return text;
 }
 
-bool shows_violation(const CheckResult& result) {
+bool shows_violation(const SearchResult& result) {
   const std::optional<std::size_t> index = find_reported_property_or_witness(result);
   return index && result.search.properties[*index].verdict == sim::Verdict::violated;
 }
 
-bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result) {
+bool shows_unexpected_violation(const CheckTarget& target, const SearchResult& result) {
   if (!shows_violation(result)) return false;
   return is_unexpected_verdict(target, result, *find_reported_property_or_witness(result));
 }
 
-std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result) {
+std::string list_unexpected_verdicts(const CheckTarget& target, const SearchResult& result) {
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (is_unexpected_verdict(target, result, i))
@@ -290,7 +290,7 @@ std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResul
   return join_answer_parts(lines);
 }
 
-bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated) {
+bool is_mentioned_in_banner(const SearchResult& result, const properties::Violation& tolerated) {
   if (tolerated.is_documented_loss()) return true;
   // format_procedure_notes() names the unmoved slots, but an inconclusive check omits those notes.
   return leaves_slots_unmoved(tolerated) && result.status != Status::inconclusive;

@@ -7,15 +7,15 @@
 namespace slotlab::cli {
 
 // Returns one or more banners, followed by the table of the run that is shown.
-std::string format_banners(const CheckTarget& target, const CheckResult& result,
+std::string format_banners(const CheckTarget& target, const SearchResult& result,
                            const AnswerParts& parts);
 
-bool shows_violation(const CheckResult& result);
+bool shows_violation(const SearchResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.
-bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result);
-std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result);
+bool shows_unexpected_violation(const CheckTarget& target, const SearchResult& result);
+std::string list_unexpected_verdicts(const CheckTarget& target, const SearchResult& result);
 // `tolerated` is a violation too mild to fail the default checks. REQUIRES: !shows_violation().
-bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated);
+bool is_mentioned_in_banner(const SearchResult& result, const properties::Violation& tolerated);
 
 // Joins the parts that are not empty with newlines.
 std::string join_answer_parts(std::vector<std::string> parts);

@@ -15,16 +15,16 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/verdict_text.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/search.h"
+#include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/search/violation.h"
 #include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/verdicts.h"
-#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -37,7 +37,7 @@ std::string format_remaining_states(const sim::ExploreResult& result) {
                      format_count(*result.estimated_states_left, "state"));
 }
 
-std::string format_search_counts(const CheckResult& result) {
+std::string format_search_counts(const SearchResult& result) {
   const sim::ExploreResult& search = result.search;
   std::vector<std::string> parts = {format_count(search.states, "state"),
                                     format_count(search.transitions, "transition"),
@@ -83,7 +83,7 @@ std::string format_target_settings(const CheckTarget& target) {
 
 // Formats every event of the reported run, and the outcome and delays of a violation. Returns an
 // empty string if there is no such run. REQUIRES: explain_violations() has completed `result`.
-std::string format_run_section(const CheckResult& result) {
+std::string format_run_section(const SearchResult& result) {
   const std::string events = format_counterexample(result);
   const auto reported = find_reported_property(result);
   if (!reported || !result.violations[*reported]) return events;
@@ -97,7 +97,7 @@ std::string format_run_section(const CheckResult& result) {
 }
 
 // Formats the size of the search, its bounds, the model's settings and the resources used.
-std::string format_search_section(const CheckTarget& target, const CheckResult& result) {
+std::string format_search_section(const CheckTarget& target, const SearchResult& result) {
   return format_search_counts(result) + format_search_bounds(result.search) +
          format_target_settings(target) + format_search_cost(result.search);
 }
@@ -122,7 +122,7 @@ std::vector<std::string> list_modified_rules(
 }
 
 // A scenario can expect a violation. This says whether it expects the one that is shown.
-std::string compare_with_expectation(const CheckTarget& target, const CheckResult& result,
+std::string compare_with_expectation(const CheckTarget& target, const SearchResult& result,
                                      const AnswerParts& parts) {
   if (!shows_violation(result) || !target.has_expectations) return {};
   if (parts.is_confirmed_failure) {
@@ -136,7 +136,7 @@ std::string compare_with_expectation(const CheckTarget& target, const CheckResul
 
 // Says how many delays (deviations from the default schedule) the run of a property needs, and with
 // which order of config epochs and node IDs it starts.
-std::string format_run_origin(const CheckResult& result, std::size_t property) {
+std::string format_run_origin(const SearchResult& result, std::size_t property) {
   if (result.origins.empty()) return {};
   const RunOrigin& origin = result.origins[property];
   std::string needs;
@@ -158,7 +158,7 @@ std::string format_watch_line(const CheckTarget& target, const AnswerParts& part
 }
 
 // Lists the results that no banner has. An outcome that several properties share is said once.
-std::string list_other_results(const CheckTarget& target, const CheckResult& result) {
+std::string list_other_results(const CheckTarget& target, const SearchResult& result) {
   std::set<std::string> said;
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   if (shown && result.violations[*shown]) said.insert(result.violations[*shown]->headline);
@@ -183,7 +183,7 @@ std::string list_other_results(const CheckTarget& target, const CheckResult& res
   return join_answer_parts(lines);
 }
 
-std::string format_checked_lines(const CheckTarget& target, const CheckResult& result) {
+std::string format_checked_lines(const CheckTarget& target, const SearchResult& result) {
   std::vector<std::string> faults;  // The limit on elections appears under "Assumes:".
   for (const sim::Bound& bound : result.search.bounds) {
     const bool limits_elections = bound.budget.name == scenario::kElectionBudgetName;
@@ -206,7 +206,7 @@ std::string format_checked_lines(const CheckTarget& target, const CheckResult& r
          format_answer_line("Assumes:", join_assumptions(result.assumptions));
 }
 
-std::string format_labelled_lines(const CheckTarget& target, const CheckResult& result,
+std::string format_labelled_lines(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   std::string text = shown ? format_run_origin(result, *shown) : "";
@@ -226,7 +226,7 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
 
 }  // namespace
 
-Status conclude(const CheckResult& result, const AnswerParts& parts) {
+Status conclude(const SearchResult& result, const AnswerParts& parts) {
   if (parts.is_confirmed_failure) return Status::failed;
   const bool is_unfinished = result.status == Status::passed && parts.comparison.cancelled_by;
   return is_unfinished ? Status::inconclusive : result.status;
@@ -242,7 +242,7 @@ std::string format_banner(const std::string& word, const std::string& text) {
   return wrap_text(plain + "  ", text).replace(0, plain.size(), word);
 }
 
-std::string format_answer(const CheckTarget& target, const CheckResult& result,
+std::string format_answer(const CheckTarget& target, const SearchResult& result,
                           const AnswerParts& parts) {
   std::vector<std::string> sections = {format_banners(target, result, parts),
                                        parts.server + format_labelled_lines(target, result, parts)};

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "tools/analysis/cause/variants.h"
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab::cli {
 
@@ -27,11 +27,11 @@ struct AnswerParts {
 
 // Returns the status that the report stands for. A pass does not count if the comparison was cut
 // short.
-Status conclude(const CheckResult& result, const AnswerParts& parts);
+Status conclude(const SearchResult& result, const AnswerParts& parts);
 
 // Lines have at most 100 columns, unless a single word is longer.
 // REQUIRES: explain_violations() has completed `result`.
-std::string format_answer(const CheckTarget& target, const CheckResult& result,
+std::string format_answer(const CheckTarget& target, const SearchResult& result,
                           const AnswerParts& parts);
 
 std::string format_answer_line(const char* label, const std::string& text);  // "" without a text

@@ -6,11 +6,11 @@
 
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/violation.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/table.h"
+#include "tools/cli/report/layout.h"
 
 namespace slotlab::cli {
 

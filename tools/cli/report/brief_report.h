@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "tools/analysis/check/brief_answer.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/cli/report/suite_report.h"
 
 namespace slotlab::cli {

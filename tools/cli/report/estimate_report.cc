@@ -11,11 +11,11 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/violation.h"
-#include "tools/analysis/frequency/interval.h"
-#include "tools/analysis/fuzz/server/random_faults.h"
+#include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/violation.h"
 #include "tools/cli/report/brief_report.h"
+#include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::cli {
 namespace {
@@ -73,7 +73,7 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
 std::string describe_fault_window(const Estimate& estimate) {
   if (estimate.window.us == 0) return {};
   std::vector<std::string> faults;
-  for (scenario::FaultSpec rule : fuzz::server::list_fault_rules(estimate.scenario)) {
+  for (scenario::FaultSpec rule : run::list_fault_rules(estimate.scenario)) {
     rule.window.reset();
     append_if_absent(faults, scenario::format_fault_name(rule));
   }
@@ -157,7 +157,7 @@ std::string describe_conditions(const Estimate& estimate) {
   add("saving nodes.conf", scenario::Delay::config_write);
   parts.push_back("node timeout " + describe_node_timeout(estimate));
   for (const scenario::FaultSpec& fault : scenario.faults) {
-    const scenario::Delay length = fuzz::server::select_length(fault.kind);
+    const scenario::Delay length = run::select_length(fault.kind);
     if (fault.recovers && scenario::fault_syntax(fault.kind).has_recovery())
       add(scenario::kDelayNames.at(static_cast<std::size_t>(length)), length);
     if (!fault.window || !fault.window->before)

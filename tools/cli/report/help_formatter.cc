@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "tools/cli/report/wrap.h"
+#include "tools/cli/report/layout.h"
 
 namespace slotlab::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {

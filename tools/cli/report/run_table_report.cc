@@ -8,8 +8,7 @@
 #include "sim/base/text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/table.h"
-#include "tools/cli/report/wrap.h"
+#include "tools/cli/report/layout.h"
 
 namespace slotlab::cli {
 namespace {

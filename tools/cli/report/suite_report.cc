@@ -8,9 +8,9 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/verdict_text.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/verdicts.h"
 
@@ -22,7 +22,7 @@ std::size_t count_cases(const std::vector<CaseReport>& reports, ExitStatus statu
 }
 
 // Returns a summary such as "'slot-has-owner' violated; expected holds".
-std::string describe_unexpected_result(const CheckTarget& target, const CheckResult& result) {
+std::string describe_unexpected_result(const CheckTarget& target, const SearchResult& result) {
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (!is_unexpected_verdict(target, result, i)) continue;
@@ -52,7 +52,7 @@ std::string indent_details(const std::string& text) {
   return indented;
 }
 
-void summarize_failing_property(const CheckResult& check, std::size_t index, CaseReport& report) {
+void summarize_failing_property(const SearchResult& check, std::size_t index, CaseReport& report) {
   if (const auto& violation = check.violations[index]) {
     report.summary = make_sentence(violation->headline);
     if (!violation->cause.empty()) report.summary += " " + violation->cause;
@@ -115,7 +115,7 @@ CaseReport make_unchecked_case(ExitStatus status, const std::string& reason, std
   return report;
 }
 
-CaseReport make_case_report(const CheckTarget& target, const CheckResult& check,
+CaseReport make_case_report(const CheckTarget& target, const SearchResult& check,
                             const AnswerParts& parts) {
   CaseReport report{{.status = to_exit_status(conclude(check, parts))}};
   report.brief = make_brief_answer(check);

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
-#include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/suite.h"
+#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/suite.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/check_summary.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 
@@ -24,7 +24,7 @@ struct CaseReport : TestReportCase {
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-CaseReport make_case_report(const CheckTarget& target, const CheckResult& check,
+CaseReport make_case_report(const CheckTarget& target, const SearchResult& check,
                             const AnswerParts& parts);
 // For a case that is invalid or was cancelled. `line` locates the `reason` in the file.
 CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,

@@ -1,14 +1,17 @@
-// A CheckResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
+// A SearchResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
 #include "tools/cli/report/verdicts.h"
 
 #include <fmt/ranges.h>
 
+#include <fmt/format.h>
 #include <algorithm>
+#include <cmath>
 
+#include "sim/base/ranges.h"
+#include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
-#include "tools/cli/report/table.h"
-#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -37,9 +40,101 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   return verdict == sim::Verdict::violated ? red(text) : yellow(text);
 }
 
+// Converts the result of a check to a Report. docs/reference/formats.md defines the JSON keys.
+
+const char* search_stage_name(sim::SearchStage stage) {
+  if (stage == sim::SearchStage::exhaustive) return "exhaustive";
+  return stage == sim::SearchStage::level ? "level" : "walk";
+}
+
+Json bounded_search_to_json(const SearchResult& result) {
+  if (!result.bounded) return Json();
+  return {{"requested_delays", value_or_null(result.max_delays)},
+          {"completed_delays", value_or_null(result.completed_delays())},
+          {"level_states", result.bounded->level_states},
+          {"walks", result.bounded->walks}};
+}
+
+Json property_result_to_json(const CheckTarget& target, const SearchResult& result,
+                             std::size_t index) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  Json json;
+  json["name"] = property.name;
+  json["modality"] = sim::modality_name(property.modality);
+  json["verdict"] = verdict_name(property.verdict);
+  json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
+  const bool expects_severity = target.has_expectations && target.expected_severity[index];
+  json["expected_severity"] = expects_severity ? Json(describe_expectation(target, index)) : Json();
+  // Only a finished exhaustive search counts the states that decide the verdict.
+  const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
+                          property.verdict != sim::Verdict::bounded &&
+                          property.found_by == sim::SearchStage::exhaustive;
+  json["states"] = is_counted ? Json(property.states) : Json();
+  json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
+  json["depth"] = value_or_null(property.depth);
+  json["explanation"] = property.explanation;
+  const std::optional<ViolationSummary>& violation = result.violations[index];
+  const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
+  json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
+  json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
+  json["outcome"] = violation ? Json(violation->outcome) : Json();
+  json["cause"] = violation ? text_or_null(violation->cause) : Json();
+  json["chain"] = violation ? Json::array() : Json();
+  for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
+    const auto& [event, row, node, kind, text] = violation->chain[i];
+    json["chain"].push_back(
+        {{"event", event}, {"row", row}, {"node", node}, {"reason", kind}, {"text", text}});
+  }
+  json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
+  json["finding"] = violation ? value_or_null(violation->finding) : Json();  // in docs/findings.md
+  json["delays"] = violation ? Json(violation->delays) : Json();
+  // An origin has the fewest delays that a run needs, and its order of config epochs and node IDs.
+  const bool has_origin = property.run && !result.origins.empty();
+  json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
+  json["order"] = has_origin ? text_or_null(result.origins[index].order) : Json();
+  const auto& timeline = result.timelines[index];
+  json["trace"] = timeline ? Json(format_event_labels(*timeline)) : Json();
+  json["cycle_start"] = timeline ? value_or_null(timeline->cycle_start) : Json();
+  return json;
+}
+
+double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) / 1e6; }
+
+// Adds a finding if the property is violated, or if it holds although a violation is expected.
+void add_property_finding(const CheckTarget& target, const SearchResult& result, std::size_t index,
+                          Report& report) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
+  const bool is_violated =
+      property.verdict == sim::Verdict::violated && (!target.is_textbook() || !is_goal(property));
+  if (!is_violated && !result.unexpected[index]) return;
+  const std::optional<ViolationSummary>& violation = result.violations[index];
+  report.findings.push_back(
+      {.property = property.name,
+       .severity = property.severity,
+       .outcome = violation ? violation->outcome : describe_verdict(target, result, index),
+       .cause = violation ? violation->cause : "",
+       .details = {{"expected", meets_expectation(target, result, index)}}});
+}
+
+// Lists the property as unchecked if it has no verdict, or if the search ended before it could
+// confirm the expected one, such as a violation that needs more delays.
+void add_if_undecided(const CheckTarget& target, const SearchResult& result, std::size_t index,
+                      Report& report) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  const bool is_unconfirmed =
+      result.status == Status::inconclusive && !meets_expectation(target, result, index);
+  if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
+  // What the model omits leaves every property without a run open. summarize_check() lists it once.
+  if (!result.describe_unmodelled().empty() && !property.run) return;
+  report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
+                                         verdict_name(property.verdict),
+                                         describe_verdict(target, result, index)));
+}
+
 }  // namespace
 
-std::string format_verdict_table(const CheckTarget& target, const CheckResult& result) {
+std::string format_verdict_table(const CheckTarget& target, const SearchResult& result) {
   std::vector<TableRow> rows;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     const sim::PropertyResult& property = result.search.properties[i];
@@ -50,7 +145,7 @@ std::string format_verdict_table(const CheckTarget& target, const CheckResult& r
   return format_table(rows);
 }
 
-std::string format_severity_search(const CheckResult& result) {
+std::string format_severity_search(const SearchResult& result) {
   std::vector<std::string> names;
   for (const sim::PropertyResult& property : result.search.properties) {
     if (property.severity && property.severity != sim::Severity::permanent) {
@@ -62,7 +157,7 @@ std::string format_severity_search(const CheckResult& result) {
       "Severity:", fmt::format("{}: {}", fmt::join(names, ", "), describe_severity_search(result)));
 }
 
-std::string format_verdicts(const CheckTarget& target, const CheckResult& result) {
+std::string format_verdicts(const CheckTarget& target, const SearchResult& result) {
   std::string text = format_verdict_table(target, result);
   // Say what the model ignores, unless the table does so in the row of a property without a run.
   const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
@@ -91,6 +186,60 @@ std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
     rows.push_back({verdict.name, text});
   }
   return format_table(rows);
+}
+
+Report summarize_check(const CheckTarget& target, const SearchResult& result) {
+  const sim::ExploreResult& search = result.search;
+  Report report = make_target_report(target, kCheckFormat, result.status);
+  report.assumptions = result.assumptions;
+  const std::string& omission = result.describe_unmodelled();
+  if (!omission.empty()) report.unchecked.push_back(omission);
+  Json& json = report.details;
+  json["answer"] = answer_name(result.answer);
+  json["verdict"] = verdict_name(result.verdict);
+  json["procedure_stop"] =  // where an operator can get stuck
+      result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
+  json["as_expected"] = target.has_expectations ? Json(result.status == Status::passed) : Json();
+  json["properties"] = Json::array();
+  for (std::size_t i = 0; i < search.properties.size(); ++i) {
+    add_property_finding(target, result, i, report);
+    add_if_undecided(target, result, i, report);
+    json["properties"].push_back(property_result_to_json(target, result, i));
+  }
+  json["tolerated"] = map_to_vector(result.tolerated, tolerated_to_json);
+  json["bounded"] = bounded_search_to_json(result);
+  json["states"] = search.states;
+  json["transitions"] = search.transitions;
+  json["states_generated"] = search.transitions + target.space->initial().size();
+  json["depth"] = search.depth;
+  json["levels"] = search.states > 0 ? search.depth + 1 : 0;
+  json["rounds"] = search.rounds;
+  json["complete"] = search.complete;
+  json["stopped_by"] = search.stopped_by ? Json(sim::to_text(*search.stopped_by)) : Json();
+  json["frontier_size"] = search.frontier_size;
+  json["states_left_estimate"] = value_or_null(search.estimated_states_left);
+  json["bounds_hit"] = Json::array();
+  json["bounds"] = Json::array();
+  for (const sim::Bound& bound : search.bounds) {
+    if (bound.hit) json["bounds_hit"].push_back(bound.name);
+    json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
+  }
+  json["pruned_nodes"] = target.pruned_nodes;
+  json["settings"] = Json::object();
+  for (const auto& [name, value] : target.settings) json["settings"][name] = value;
+  json["statistics"] = Json::object();
+  for (const auto& each : search.statistics) json["statistics"][each.name] = each.value;
+  json["collision_probability"] = search.collision_probability;
+  const auto reported = find_reported_property(result);
+  json["trace"] = reported ? Json(format_event_labels(*result.timelines[*reported])) : Json();
+  json["seconds"] = round_to_microseconds(search.seconds);
+  json["cpu_seconds"] = round_to_microseconds(search.cpu_seconds);
+  json["peak_memory_bytes"] = search.peak_memory_bytes;
+  json["visited_bytes"] = search.visited_bytes;
+  json["states_bytes"] = search.states_bytes;
+  json["tables_bytes"] = search.tables_bytes;
+  json["sent_bytes"] = search.sent_bytes;
+  return report;
 }
 
 }  // namespace slotlab::cli

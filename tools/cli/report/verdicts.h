@@ -4,21 +4,30 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/run_verdicts.h"
-#include "tools/analysis/check/verdict_text.h"
+#include "tools/analysis/search/run_verdicts.h"
+#include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
 
 // Formats one line per property of a check.
-std::string format_verdict_table(const CheckTarget& target, const CheckResult& result);
+std::string format_verdict_table(const CheckTarget& target, const SearchResult& result);
 // Says how far the search for worse violations went. Empty if all violations are permanent.
-std::string format_severity_search(const CheckResult& result);
+std::string format_severity_search(const SearchResult& result);
 // The report of `check --quiet`: the table, the line above and the assumptions.
-std::string format_verdicts(const CheckTarget& target, const CheckResult& result);
+std::string format_verdicts(const CheckTarget& target, const SearchResult& result);
 
 // Formats one line per property of a run.
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts);
 Json run_verdict_to_json(const RunVerdict& verdict);
+
+// The result of `slotlab check` on one target, in the form that all commands share.
+
+inline constexpr const char* kCheckFormat = "slotlab-check/4";
+
+// Returns a report without text. It has a finding for each property that is
+// violated or contradicts its expectation.
+Report summarize_check(const CheckTarget& target, const SearchResult& result);
 
 }  // namespace slotlab::cli

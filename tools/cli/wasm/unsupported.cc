@@ -1,8 +1,8 @@
 // Replaces the features that WebAssembly lacks: signal handling (the page terminates its worker
 // instead) and the server processes of `check --server`, with their threads.
 #include "sim/os/pinned_workers.h"
-#include "tools/cli/commands/server_check.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/server_check.h"
 
 void slotlab::os::run_pinned_workers(unsigned count, const std::function<void(unsigned)>& work) {
   for (unsigned worker = 0; worker < count; ++worker) work(worker);

@@ -6,11 +6,10 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
-#include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/crash_points/crash_analysis.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/learn/procedure.h"
+#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/web/cluster_json.h"
 
 namespace slotlab::cli {
@@ -123,7 +122,7 @@ Json answer_crashes(const Json& request) {
   options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
   options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
   CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
-  const CheckResult result = check_pruned_target(target, options);
+  const SearchResult result = search_pruned_target(target, options);
 
   const std::optional<std::size_t> violated = find_reported_property(result);
   const sim::Trace trace = violated ? make_trace(target, result, *violated) : sim::Trace{};

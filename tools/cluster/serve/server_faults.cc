@@ -3,7 +3,7 @@
 
 #include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/cluster/serve/syntax/control_syntax.h"
 
 namespace slotlab::serve {
 

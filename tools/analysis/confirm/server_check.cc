@@ -1,0 +1,277 @@
+#include "tools/analysis/confirm/server_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "sim/parallel/batch.h"
+#include "sim/shrink.h"
+#include "tools/analysis/replay/probes.h"
+#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/classifier.h"
+#include "tools/analysis/search/trace_replay.h"
+
+namespace slotlab::run {
+namespace {
+
+constexpr std::size_t kMaxContinuedEvents = 300;  // that are replayed after a counterexample
+
+// Whether the damage is a past event, which no later one can repair.
+bool is_irreversible(const properties::Violation& damage) {
+  return damage.detected_by() == properties::kNoUndoneFailover ||
+         damage.detected_by() == properties::kLinearizable ||
+         damage.kind == properties::Violation::Kind::stale_reply ||
+         damage.kind == properties::Violation::Kind::revived_key;
+}
+
+// Applies the faults that last until `end`, which a replay has imposed by withholding messages.
+void impose_faults(const sim::SystemView& end, cluster::ProcessCluster& servers) {
+  const std::vector<cluster::Endpoint>& nodes = servers.endpoints();
+  for (const cluster::Endpoint& node : nodes) {
+    const sim::Status status = end.environment().status[sim::index(node.actor)];
+    if (status < sim::Status::down && servers.status(node.name) == sim::Status::down)
+      servers.inject({.kind = sim::FaultKind::crash, .actor = node.name, .recovery = true});
+    if (status == sim::Status::paused)
+      servers.inject({.kind = sim::FaultKind::pause, .actor = node.name});
+    for (const cluster::Endpoint& peer : nodes) {
+      if (&peer == &node || end.system().is_open(end.environment(), node.actor, peer.actor))
+        continue;
+      servers.inject({.kind = sim::FaultKind::partition,
+                      .actor = node.name,
+                      .peer = peer.name,
+                      .one_way = true});
+    }
+  }
+}
+
+replay::ReplayResult replay_pinned(const CheckTarget& target, const sim::System& system,
+                                   std::span<const sim::Action> actions,
+                                   const replay::ReplayOptions& options) {
+  replay::ReplayResult result;
+  sim::run_pinned([&] {
+    result = replay::replay_on_servers(*target.scenario, system, actions,
+                                       options.named_binaries.at(""), options);
+  });
+  return result;
+}
+
+// A difference in the initial state, or a failed process, says nothing about the run.
+ReplayVerdict judge_events(const replay::ReplayResult& result) {
+  if (result.status == replay::ReplayStatus::confirmed) return ReplayVerdict::confirmed;
+  const bool has_left = result.status == replay::ReplayStatus::diverged && result.event > 0 &&
+                        result.difference.field.kind != replay::FieldKind::crash;
+  return has_left ? ReplayVerdict::diverged : ReplayVerdict::inconclusive;
+}
+
+// Replays a run with permanent damage, and the model's continuation of it. That leaves no message
+// in flight and no step to take, so the servers can then run by themselves.
+Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Classifier& classifier,
+                            const Classification& classified, const std::string& property,
+                            replay::ReplayOptions options) {
+  std::span<const sim::Action> actions = classified.actions;
+  options.required_events =
+      std::min(std::max(run.actions.size(), classified.shown_at), actions.size());
+  const bool can_recover = !is_irreversible(classified.outcome);
+  actions = actions.first(
+      std::min(actions.size(), options.required_events + (can_recover ? kMaxContinuedEvents : 0)));
+  std::optional<RunOutcome> end;
+  const auto run_freely = [&](cluster::ProcessCluster& servers, const sim::World& model) {
+    classifier.continuation().visit([&](const auto& last) { impose_faults(last, servers); });
+    end = continue_run(*target.scenario, target, servers, model, property);
+  };
+  if (can_recover) options.on_release = run_freely;
+
+  Confirmation result{
+      .replay = replay_pinned(target, *classifier.continuation().system(), actions, options)};
+  result.verdict = judge_events(result.replay);
+  if (!can_recover) return result;
+  // The severity remains that of the model: the judge of the free run has not seen what led to it.
+  const auto lasts = [](const auto& each) { return each.severity > sim::Severity::transient; };
+  if (end && std::ranges::any_of(end->violations, lasts)) {
+    result.verdict = ReplayVerdict::confirmed;
+  } else if (result.verdict == ReplayVerdict::confirmed) {
+    result.verdict =
+        end && end->is_complete ? ReplayVerdict::recovered : ReplayVerdict::inconclusive;
+  } else {
+    return result;
+  }
+  if (!end) return result;
+  result.free_time = end->duration;
+  result.replay.reason = end->unchecked.empty() ? "a server has failed" : *end->unchecked.begin();
+  return result;
+}
+
+// `index` is the property that `run` violates or, if that is a goal, reaches.
+Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> index,
+                         const sim::Run& run, const replay::ReplayOptions& options,
+                         std::optional<sim::Severity> fail_on) {
+  if (options.stop_at > run.actions.size()) {
+    throw InputError(fmt::format("cannot stop at event {}: the run has {}", *options.stop_at,
+                                 format_count(run.actions.size(), "event")));
+  }
+  Classifier classifier(target);
+  std::optional<Classification> classified;
+  if (index && !is_goal(target.properties[*index])) classified = classifier.evaluate(*index, run);
+  Confirmation result;
+  if (classified && classified->severity == sim::Severity::permanent) {
+    // The damage may be that of another property than the violated one.
+    const properties::PropertyInfo* row =
+        properties::find_property(classified->outcome.detected_by());
+    if (row == nullptr) row = properties::find_property_info(target.properties[*index]);
+    result = confirm_damage(target, run, classifier, *classified, std::string(row->name), options);
+  } else {
+    result.replay = replay_pinned(target, *target.system, run.actions, options);
+    result.verdict = judge_events(result.replay);
+  }
+  result.index = index;
+  if (index) result.property = target.properties[*index].name;
+  if (!classified) return result;
+  result.outcome = classified->outcome;
+  result.is_failure =
+      result.verdict == ReplayVerdict::confirmed &&
+      classified->severity >= select_fail_on(*target.scenario, result.property, fail_on);
+  return result;
+}
+
+// Replays the run that a report would show, and then the other counterexamples.
+std::vector<Confirmation> confirm_runs(const CheckTarget& target, const SearchResult& model,
+                                       replay::ReplayOptions options, const SearchOptions& search) {
+  std::vector<std::size_t> indices;
+  if (const auto reported = find_reported_property(model)) indices.push_back(*reported);
+  if (options.stop_at && indices.empty())
+    throw InputError(
+        fmt::format("cannot stop at event {}: there is no counterexample", *options.stop_at));
+  for (std::size_t i = 0; i < model.violations.size(); ++i) {
+    if (model.violations[i]) append_if_absent(indices, i);
+  }
+  return map_to_vector(indices, [&](std::size_t i) {
+    // The search varies the initial epochs and node IDs. The replay needs those of this run.
+    Confirmation result{.index = i, .property = target.properties[i].name};
+    const auto stop = sim::run_within(search.budget, [&] {
+      result = confirm_run(find_run_target(target, model, i), i, *model.search.properties[i].run,
+                           options, search.fail_on);
+    });
+    if (stop) result.replay.reason = format_stop_cause(*stop);
+    options.stop_at.reset();
+    return result;
+  });
+}
+
+// The old binary has other rules, so its failure can take other events. It gets a search of its
+// own.
+std::vector<Confirmation> confirm_on_old_binary(const scenario::Scenario& scenario,
+                                                const ServerCheckOptions& options) {
+  const replay::ReplayOptions old{.named_binaries = options.campaign.old_binaries};
+  const cluster::ServerBinary& binary = old.named_binaries.at("");
+  std::string dialect = binary.dialect;
+  sim::run_within(options.search.budget, [&] { dialect = replay::measure_dialect(binary).name; });
+  CheckTarget target = make_target(scenario, dialect);
+  const SearchResult model = search_pruned_target(target, options.search);
+  return confirm_runs(target, model, old, options.search);
+}
+
+void mark_old_failures(const std::vector<Confirmation>& old_replays,
+                       std::vector<Confirmation>& replays) {
+  for (Confirmation& replay : replays) {
+    const Confirmation* const old = find_by(old_replays, &Confirmation::property, replay.property);
+    if (!replay.is_failure || !old || !old->outcome ||
+        old->outcome->severity < replay.outcome->severity)
+      continue;
+    if (old->verdict == ReplayVerdict::confirmed) replay.is_old = true;
+    if (old->verdict == ReplayVerdict::inconclusive) {
+      replay.verdict = ReplayVerdict::inconclusive;
+      replay.replay.reason = "it cannot be replayed on the old binary";
+    }
+    replay.is_failure = replay.verdict == ReplayVerdict::confirmed && !replay.is_old;
+  }
+}
+
+}  // namespace
+
+const Confirmation* ServerCheckResult::find_failure() const {
+  const Confirmation* worst = nullptr;
+  for (const Confirmation& each : replays) {
+    if (each.is_failure && (!worst || each.outcome->severity > worst->outcome->severity))
+      worst = &each;
+  }
+  return worst;
+}
+
+// If the binary leaves a counterexample, it may have a fix, and the random runs decide.
+bool ServerCheckResult::leaves_doubt(const Confirmation& replay) const {
+  return replay.verdict != ReplayVerdict::confirmed &&
+         (replay.verdict != ReplayVerdict::diverged || !runs);
+}
+
+Status ServerCheckResult::status() const {
+  const Status of_runs = runs ? runs->status : Status::passed;
+  if (find_failure() || of_runs == Status::failed || has_unexpected_goal) return Status::failed;
+  const auto is_doubtful = [&](const Confirmation& each) { return leaves_doubt(each); };
+  return is_model_undecided || std::ranges::any_of(replays, is_doubtful) ? Status::inconclusive
+                                                                         : of_runs;
+}
+
+std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
+  if (scenario.script) return "it has a script";
+  const auto is_unknown = [](const auto& binary) {
+    return !binary.value.empty() && binary.value != "default";
+  };
+  const auto lacks_dialect = [&](const auto& node) {
+    return node.dialect.value.empty() && is_unknown(node.binary);
+  };
+  const bool has_unknown =
+      std::ranges::any_of(scenario.nodes, lacks_dialect) ||
+      std::ranges::any_of(scenario.faults, is_unknown, &scenario::FaultSpec::restart_binary);
+  return has_unknown ? "it names a binary without a 'dialect'" : "";
+}
+
+ServerCheckResult check_on_servers(const CheckTarget& target, const SearchResult& model,
+                                   const ServerCheckOptions& options,
+                                   const AnalysisContext& context) {
+  context.on_progress("replaying on " + options.campaign.binaries.at("").description());
+  ServerCheckResult result{confirm_runs(target, model, options.replay, options.search)};
+  if (result.find_failure() && !options.campaign.old_binaries.empty())
+    mark_old_failures(confirm_on_old_binary(*target.scenario, options), result.replays);
+
+  CampaignOptions campaign = options.campaign;
+  campaign.scenario = target.scenario;
+  // Only the random runs can judge what the model lacks.
+  campaign.checks_goals = !model.describe_unmodelled().empty();
+  const bool is_answered = has_default_checks(target) && model.answer == slotlab::Answer::fail;
+  for (std::size_t i = 0; i < model.search.properties.size() && !campaign.checks_goals; ++i) {
+    const sim::PropertyResult& property = model.search.properties[i];
+    if (property.verdict == sim::Verdict::inconclusive && !is_answered)
+      result.is_model_undecided = true;
+    if (is_goal(property) && is_unexpected_verdict(target, model, i))
+      result.has_unexpected_goal = true;
+  }
+  const Confirmation* const failure = result.find_failure();
+  const bool is_worst = failure && failure->outcome->severity == sim::Severity::permanent;
+  if (!target.has_replaced_properties && (options.wants_runs || !is_worst))
+    result.runs = fuzz_servers(campaign, context);
+  return result;
+}
+
+ServerCheckResult check_on_servers(const scenario::Scenario& scenario,
+                                   const ServerCheckOptions& options,
+                                   const AnalysisContext& context) {
+  if (options.replay.stop_at) throw InputError("--stop-at: select a random run with --runs 1");
+  CampaignOptions campaign = options.campaign;
+  campaign.scenario = scenario;
+  return {.runs = fuzz_servers(campaign, context)};
+}
+
+ServerCheckResult check_on_servers(const CheckTarget& target, const sim::Trace& trace,
+                                   const std::string& path, const ServerCheckOptions& options) {
+  const sim::BudgetScope scope(options.search.budget);
+  const sim::Run run = resolve_trace_actions(*target.space, trace, path);
+  std::optional<std::size_t> index;  // the property that the trace declares, or else any
+  if (!trace.property.empty()) index = find_violated_property(*target.space, run, trace, path);
+  for (std::size_t i = 0; !index && i < target.properties.size(); ++i) {
+    if (sim::extract_counterexample(*target.space, run, i)) index = i;
+  }
+  return {{confirm_run(target, index, run, options.replay, options.campaign.fail_on)}};
+}
+
+}  // namespace slotlab::run

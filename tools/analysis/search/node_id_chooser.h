@@ -1,0 +1,35 @@
+// Chooses node IDs that are in a wanted order. An ID is "stated" if the scenario gives it or uses
+// it in a command. The other IDs are "open", and only those can change.
+#pragma once
+
+#include "tools/analysis/search/target.h"
+
+namespace slotlab {
+
+struct IdPair {  // The indices of two nodes, by the order of their IDs.
+  std::size_t smaller = 0, greater = 0;
+  auto operator<=>(const IdPair&) const = default;
+};
+
+class NodeIdChooser {
+ public:
+  explicit NodeIdChooser(const CheckTarget& target);  // REQUIRES: `target` is a scenario.
+
+  const std::vector<std::string>& default_ids() const { return default_ids_; }  // by node
+  bool has_open_id() const { return contains(has_stated_id_, false); }
+  // Whether the node is a replica that is interchangeable with an earlier one.
+  bool is_redundant(std::size_t node) const {
+    return contains(interchangeable_, node, &IdPair::greater);
+  }
+  // Returns IDs, by node, that agree with `pairs` and the stated IDs, or nullopt if there are none.
+  std::optional<std::vector<std::string>> choose_ids(std::vector<IdPair> pairs) const;
+
+ private:
+  void find_interchangeable_replicas(const CheckTarget& target);
+
+  std::vector<std::string> default_ids_;
+  std::vector<bool> has_stated_id_;      // by node
+  std::vector<IdPair> interchangeable_;  // Reversing these changes nothing, so it is never done.
+};
+
+}  // namespace slotlab

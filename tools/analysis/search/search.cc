@@ -1,0 +1,198 @@
+// Runs the search, and makes its runs ready for a report. A run passes through three targets:
+//   target             the user's scenario;
+//   run_target         a copy with the initial config epochs and node IDs that the run needs;
+//   run_target.pruned  if not null, that copy without most nodes that no step or fault involves.
+// The run is found and shrunk in the last of these, and then mapped to the full `run_target`.
+#include "tools/analysis/search/search.h"
+
+#include <fmt/format.h>
+
+#include "models/scenario/budgets.h"
+#include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/run_verdicts.h"
+#include "tools/analysis/search/stages.h"
+#include "tools/analysis/search/validation.h"
+#include "tools/analysis/search/violation.h"
+
+namespace slotlab {
+namespace {
+
+std::optional<Timeline> make_property_timeline(const CheckTarget& target,
+                                               const sim::PropertyResult& property) {
+  if (!property.run) return std::nullopt;
+  if (target.is_textbook()) return make_timeline(*target.full_space(), *property.run);
+  Timeline timeline = make_timeline(target.system, *property.run);
+  // A report hides routine events such as gossip, but not the event that violates the property.
+  // Events count from 1. A cycle has no such event, hence 0.
+  const std::size_t deciding_event = timeline.cycle_start ? 0 : property.depth.value_or(0);
+  mark_routine_events(target, deciding_event, timeline);
+  return timeline;
+}
+
+// Maps the run of property `index` from the pruned cluster to the full one. Returns false if it
+// does not reproduce there, which means that a pruned node affects the result.
+bool map_run_to_full_cluster(const CheckTarget& run_target, std::size_t index,
+                             sim::PropertyResult& property) {
+  const std::size_t events = property.run->actions.size();
+  const Timeline timeline = *make_property_timeline(*run_target.pruned, property);
+  property.run = validate_counterexample(run_target, timeline, index);
+  if (!property.run) return false;
+  // Validation has inserted the operators' commands to the pruned nodes, which changes the depth.
+  if (property.modality == sim::Modality::always) {
+    property.depth = static_cast<std::uint32_t>(
+        evaluate_property(run_target, index, *property.run).event.value());
+  } else if (property.depth) {
+    *property.depth += static_cast<std::uint32_t>(property.run->actions.size() - events);
+  }
+  return true;
+}
+
+// Returns false if a run of the pruned cluster does not reproduce on the full one.
+bool map_runs_to_full_cluster(const CheckTarget& target, SearchResult& result) {
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    const CheckTarget& run_target = find_run_target(target, result, i);
+    if (!property.run || !run_target.pruned) continue;
+    if (!map_run_to_full_cluster(run_target, i, property)) return false;
+  }
+  return true;
+}
+
+SearchResult run_search(const CheckTarget& target, const SearchOptions& options,
+                        const AnalysisContext& context) {
+  if (!target.is_textbook()) return search_in_stages(target, options, context);
+  if (options.max_delays) {
+    throw InputError(
+        fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
+                    target.name));
+  }
+  return search(target, ExhaustiveSearch{make_exhaustive_options(target, options, context)});
+}
+
+// Shrinks the runs, and adds their outcomes and timelines. Returns false if one does not reproduce
+// on the full cluster.
+bool prepare_runs(const CheckTarget& target, std::optional<sim::Severity> fail_on,
+                  const sim::Budget& budget, SearchResult& result) {
+  if (fail_on || has_default_checks(target))
+    tolerate_mild_violations(target, fail_on.value_or(sim::Severity::permanent), result);
+  shrink_counterexamples(target, budget.scale_time(kSearchShare), result);
+  if (!map_runs_to_full_cluster(target, result)) return false;
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    result.timelines.push_back(
+        make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
+  }
+  return true;
+}
+
+// Returns a result without verdicts, since the runs in `found` could not be replayed in time.
+SearchResult make_stopped_result(const CheckTarget& target, sim::ExploreResult found,
+                                 sim::StopCause cause) {
+  SearchResult result;
+  for (const sim::PropertyResult& each : std::exchange(found.properties, {})) {
+    if (each.severity == sim::Severity::permanent) result.unconfirmed_property = each.name;
+  }
+  result.search = std::move(found);
+  result.search.stopped_by = cause;
+  result.search.complete = false;
+  for (std::size_t i = 0; i < target.space->property_count(); ++i) {
+    result.gaps.push_back(format_stop_cause(cause));
+    result.search.properties.push_back({.name = target.space->property_name(i),
+                                        .modality = target.space->property_modality(i),
+                                        .verdict = sim::Verdict::inconclusive,
+                                        .explanation = result.gaps[i]});
+  }
+  result.timelines.resize(result.gaps.size());
+  result.violations.resize(result.gaps.size());
+  return result;
+}
+
+// Lists the limits within which the verdicts of a check are valid. A bystander is a node that no
+// step or fault involves. The search leaves out ("prunes") most of them.
+
+// Whether the search has shown that the verdicts do not depend on `assumption`: it has tried all
+// orders of the epochs or IDs, or no run has reached a limit such as "at most 2 elections".
+bool is_needless_assumption(const scenario::Assumption& assumption, const SearchResult& result) {
+  if (assumption.name == "initial-order") return result.varies_epochs;
+  if (assumption.name == "node-ids") return result.varies_ids;
+  return std::ranges::any_of(result.search.bounds, [&](const sim::Bound& bound) {
+    const std::optional<scenario::Assumption> limit = scenario::describe_budget(bound.budget);
+    return limit && limit->name == assumption.name && !bound.hit;
+  });
+}
+
+// Returns the scenario's assumptions that still matter, followed by those that the search has made.
+std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
+                                                     const SearchResult& result) {
+  if (target.is_textbook()) return {};
+  std::vector<scenario::Assumption> list = target.after_pruning().assumptions;
+  append_range(list, result.assumptions);
+  std::erase_if(list, [&](const auto& each) { return is_needless_assumption(each, result); });
+  if (target.system->link_count() > 0 && !result.search.bounds.empty()) {
+    const sim::Bound& link_capacity = result.search.bounds.back();  // sim::System lists it last.
+    if (link_capacity.hit) list.push_back({"link-capacity", "at most " + link_capacity.name});
+  }
+  if (!result.unreached_step.empty()) list.push_back({"unreached-steps", result.unreached_step});
+  const auto is_bounded_non_invariant = [](const sim::PropertyResult& property) {
+    return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
+  };
+  if (std::ranges::any_of(result.search.properties, is_bounded_non_invariant)) {
+    list.push_back(
+        {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
+  }
+  if (target.pruned) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
+  // A bounded search does not delay the gossip of the bystanders that remain after pruning.
+  if (result.bounded && !result.search.complete &&
+      !make_bounded_model(target.after_pruning()).bystanders.empty()) {
+    list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
+  }
+  return list;
+}
+
+void add_search_limits(const CheckTarget& target, const SearchOptions& options,
+                       SearchResult& result) {
+  result.assumptions = select_assumptions(target, result);
+  // The limits of the command line restrict the search too, and follow the scenario's bounds.
+  const auto add = [&](const std::string& name, sim::StopCause reason) {
+    result.search.bounds.push_back({.name = name, .hit = result.search.stopped_by == reason});
+  };
+  if (options.max_depth) add(fmt::format("depth {}", *options.max_depth), sim::StopCause::depth);
+  if (options.max_states || result.search.stopped_by == sim::StopCause::states) {
+    add(format_count(choose_max_states(target, options), "state"), sim::StopCause::states);
+  }
+  const sim::Budget& budget = options.budget;
+  if (budget.max_memory_bytes != 0)
+    add(format_bytes(budget.max_memory_bytes) + " of memory", sim::StopCause::memory);
+  if (budget.max_seconds > 0) add(fmt::format("{:g} s", budget.max_seconds), sim::StopCause::time);
+}
+
+}  // namespace
+
+SearchResult search_target(CheckTarget& target, const SearchOptions& options,
+                           const AnalysisContext& context) {
+  // Under MPI, only the search has limits, because the ranks would reach others at different
+  // points, and then report different runs.
+  const sim::Budget budget = context.communicator ? sim::Budget{} : options.budget;
+  SearchResult result;
+  const auto stop = sim::finish_within(budget, [&] {
+    result = run_search(target, options, context);
+    if (prepare_runs(target, options.fail_on, budget, result)) return;
+    target.pruned = nullptr;  // A pruned node matters after all, so search the full cluster.
+    target.pruned_nodes.clear();
+    result = run_search(target, options, context);
+    prepare_runs(target, options.fail_on, budget, result);
+  });
+  if (stop) result = make_stopped_result(target, result.search, *stop);
+  if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
+  add_search_limits(target, options, result);
+  draw_conclusions(target, result);
+  return result;
+}
+
+const CheckTarget& find_run_target(const CheckTarget& target, const SearchResult& result,
+                                   std::size_t property) {
+  return result.origins.empty() ? target : *result.origins.at(property).target;
+}
+
+}  // namespace slotlab

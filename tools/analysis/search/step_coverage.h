@@ -1,0 +1,19 @@
+// Detects the parts of a scenario that a search does not test: steps that it never completed, and
+// anything that the model lacks.
+#pragma once
+
+#include <string>
+
+#include "sim/bounded/summary.h"
+#include "tools/analysis/search/target.h"
+
+namespace slotlab {
+
+// Returns "no run completes step 2", or an empty string if every step completes in some run.
+std::string describe_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage);
+
+// Describes the options, faults or step of the scenario that the model does not honour, or returns
+// an empty string.
+std::string describe_unhonoured(const CheckTarget& target);
+
+}  // namespace slotlab

@@ -1,0 +1,122 @@
+// The input of the model checker: a state space with properties and optional expected verdicts. It
+// is compiled from a scenario, or from a textbook model, which tests the checker itself.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/scenario/assumptions.h"
+#include "models/scenario/build.h"
+#include "sim/base/ranges.h"
+#include "sim/explorer.h"
+#include "tools/analysis/search/options.h"
+
+namespace slotlab {
+
+// For a textbook model, the CompiledScenario has only its `settings`.
+struct CheckTarget : scenario::CompiledScenario {
+  std::string name;  // The path or textbook:SPEC, as given.
+  std::string title;
+  SearchKind search = SearchKind::exact;  // `exact` omits no-op messages, and `full` keeps them.
+  // The states to explore. Its transitions are a cache, which is filled and freed on const targets.
+  mutable std::unique_ptr<sim::Space> space;
+  std::unique_ptr<sim::Space> full_space() const;  // Creates a space with all messages.
+
+  // A textbook model leaves all members from here on empty.
+  std::optional<scenario::Scenario> scenario;
+  std::string scenario_text;             // The YAML to embed in traces.
+  bool has_replaced_properties = false;  // Whether set_properties() has been called.
+  std::vector<scenario::Assumption> assumptions;
+
+  // The scenario's `expect` section. The vectors have one element per property.
+  bool has_expectations = false;
+  std::vector<sim::Verdict> expected;
+  std::vector<std::optional<sim::Severity>> expected_severity;  // nullopt accepts any severity.
+  // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
+  std::string expected_dialect;
+
+  // A bystander is a node that neither the migration nor a fault involves. prune_bystanders() makes
+  // a copy of this target with fewer of them, which is searched instead. The members above still
+  // describe the full cluster.
+  bool simplifies_bystanders = false;     // If true, a search never delays a bystander's gossip.
+  std::unique_ptr<CheckTarget> pruned;    // The smaller copy; null if no node was removed.
+  std::vector<std::string> pruned_nodes;  // The names of the removed nodes.
+  std::string pruned_description;         // For example "D to T (represented by C)".
+
+  bool is_textbook() const { return system == nullptr; }
+  const CheckTarget& after_pruning() const { return pruned ? *pruned : *this; }
+};
+
+// Whether a property, or its result, is about a state that some run should reach.
+inline constexpr auto is_goal = [](const auto& property) {
+  return property.modality == sim::Modality::sometimes;
+};
+
+// Returns the first step of any operator that sends a command which `matches`, or null.
+const oper::Step* find_command_step(const scenario::Scenario& scenario, const auto& matches) {
+  const auto sends = [&](const oper::Step& step) { return step.send && matches(*step.send); };
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    if (const oper::Step* step = find_first_if(op.steps, sends)) return step;
+  }
+  return nullptr;
+}
+
+bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect);
+// Whether the property at `index` lacks a violation that is expected only of another release. For
+// example, a scenario lists only Redis 7.0, and is checked with 8.0, which has the fix.
+// REQUIRES: the target has expectations.
+bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found);
+// Whether `found` is the expected verdict. If there is none, or it is waived, it must be `holds`.
+bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found);
+
+// Returns what the scenario expects of `check` in `dialect`, or nullopt if it has no expectations.
+// For an unlisted dialect, it uses the closest listed release, or else the first listed dialect.
+// REQUIRES: `check` belongs to the scenario, and `dialect` is known.
+std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
+                                                      const scenario::CheckSpec& check,
+                                                      const std::string& dialect);
+
+// Whether the target has the default properties, which fail only on a permanent violation.
+bool has_default_checks(const CheckTarget& target);
+
+// Sets target.pruned if a node can be removed. Ignores textbook models and SearchKind::full.
+void prune_bystanders(CheckTarget& target);
+
+// Compiles `variant` in the dialect of `original`, and treats its bystanders in the same way.
+CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
+                             std::optional<SearchKind> search = {});
+
+// Frees the transitions that a scenario's `space` has cached.
+void reset_space(const CheckTarget& target);
+
+// Replaces a scenario's properties, and rebuilds `space`. It changes neither `pruned` nor the
+// expectations, so a caller that uses those must update them too.
+void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
+
+// Replaces a scenario's properties and expectations with a `sometimes` property that is named
+// `goal`. The grammar is in models/properties/goal.h.
+// ERRORS: throws InputError for an invalid goal or a textbook model.
+void set_reachability_goal(const std::string& goal, CheckTarget& target);
+
+// Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
+// textbook models so that their state counts match the published ones.
+// ERRORS: throws InputError for an unreadable or invalid file, or an unknown model or dialect.
+CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
+                        std::optional<SearchKind> search);
+// Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
+CheckTarget make_target(const scenario::Scenario& scenario,
+                        const std::optional<std::string>& dialect = {},
+                        std::optional<SearchKind> search = {});
+// Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
+CheckTarget parse_target(const std::string& name, const std::string& text,
+                         const std::optional<std::string>& dialect,
+                         std::optional<SearchKind> search);
+// ERRORS: throws InputError for an unreadable or invalid file.
+std::vector<std::string> read_scenario_dialects(const std::string& file);
+bool is_textbook(const std::string& path);
+// ERRORS: throws InputError if `name` is not a known dialect.
+void require_dialect(const std::string& name);
+
+}  // namespace slotlab

@@ -1,0 +1,369 @@
+// Applies options to a scenario, with one function for each. For example, `--crash B --between 4,5`
+// replaces its faults with {crash: B, restart: never, between-steps: [4, 5]}.
+#include "tools/analysis/search/variation.h"
+
+#include <fmt/format.h>
+
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <map>
+
+#include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
+#include "models/protocol/slot_ranges.h"
+#include "models/scenario/build.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/load.h"
+#include "models/scenario/repetitions.h"
+#include "models/scenario/write.h"
+#include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+
+namespace slotlab {
+namespace {
+
+// Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
+// that is "Slots 0-99 move from A to B, on 4 masters and 4 replicas", with a crash of any node.
+
+scenario::Scenario make_manual_migration(const Variation& variation) {
+  const std::string slots = variation.slots.value_or("7");
+  const auto range = protocol::parse_slot_range(slots);
+  if (!range) {
+    throw InputError("--slots: " + quote_input(slots) +
+                     " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
+  }
+  const std::uint32_t masters = variation.masters.value_or(3);
+  const std::uint32_t replicas = variation.replicas.value_or(1);
+  const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
+                                          protocol::kDefaultDialect, masters, replicas);
+  // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
+  std::vector<std::string> sources, others;
+  for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
+    if (node.replica_of) continue;
+    const protocol::SlotRange owned = node.slots.front().value;
+    (owned.overlaps(*range) ? sources : others).push_back(node.name.value);
+  }
+  if (others.empty()) {
+    throw InputError("--slots: every master owns some of these slots, so none can receive them");
+  }
+  const std::string subject =
+      range->first == range->last ? "Slot " + slots + " moves" : "Slots " + slots + " move";
+  return scenario::load_text(
+      fmt::format("title: {} from {} to {}, on {} and {}\n{}"
+                  "operator: {{migrate: {}, to: {}}}\n"
+                  "faults: [{{crash: any, restart: never}}]\n",
+                  subject, fmt::join(sources, " and "), others.front(),
+                  format_count(masters, "master"), format_count(masters * replicas, "replica"),
+                  cluster, slots, others.front()),
+      "the documented migration");
+}
+
+// Replaces the documented steps with one atomic migration from each source.
+void use_atomic_migration(scenario::Scenario& scenario) {
+  const std::string& name = scenario.dialects.front().value;
+  const protocol::Dialect dialect = *protocol::find_dialect(name);
+  const bool is_redis = dialect.descends_from(protocol::Release::redis_8);
+  if (!is_redis && !dialect.descends_from(protocol::Release::valkey_9)) {
+    throw InputError("--atomic: " + name +
+                     " has no atomic migration; expected redis-8 or valkey-9");
+  }
+  oper::Plan& steps = scenario.operators.front().steps;
+  std::map<std::pair<std::string, std::string>, protocol::SlotRanges> moves;  // by from, to
+  for (const oper::Step& step : steps) {
+    if (!step.move) continue;  // Only the MIGRATE steps are needed.
+    const protocol::Slot slot = step.move->slot.value;
+    moves[{step.move->from.value, step.move->to.value}].push_back({slot, slot});
+  }
+  steps.clear();
+  for (const auto& [nodes, slots] : moves) {
+    const auto& [from, to] = nodes;
+    steps.push_back(oper::make_atomic_start(is_redis, slots, from, to));
+    oper::Step& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
+    poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
+    poll.error_policy.max_retries = 0;  // unlimited
+    // In the handover proposal (slot_records) a migration may time out, so the poll must give up.
+    if (dialect.has(protocol::Rule::slot_records)) poll.error_policy.max_retries = 1;
+  }
+  oper::number_steps(steps);
+  scenario.title += ", by atomic migration";
+}
+
+[[noreturn]] void reject_option(const char* option, const std::string& message) {
+  throw InputError(fmt::format("{}: {}", option, message));
+}
+
+std::vector<std::string> split_option(const char* option, const std::string& list,
+                                      const std::vector<std::string>& known, const char* noun) {
+  std::vector<std::string> names;
+  for (const std::string_view part : split(list, ',')) {
+    const std::string name(part);
+    if (!contains(known, name)) {
+      reject_option(option, fmt::format("unknown {} {}; expected {}", noun, quote_input(name),
+                                        format_alternatives(known)));
+    }
+    if (contains(names, name)) {
+      reject_option(option, quote_input(name) + " is given twice");
+    }
+    names.push_back(name);
+  }
+  return names;
+}
+
+// Names a master (A to Z, then M26 and so on), or a replica of the master `prefix` (A1, A2).
+std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
+  for (int i = 0;; ++i) {
+    std::string name =
+        i < 26 ? std::string(1, static_cast<char>('A' + i)) : "M" + std::to_string(i);
+    if (!prefix.empty()) name = prefix + std::to_string(i + 1);
+    if (scenario.node(name) == nullptr) return name;
+  }
+}
+
+// Returns the longest range of at least three slots whose last slot is not `used`, or null.
+protocol::SlotRange* find_spare_range(scenario::Scenario& scenario,
+                                      const protocol::SlotRanges& used) {
+  protocol::SlotRange* longest = nullptr;
+  int longest_size = 2;
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    for (auto& range : node.slots) {
+      const int size = range.value.last - range.value.first + 1;
+      if (size <= longest_size || contains_slot(used, range.value.last)) continue;
+      longest = &range.value;
+      longest_size = size;
+    }
+  }
+  return longest;
+}
+
+// A new master needs a slot in order to vote, so it takes an unused one from another master. If
+// there is none, it gets an anchor: a slot that the scenario does not mention.
+void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
+  auto count = static_cast<std::uint32_t>(scenario.master_names().size());
+  if (wanted < count)
+    reject_option("--masters",
+                  fmt::format("the scenario has {}; edit the file to remove one", count));
+  scenario::Scenario without_slots = scenario;
+  for (scenario::NodeSpec& node : without_slots.nodes) node.slots.clear();
+  const protocol::SlotRanges used = scenario::named_slots(without_slots);  // as by keys or steps
+  const bool has_explicit_epochs = std::ranges::any_of(
+      scenario.nodes, [](const auto& node) { return node.epoch && node.joined; });
+  for (; count < wanted; ++count) {
+    scenario::NodeSpec added;
+    added.name.value = find_unused_name(scenario, "");
+    protocol::Epoch greatest_epoch = count;
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      if (node.epoch) greatest_epoch = std::max(greatest_epoch, node.epoch->value);
+    }
+    if (has_explicit_epochs) added.epoch = Sourced<protocol::Epoch>{greatest_epoch + 1, {}};
+    if (protocol::SlotRange* const spare = find_spare_range(scenario, used)) {
+      added.slots.push_back({{spare->last, spare->last}, {}});
+      --spare->last;
+    }
+    added.anchor = added.slots.empty();
+    scenario.nodes.push_back(std::move(added));
+  }
+}
+
+void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
+  const std::vector<scenario::NodeSpec> original_nodes = scenario.nodes;  // The loop appends.
+  for (const scenario::NodeSpec& master : original_nodes) {
+    if (master.replica_of || !master.joined) continue;  // not joined: outside the cluster
+    auto count = static_cast<std::uint32_t>(std::ranges::count(
+        scenario.nodes, std::optional(master.name), &scenario::NodeSpec::replica_of));
+    if (wanted < count) {
+      reject_option("--replicas", fmt::format("{} has {}; edit the file to remove one",
+                                              master.name.value, count));
+    }
+    for (; count < wanted; ++count) {
+      scenario::NodeSpec replica;
+      replica.name.value = find_unused_name(scenario, master.name.value);
+      replica.replica_of = master.name;
+      scenario.nodes.push_back(std::move(replica));
+    }
+  }
+}
+
+scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& scenario) {
+  if (scenario.operators.empty() || scenario.operators.front().steps.empty()) {
+    reject_option(option, "the scenario's first operator has no steps");
+  }
+  return scenario.operators.front();
+}
+
+// If the steps repeat for several slots, reorders each repetition.
+void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
+  oper::Plan& steps = require_steps("--order", scenario).steps;
+  const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
+  std::vector<std::string> labels;
+  for (const oper::Step& step : steps) append_if_absent(labels, step.base_label());
+  const std::vector<std::string> order = split_option("--order", list, labels, "step");
+  steps.clear();
+  for (const oper::Plan& repetition : repetitions) {
+    for (const std::string& label : order) {
+      const auto has_label = [&](const auto& step) { return step.base_label() == label; };
+      append_range(steps, filter_to_vector(repetition, has_label));
+    }
+  }
+  scenario.title += ", in the order " + list;
+}
+
+// The search gets no more keys than the scenario has. If one MIGRATE moves all keys of the timed
+// runs, it does so in the search too.
+void set_keys_per_slot(std::uint16_t count, scenario::Scenario& scenario) {
+  scenario.timing.keys = count;
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    for (auto& keys : node.keys) keys.names.resize(std::min<std::size_t>(keys.names.size(), count));
+  }
+  const std::uint16_t batch = scenario.timing.batch.value_or(oper::kDefaultBatch);
+  for (scenario::OperatorSpec& op : scenario.operators) {
+    for (oper::Step& step : op.steps) {
+      if (step.move && count <= batch) step.move->batch = batch;
+    }
+  }
+}
+
+void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
+  std::vector<scenario::FaultSpec> faults;
+  const std::vector<std::string> nodes = scenario.node_names();
+  const auto add = [&](const char* option, const std::string& list, sim::FaultKind kind) -> auto& {
+    scenario::FaultSpec& fault = faults.emplace_back();
+    fault.kind = kind;
+    fault.any = list == "any";
+    if (fault.any) return fault;
+    for (const std::string& name : split_option(option, list, nodes, "node")) {
+      fault.actors.push_back({name, {}});
+    }
+    return fault;
+  };
+  for (const auto& list : variation.crash)
+    add("--crash", list, sim::FaultKind::crash).recovers = false;
+  for (const auto& list : variation.restart) add("--restart", list, sim::FaultKind::crash);
+  for (const auto& list : variation.pause) add("--pause", list, sim::FaultKind::pause);
+  for (const auto& list : variation.partition) {
+    auto& actors = add("--partition", list, sim::FaultKind::partition).actors;
+    if (actors.size() > 2 || nodes.size() < 2) {
+      reject_option("--partition", "expected one node to cut off, or two nodes to separate");
+    }
+    if (actors.size() != 1) continue;  // The first actor is cut off from those that follow it.
+    for (const std::string& node : nodes) {
+      if (node != list) actors.push_back({node, {}});
+    }
+  }
+  if (variation.abort) {
+    if (scenario.operators.empty()) reject_option("--abort", "the scenario has no operator");
+    scenario::FaultSpec& fault = faults.emplace_back();
+    fault.kind = sim::FaultKind::abort;
+    for (const scenario::OperatorSpec& op : scenario.operators) fault.actors.push_back(op.name);
+  }
+  if (faults.empty()) return;
+  scenario.faults = std::move(faults);
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;  // also a fault
+}
+
+// Returns the positions in `labels` of the two that `list` names, in ascending order.
+std::pair<std::size_t, std::size_t> find_window_ends(const std::string& list,
+                                                     const std::vector<std::string>& labels) {
+  // Neighbours match as a whole, since a label can contain a comma, or be "start" or "end" itself.
+  for (std::size_t i = 1; i < labels.size(); ++i) {
+    if (list == labels[i - 1] + "," + labels[i]) return {i - 1, i};
+  }
+  const std::vector<std::string> ends = split_option("--between", list, labels, "step");
+  if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");
+  return std::minmax({*find_index(labels, ends[0]), *find_index(labels, ends[1])});
+}
+
+void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
+  const scenario::OperatorSpec& op = require_steps("--between", scenario);
+  std::vector<std::string> labels = {"start"};
+  for (const oper::Step& step : op.steps) labels.push_back(step.label.value);
+  labels.emplace_back("end");
+  const auto [first, last] = find_window_ends(list, labels);
+  if (scenario.faults.empty()) reject_option("--between", "add a fault, such as --crash B");
+  scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
+  if (first > 0) window.after = Sourced<std::string>{labels[first], {}};
+  if (last + 1 < labels.size()) window.before = Sourced<std::string>{labels[last], {}};
+  auto& faults = scenario.faults;
+  const bool had_window = std::ranges::any_of(faults, [](auto& f) { return f.window.has_value(); });
+  for (scenario::FaultSpec& fault : faults) {
+    fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
+  }
+  // A fault with a window was repeated for each slot that moves, and those copies are now equal.
+  if (had_window) faults.erase(std::unique(faults.begin(), faults.end()), faults.end());
+  scenario::repeat_fault_windows(scenario);  // Makes the copies again, with the new window.
+}
+
+// Rejects an --order that removes or swaps the two steps between which a fault may occur.
+void validate_windows(const scenario::Scenario& scenario) {
+  const oper::Plan& steps = scenario.operators.front().steps;
+  for (const scenario::FaultSpec& fault : scenario.faults) {
+    if (!fault.window || fault.window->operator_name != scenario.operators.front().name.value)
+      continue;
+    const auto &after = fault.window->after, &before = fault.window->before;
+    const auto first = after ? find_index(steps, *after, &oper::Step::label) : std::size_t{0};
+    const auto last = before ? find_index(steps, *before, &oper::Step::label) : steps.size();
+    if (!first || !last || *first > *last)
+      reject_option("--order", "a fault of the scenario needs the old order; add --between");
+  }
+}
+
+}  // namespace
+
+scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect) {
+  scenario::Scenario scenario = make_manual_migration(variation);
+  require_dialect(dialect);  // throws if it is unknown
+  scenario.dialects = {{dialect, {}}};
+  if (variation.atomic) use_atomic_migration(scenario);
+  return scenario;
+}
+
+oper::ToolVersion select_tool_version(const std::string& dialect) {
+  if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
+  if (dialect.starts_with("valkey") || dialect.starts_with(protocol::kHandoverDialect))
+    return oper::ToolVersion::valkey_cli_8_0;  // the handover proposal extends Valkey 9
+  return oper::ToolVersion::redis_cli_7_0;
+}
+
+void drop_expectations(scenario::Scenario& scenario) {
+  scenario.expects.clear();
+  std::erase_if(scenario.checks, is_goal);
+  if (scenario.checks.empty()) scenario.checks = scenario::make_default_checks(scenario);
+}
+
+CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
+                               const std::optional<std::string>& dialect,
+                               std::optional<SearchKind> search) {
+  if (!path) {
+    const std::string name = dialect.value_or(protocol::kDefaultDialect);
+    return make_varied_target(make_default_scenario(variation, name), variation, search);
+  }
+  CheckTarget target = load_target(*path, dialect, search);
+  if (variation == Variation{}) return target;
+  if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
+  if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
+  if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
+  scenario::Scenario scenario = std::move(*target.scenario);
+  drop_expectations(scenario);
+  if (variation.masters) add_masters(*variation.masters, scenario);
+  if (variation.replicas) add_replicas(*variation.replicas, scenario);
+  if (scenario.nodes.size() > scenario::kMaxNodes) {
+    throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
+  }
+  scenario.title += ", varied";
+  if (dialect) scenario.dialects = {{*dialect, {}}};
+  return make_varied_target(std::move(scenario), variation, search);
+}
+
+CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
+                               std::optional<SearchKind> search) {
+  if (variation.order) reorder_steps(*variation.order, scenario);
+  if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
+  replace_faults(variation, scenario);
+  if (variation.between) restrict_faults(*variation.between, scenario);
+  if (variation.order) validate_windows(scenario);
+  // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
+  scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
+  return make_target(scenario, std::nullopt, search);
+}
+
+}  // namespace slotlab

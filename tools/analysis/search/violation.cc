@@ -1,0 +1,239 @@
+// A Violation is reported under the `property` that the user has asked for, but may have been
+// detected_by() another. If Redis documents the loss as a risk, its `excuse` gives the reason.
+#include "tools/analysis/search/violation.h"
+
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
+#include "sim/drive/run.h"
+#include "sim/shrink.h"
+
+namespace slotlab {
+namespace {
+
+// The search has found only a mild violation of the property at `index`. Returns the verdict on
+// whether it can also be violated permanently.
+sim::PropertyResult judge_permanent_violations(const SearchResult& result, std::size_t index) {
+  using enum sim::Verdict;
+  const sim::PropertyResult& found = result.search.properties[index];
+  const auto make_result = [&](sim::Verdict verdict, const std::string& text) {
+    return sim::PropertyResult{
+        .name = found.name, .modality = found.modality, .verdict = verdict, .explanation = text};
+  };
+  // Only a bounded search goes on to look for a more severe violation after the first one.
+  if (!result.bounded)
+    return make_result(inconclusive, "the search for a permanent violation is incomplete");
+  // A gap is a reason such as "no run completes step 2". It casts doubt even on the proof below.
+  if (!result.gaps[index].empty()) return make_result(inconclusive, result.gaps[index]);
+  // A separate exhaustive search may have proved that each violation ends.
+  if (result.always_recovers) return make_result(holds, "apart from transient violations");
+  return make_result(bounded, "no permanent violation " + sim::format_delay_bound(*result.bounded));
+}
+
+// Shrinks each counterexample to a short run with the same outcome. The outcome is what remains
+// when a Classifier has continued the run without faults, such as a lost key, and its severity.
+
+// Moves the first fault as late in the procedure as the outcome allows: "crash, step 1, step 2"
+// becomes "step 1, step 2, crash". The fault does not pass a command that makes a node send a
+// message, because the run would then also depend on that message being late.
+sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
+                        const std::function<bool(const sim::Run&)>& keeps_outcome) {
+  const auto is_command = [&](sim::Action action) {
+    return action.kind() == sim::ActionKind::step &&
+           contains(target.roles->operators, action.actor());
+  };
+  while (true) {
+    sim::Run next = run;
+    const auto fault = std::ranges::find(next.actions, sim::ActionKind::fault, &sim::Action::kind);
+    const auto command = std::find_if(fault, next.actions.end(), is_command);
+    if (command == next.actions.end()) return run;
+    const auto moved_fault = std::rotate(fault, command, command + 1);  // now after the command
+    if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
+    sim::World world(target.system);
+    const auto steps = sim::execute_actions(world, {next.actions.begin(), moved_fault});
+    const bool command_sends_message = !steps.back().event.sent_on.empty();
+    if (command_sends_message) return run;
+    run = std::move(next);
+  }
+}
+
+// Whether the run is long enough for a reader to see its outcome.
+bool shows_outcome(const sim::Run& run, const Classification& classified) {
+  return run.actions.size() >= classified.shown_at;
+}
+
+// A run ends as soon as slot 7 has two owners, but its outcome, a lost key, comes five events
+// later. `classified.actions` is the run with those further events, and the first `shown_at` of
+// them show the outcome. Returns that longer run, if it is needed and the scenario allows it.
+sim::Run extend_to_outcome(const CheckTarget& target, const sim::Run& run,
+                           const Classification& classified) {
+  if (shows_outcome(run, classified)) return run;
+  const sim::Run extended = make_prefix(classified.actions, classified.shown_at);
+  return fits_scenario(target, extended) ? extended : run;
+}
+
+// Returns a short run with the same outcome as the counterexample in `found`.
+sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
+                          const sim::PropertyResult& found, const sim::Budget& budget) {
+  const Classification original = classifier.evaluate(property, *found.run);
+  const bool is_invariant = found.modality == sim::Modality::always;
+  sim::Run run = is_invariant ? extend_to_outcome(target, *found.run, original) : *found.run;
+  // A run of the breadth-first search is already the shortest, unless it was extended.
+  if (found.found_by == sim::SearchStage::exhaustive && run == *found.run) return run;
+  const bool must_show_outcome = is_invariant && shows_outcome(run, original);
+  const auto keeps_outcome = [&](const sim::Run& candidate) {
+    const Classification classified = classifier.evaluate(property, candidate);
+    if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
+    return classified.has_same_outcome(original) && fits_scenario(target, candidate);
+  };
+  const sim::SystemSpace space(target.system, {target.properties[property]});
+  run = sim::shrink(space, run,
+                    {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
+  // Reordering is safe only in a finite run that contains its outcome.
+  if (must_show_outcome)
+    sim::run_within(budget, [&] { run = postpone_fault(target, run, keeps_outcome); });
+  return run;
+}
+
+// Returns why `property` is false in `state`, the first violating one of a run with `outcome`.
+// Falls back on `search_text`, the explanation that the search has given.
+std::string explain_state(const sim::Property& property, const sim::World& state,
+                          const properties::Violation& outcome, const std::string& search_text) {
+  // explain() says why P is false, which is not what violates "P leads to Q".
+  if (!property.explain || property.modality == sim::Modality::leads_to) return search_text;
+  if (property.holds(state)) return search_text;
+  // A report is about one slot. If slot 3 fails first, but slot 7 in the end, describe slot 7.
+  const auto first = properties::find_violation(property, state);
+  const bool is_comparable = first && first->detected_by() == outcome.detected_by();
+  const bool ends_in_other_slot = is_comparable && outcome.slots && first->slots != outcome.slots;
+  return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
+}
+
+// Shrinks result.run, and sets the severity, depth and explanation to match the new run.
+ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t property,
+                                      const sim::Budget& budget, sim::PropertyResult& result) {
+  Classifier classifier(target);
+  result.run = shrink_violation(target, classifier, property, result, budget);
+  const sim::Run& run = *result.run;
+  const Classification classification = classifier.evaluate(property, run);
+  const bool is_invariant = result.modality == sim::Modality::always;
+  const std::size_t depth = is_invariant ? classification.first_violation : run.stem().size();
+  result.depth = static_cast<std::uint32_t>(depth);
+  sim::World world(target.system);
+  for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
+  result.explanation =
+      explain_state(target.properties[property], world, classification.outcome, result.explanation);
+  result.severity = classification.severity;
+  return {.outcome = format_outcome(classification), .violation = classification.outcome};
+}
+
+}  // namespace
+
+void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
+                              SearchResult& result) {
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    if (property.verdict != sim::Verdict::violated || !property.run) continue;
+    const properties::Violation violation = select_reported_violation(
+        find_run_target(target, result, i).after_pruning(), i, *property.run);
+    if (violation.severity >= fail_on) continue;
+    result.tolerated.push_back(violation);
+    property = judge_permanent_violations(result, i);
+  }
+}
+
+std::optional<properties::Violation> find_violation_at(Classifier& classifier,
+                                                       const sim::Property& property,
+                                                       const Classification& classified,
+                                                       std::size_t events) {
+  Continuation& continuation = classifier.continuation();  // Executes events, with a cache.
+  continuation.restart();
+  for (std::size_t i = 0; i < events; ++i) continuation.take(classified.actions[i]);
+  std::optional<properties::Violation> violation;
+  continuation.visit(
+      [&](const auto& view) { violation = properties::find_violation(property, view); });
+  const bool has_details = violation && has_message(*violation);
+  if (!has_details) return std::nullopt;
+  // A headline does not name the property, so it needs "the key k is lost", not just "k is lost".
+  if (violation->property == properties::kNoKeyLoss)
+    violation->kind = properties::Violation::Kind::lost_key;
+  return violation;
+}
+
+properties::Violation select_reported_violation(Classifier& classifier,
+                                                const sim::Property& property,
+                                                const Classification& classified) {
+  const properties::Violation& at_end = classified.outcome;
+  const bool prefers_first = classified.severity == sim::Severity::transient ||
+                             classified.damage == properties::Damage::Kind::documented_data;
+  const bool has_violating_state = property.modality != sim::Modality::leads_to;
+  properties::Violation reported = at_end;
+  if (prefers_first && has_violating_state) {
+    reported = find_violation_at(classifier, property, classified, classified.first_violation)
+                   .value_or(at_end);
+    reported.set_rating({classified.severity, at_end.excuse});  // Only the end shows the severity.
+  }
+  reported.report_as(property.name);  // Another property may have found the damage.
+  return reported;
+}
+
+properties::Violation select_reported_violation(const CheckTarget& target, std::size_t index,
+                                                const sim::Run& run) {
+  Classifier classifier(target);
+  return select_reported_violation(classifier, target.properties[index],
+                                   classifier.evaluate(index, run));
+}
+
+// The forms are, with the text of format_violation() in brackets:
+//   for a while, [slot 7 has no owner], but nothing is lost
+//   the nodes never agree on [slot 7 ...]
+//   [the key k is lost]: B crashed and does not persist k
+//   [slot 7 has no owner], because ...
+std::string format_headline(const properties::Violation& reported) {
+  const std::string text = format_violation(reported);
+  const bool text_mentions_recovery = reported.kind == properties::Violation::Kind::recovered;
+  if (reported.severity == sim::Severity::transient && !text_mentions_recovery) {
+    // A property of the history records a past event, which cannot be true only "for a while".
+    const bool is_record = find_scope(reported.property) == properties::Scope::history;
+    return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
+  }
+  const bool names_slot = reported.slots.has_value();
+  if (reported.detected_by() == properties::kViewsAgree && names_slot && reported.excuse.empty()) {
+    return "the nodes never agree on " + text;
+  }
+  if (reported.excuse.empty()) return text;
+  const bool is_about_key = !reported.excuse.key.empty();
+  return text + (is_about_key ? ": " : ", because ") + format_excuse(reported.excuse);
+}
+
+bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
+  sim::World world(target.system);
+  for (const sim::Action action : run.stem()) {
+    if (!world.is_enabled(action)) return false;
+    world.take(action, sim::TraceLevel::none);
+  }
+  return !world.capacity_hit();
+}
+
+sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events) {
+  sim::Run run{.actions = actions};
+  run.actions.resize(std::min(events, actions.size()));
+  return run;
+}
+
+void shrink_counterexamples(const CheckTarget& target, const sim::Budget& budget,
+                            SearchResult& result) {
+  result.violations.assign(result.search.properties.size(), std::nullopt);
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    if (property.verdict == sim::Verdict::violated && property.run) {
+      // The run replays only with the config epochs and node IDs with which it was found.
+      const CheckTarget& searched = find_run_target(target, result, i).after_pruning();
+      result.violations[i] = shrink_and_summarize(searched, i, budget, property);
+    } else {
+      property.severity.reset();  // Left over if search() has dropped a run that overflows a link.
+    }
+  }
+}
+
+}  // namespace slotlab

@@ -1,0 +1,51 @@
+// Prepares a counterexample for a report. A Classifier continues the run without faults, and finds
+// its outcome: what remains in the end, and how severe that is. The functions here shorten the run,
+// and choose the violation that the report names.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "tools/analysis/search/classifier.h"
+#include "tools/analysis/search/search.h"
+
+namespace slotlab {
+
+// Moves each violation that is milder than `fail_on` to result.tolerated, and gives its property
+// the verdict on the worse violations alone.
+void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
+                              SearchResult& result);
+
+// Extends each counterexample of a scenario until it shows its outcome, shrinks it without changing
+// that outcome, and fills result.violations. If `budget` runs out, shrinking stops early.
+void shrink_counterexamples(const CheckTarget& target, const sim::Budget& budget,
+                            SearchResult& result);
+
+// Returns the violation to report. For lasting damage, that is the one at the end of the run. A
+// transient violation or documented loss of data is reported as it first appeared.
+// REQUIRES: `classified` is a result of `classifier`, and violates `property`.
+properties::Violation select_reported_violation(Classifier& classifier,
+                                                const sim::Property& property,
+                                                const Classification& classified);
+// The same for a run that is not yet classified. REQUIRES: it violates target.properties[index].
+properties::Violation select_reported_violation(const CheckTarget& target, std::size_t index,
+                                                const sim::Run& run);
+// Formats such a violation, and the reason why a loss is a documented risk: "the key k is lost: B
+// crashed and does not persist k".
+std::string format_headline(const properties::Violation& reported);
+
+// Returns the violation after `events` events of the run, for use in a headline. Returns nullopt if
+// the property holds there, or can give no details.
+std::optional<properties::Violation> find_violation_at(Classifier& classifier,
+                                                       const sim::Property& property,
+                                                       const Classification& classified,
+                                                       std::size_t events);
+
+// Whether the run stays within the scenario's limits on faults, elections and queued messages.
+// Ignores its cycle, which may keep sending to a node that never reads.
+bool fits_scenario(const CheckTarget& target, const sim::Run& run);
+
+// Returns the run of the first `events` actions, or of all if there are fewer.
+sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events);
+
+}  // namespace slotlab

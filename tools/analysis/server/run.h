@@ -1,0 +1,49 @@
+// Executes random runs of a scenario on server binaries. A scenario and a seed determine a run.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "tools/analysis/replay/replay.h"
+#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/run/run_request.h"
+
+namespace slotlab::run {
+
+// The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
+class Runner {
+ public:
+  Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
+         std::uint64_t group, bool debuggable = false);
+
+  // If the run has random faults and leaves steps undone, it is repeated without them, to learn
+  // whether those steps work at all.
+  // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
+  // its script and faults.
+  RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
+  // Returns the number of simulation events in all runs: a cost that is the same on every machine.
+  std::uint64_t count_work() const { return work_; }
+
+ private:
+  RunOutcome execute(const scenario::Scenario& scenario, const RunRequest& request);
+
+  scenario::CompiledScenario compiled_;
+  cluster::ProcessCluster cluster_;
+  bool may_idle_ = false;  // time can pass before a run without changing the initial state
+  std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
+  std::uint64_t work_ = 0;
+};
+
+// Lets the servers of a replay run until they are quiescent, and evaluates only `property`. The
+// operators and clients continue from `model`, the state in which the replay has ended.
+RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
+                        cluster::ProcessCluster& servers, const sim::World& model,
+                        const std::string& property);
+
+// Two kinds of step of an operator can do nothing without an error, so their effect is a goal:
+//   {to: B, send: CLUSTER SETSLOT 7 NODE B, if: count is 0}   B, the destination, must get slot 7.
+//   {to: A, send: CLUSTER MEET B}                             The handshake must succeed.
+std::optional<Goal> find_effect_goal(const oper::Step& step);
+
+}  // namespace slotlab::run

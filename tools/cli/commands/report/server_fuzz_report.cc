@@ -1,0 +1,259 @@
+// A campaign is a series of random runs on binaries. A signature identifies a violation across
+// runs: it has the property, the severity, and a detail or the kinds of operation that trigger it.
+// A violation is `tolerated` if it is milder than --fail-on, and `known` if --against also has it.
+#include "tools/cli/commands/report/server_fuzz_report.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "models/properties/violation_text.h"
+#include "models/scenario/script.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/server/server_context.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cluster/run/run_request.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr std::size_t kMaxReportedServerEvents = 60;
+
+std::string format_server_signature(const run::Signature& signature) {
+  const char* separator = signature.detail.empty() || signature.operations.empty() ? "" : "; ";
+  return printable(
+      fmt::format("{}{}{}", fmt::join(signature.operations, " + "), separator, signature.detail));
+}
+
+std::string format_occurrences(const run::Occurrences& occurrences) {
+  return fmt::format("{} (seed {}{})", format_count(occurrences.runs, "run"), occurrences.seed,
+                     occurrences.runs > 1 ? " and others" : "");
+}
+
+std::string format_server_events(const sim::Trace& trace, std::size_t max_count) {
+  const std::size_t first = trace.events.size() - std::min(trace.events.size(), max_count);
+  std::string text =
+      first == 0 ? "" : fmt::format("  ({})\n", format_count(first, "earlier event"));
+  for (std::size_t i = first; i < trace.events.size(); ++i) {
+    const sim::TraceEvent& event = trace.events[i];
+    const std::string time = event.at ? fmt::format("{:>14}", sim::to_text(*event.at)) : "";
+    text += fmt::format("{:>4}{}  {}\n", i + 1, time, printable(event.text()));
+  }
+  return text;
+}
+
+// Formats what leads to the violation: a script, which is shorter, or else the end of the run.
+std::string format_trigger(const run::Finding& finding) {
+  const scenario::Scenario& scenario = finding.scenario;
+  const bool has_only_script =
+      scenario.operators.empty() && scenario.faults.empty() && scenario.clients.sessions.empty();
+  if (!has_only_script) return format_server_events(finding.trace, kMaxReportedServerEvents);
+  std::string text;
+  std::size_t number = 0;
+  for (scenario::ScriptStep step : scenario::script_steps(scenario)) {
+    step.background = step.ignores_errors = false;  // Print the step without these modifiers.
+    text += fmt::format("{:>4}  {}\n", ++number, printable(scenario::format_script_step(step)));
+  }
+  return text;
+}
+
+// Has the form of a counterexample of the model: the damage, its cause, the run and then details.
+std::string format_server_finding(const run::Finding& finding, const std::string& server,
+                                  const FindingCommands& commands, const std::string& lines) {
+  const sim::Severity severity = finding.signature.severity;
+  const std::string headline = fmt::format(
+      "{} ({}, {})", format_outcome(finding),
+      severity == sim::Severity::documented ? "documented risk" : severity_name(severity), server);
+  const run::Cause& cause = finding.violation.cause;
+  std::string text =
+      format_banner(red("FAIL"), make_sentence(headline) + (cause.text.empty() ? "" : "\n") +
+                                     format_cause(cause));
+  text += "\n" + format_trigger(finding) + "\n" + lines;
+  text += format_answer_line("Violates:", finding.signature.check);
+  std::string found = format_occurrences(finding.occurrences);
+  if (finding.operations_after < finding.operations_before) {
+    found += fmt::format("; shrunk from {} to {}", finding.operations_before,
+                         format_count(finding.operations_after, "operation"));
+  }
+  text += format_answer_line("Found in:", found) + "Repeat:   " + commands.reproduce + "\n";
+  return commands.replay.empty() ? text : text + "Watch:    " + commands.replay + "\n";
+}
+
+std::string describe_documented_loss(const run::CampaignResult& result) {
+  for (const auto& [signature, violation] : result.tolerated_outcomes) {
+    if (violation.is_documented_loss()) return make_sentence(format_outcome(violation));
+  }
+  return "";
+}
+
+std::string format_campaign_statistics(const run::CampaignResult& result) {
+  std::string text;
+  for (const auto& [signature, occurrences] : result.known) {
+    const std::string detail = format_server_signature(signature);
+    text += format_answer_line(
+        "Not new:",
+        fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
+                    detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
+  }
+  for (const auto& [signature, occurrences] : result.tolerated) {
+    text += format_answer_line("Also:",
+                               fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
+                                           format_outcome(result.tolerated_outcomes.at(signature)),
+                                           format_occurrences(occurrences), signature.check,
+                                           severity_name(signature.severity)));
+  }
+  std::vector<std::string> extent = {
+      describe_campaign(result),
+      format_number(result.virtual_time.us / sim::seconds(1).us) + " s of simulated time"};
+  for (const auto& [kind, count] : result.operations)
+    extent.push_back(fmt::format("{} ({})", printable(kind), format_number(count)));
+  text +=
+      format_answer_line("Scenario:", printable(result.title)) + wrap_list("Runs:     ", extent);
+  for (const auto& [reason, occurrences] : result.unchecked)
+    text += format_answer_line("Unchecked:",
+                               printable(reason) + ", in " + format_occurrences(occurrences));
+  if (!result.findings.empty()) return text;  // A failure is valid whatever was assumed.
+  return text + wrap_list("Checked:  ", result.checks) +
+         format_answer_line("Assumes:", join_assumptions(result.assumptions));
+}
+
+Json occurrences_to_json(const run::Signature& signature, const run::Occurrences& occurrences) {
+  return {{"property", signature.check}, {"severity", severity_name(signature.severity)},
+          {"detail", signature.detail},  {"operations", signature.operations},
+          {"runs", occurrences.runs},    {"seed", occurrences.seed}};
+}
+
+Json server_event_to_json(const sim::TraceEvent& event) {
+  return {{"at_us", event.at.value_or(sim::Instant{}).us}, {"text", event.text()}};
+}
+
+ReportedFinding report_server_finding(const run::Finding& finding,
+                                      const FindingCommands& commands) {
+  ReportedFinding reported{.property = finding.signature.check,
+                           .severity = finding.signature.severity,
+                           .outcome = format_outcome(finding),
+                           .cause = finding.violation.cause.text,
+                           .commands = commands};
+  Json& json = reported.details;
+  json = occurrences_to_json(finding.signature, finding.occurrences);
+  json["entry"] = text_or_null(finding.violation.cause.entry);  // in docs/findings.md
+  json["original"]["operations"] = finding.operations_before;
+  json["shrunk"]["operations"] = finding.operations_after;
+  json["scenario"] = finding.trace.scenario_text;
+  json["events"] = map_to_vector(finding.trace.events, server_event_to_json);
+  return reported;
+}
+
+Json server_campaign_to_json(const run::CampaignResult& result) {
+  Json json;
+  json["title"] = result.title;
+  json["server"] = result.server;
+  json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
+  json["checks"] = result.checks;
+  json["statistics"] = {{"runs", result.runs},
+                        {"simulated_us", result.virtual_time.us},
+                        {"operations", result.operations}};
+  for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
+  for (const auto& [signature, runs] : result.tolerated) {
+    json["tolerated"].push_back(occurrences_to_json(signature, runs));
+    json["tolerated"].back()["outcome"] = format_outcome(result.tolerated_outcomes.at(signature));
+  }
+  for (const auto& [signature, runs] : result.known) {
+    json["known"].push_back(occurrences_to_json(signature, runs));
+  }
+  return json;
+}
+
+std::string find_trace_setting(const sim::Trace& trace, const std::string& name) {
+  const auto* found = find_first_if(trace.settings, [&](auto& each) { return each.first == name; });
+  return found ? printable(found->second) : "unknown";
+}
+
+std::string make_reproduce_command(const std::string& path) {
+  return "slotlab check " + shell_quote(path) + " --server SERVER";
+}
+
+}  // namespace
+
+std::string describe_campaign(const run::CampaignResult& result) {
+  return fmt::format("{} with random timing on {}{}", format_count(result.runs, "run"),
+                     result.server, format_early_stop(result.stopped_by));
+}
+
+Report make_campaign_report(const run::CampaignResult& result,
+                            const std::vector<FindingCommands>& commands, const std::string& lines,
+                            const std::vector<std::string>& doubts) {
+  const bool is_in_doubt = result.status == Status::passed && !doubts.empty();
+  Report report{.format = "slotlab-fuzz-server/3",
+                .status = is_in_doubt ? Status::inconclusive : result.status,
+                .unchecked = doubts,
+                .assumptions = result.assumptions,
+                .details = server_campaign_to_json(result)};
+  if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  std::vector<std::string> clauses = report.unchecked;
+  if (report.status == Status::passed) {
+    clauses = {fmt::format("no {}failure in {}", result.known.empty() ? "" : "new ",
+                           describe_campaign(result))};
+  } else if (result.stopped_by) {
+    clauses.push_back("only " + describe_campaign(result));
+  }
+  for (const auto& [reason, occurrences] : result.unchecked) {
+    report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
+    if (result.runs_without_verdict > 0) clauses.push_back(report.unchecked.back());
+  }
+  const std::string unchecked_keys = add_unchecked_keys(report, result.unchecked_keys);
+  for (const auto& [error, occurrences] : result.errors) {  // A script or operator has failed.
+    clauses.push_back(
+        report.unchecked.emplace_back(error + ", in " + format_occurrences(occurrences)));
+  }
+  for (std::string& clause : clauses) clause = make_sentence(printable(clause));
+
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    ReportedFinding& finding =
+        report.findings.emplace_back(report_server_finding(result.findings[i], commands[i]));
+    finding.text = format_server_finding(result.findings[i], result.server, commands[i],
+                                         i == 0 ? unchecked_keys + lines : "");
+    report.text += (i == 0 ? "" : "\n") + finding.text;
+  }
+  if (result.findings.empty()) {
+    report.text = format_sample_banner(report.status, describe_documented_loss(result), clauses) +
+                  unchecked_keys + "\n" + lines;
+  }
+  const std::string scope = format_campaign_statistics(result);
+  report.text += scope;
+  add_check_cases(report, result.checks,
+                  {.dialect = result.server, .summary = join(clauses, " "), .note = scope});
+  return report;
+}
+
+std::string format_server_trace(const sim::Trace& trace, const std::string& path) {
+  const auto setting = [&](const char* name) { return find_trace_setting(trace, name); };
+  std::string text = "Recorded run on " + setting("server") + "\n\n";
+  text += red("VIOLATED") + ": " + printable(trace.property) + "\n\n";
+  text += format_server_events(trace, /*max_count=*/SIZE_MAX) + "\n";
+  text += wrap_text("Severity:   ", setting("severity") + ": " + setting("outcome"));
+  text += wrap_text("Cause:      ", setting("cause"));
+  text += "Logs:       in the .log files beside this trace\n";
+  return text + "Reproduce:  " + make_reproduce_command(path) + "\n";
+}
+
+Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
+  Json json{{"format", "slotlab-show-server/1"}, {"property", trace.property}};
+  for (const char* name : {"server", "severity", "outcome", "cause"}) {
+    json[name] = find_trace_setting(trace, name);
+  }
+  json["reproduce"] = make_reproduce_command(path);
+  json["events"] = map_to_vector(trace.events, server_event_to_json);
+  return json;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,29 @@
+// The parts of a report that describe random runs on binaries, for `check` and `fuzz`.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/campaign/campaign.h"
+#include "tools/cli/report/report.h"
+
+namespace slotlab::cli {
+
+// Returns a report whose text has each finding with its run, or else the answer and what was
+// checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
+// which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
+// finding.
+Report make_campaign_report(const run::CampaignResult& result,
+                            const std::vector<FindingCommands>& commands,
+                            const std::string& lines = {},
+                            const std::vector<std::string>& doubts = {});
+
+// Returns a phrase such as "50 runs with random timing on Redis 8.8.0".
+std::string describe_campaign(const run::CampaignResult& result);
+
+// Format a trace whose driver is kServerDriver, as it was recorded.
+std::string format_server_trace(const sim::Trace& trace, const std::string& path);
+Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,569 @@
+// The report of `slotlab test`, which runs a program many times (a campaign): first without faults
+// (the baselines), and then once per selected fault point, such as "A crashes at command 12".
+// format_campaign() shows the worst baseline, the other runs grouped by outcome, the coverage, and
+// what was not checked. make_test_report() adds the JSON details, findings and JUnit cases.
+// A violation is transient, documented (it has an excuse, such as asynchronous replication) or
+// permanent, in ascending severity. A run is inapplicable if its fault could not be injected.
+#include "tools/cli/commands/report/test_report.h"
+
+#include <fmt/ranges.h>
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "models/properties/names.h"
+#include "models/properties/violation_text.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+#include "tools/analysis/test/command_log.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/layout.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cluster/serve/syntax/control_syntax.h"
+
+namespace slotlab::cli {
+namespace {
+
+// Rebuilds the command line from the faults of a run and the options that have non-default values.
+
+std::string format_test_options(const test::ToolTestOptions& options) {
+  const test::ToolTestOptions defaults;
+  std::string text;
+  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  for (const auto& [name, binary] : options.binaries) {
+    text += " --server " + shell_quote(name.empty() ? binary.path : name + "=" + binary.path);
+  }
+  if (options.timeout_seconds != defaults.timeout_seconds) {
+    text += fmt::format(" --timeout {}s", options.timeout_seconds);
+  }
+  if (options.rerun) text += " --rerun";
+  if (options.controller) text += " --controller";
+  if (options.traffic) text += " --traffic";
+  if (options.goal) text += " --goal " + shell_quote(*options.goal);
+  if (options.max_states != defaults.max_states)
+    text += fmt::format(" --max-states {}", options.max_states);
+  if (options.fail_on != defaults.fail_on)
+    text += fmt::format(" --fail-on {}", sim::severity_name(options.fail_on));
+  return text;
+}
+
+using test::CampaignResult;
+using test::TestOutcome;
+using test::TestRun;
+using test::ToolTestOptions;
+using RunGroup = std::vector<const TestRun*>;
+
+constexpr std::size_t kMaxCausesShown = 3;
+constexpr std::size_t kMaxRowsShown = 12;      // per group of runs
+constexpr std::size_t kMaxFaultsShown = 16;    // per row
+constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
+
+bool is_incomplete(const TestOutcome& outcome) {
+  return outcome.timed_out || !outcome.inconclusive.empty();
+}
+
+bool is_clean(const TestOutcome& outcome) {
+  return outcome.violations.empty() && !is_incomplete(outcome);
+}
+
+std::set<std::string> list_violated_properties(const TestOutcome& outcome,
+                                               std::optional<sim::Severity> min_severity) {
+  std::set<std::string> out;
+  for (const test::TestViolation& each : outcome.violations) {
+    if (each.severity >= min_severity) out.insert(each.property);
+  }
+  return out;
+}
+
+// Groups the runs that are not clean by their worst violations, the most severe group first.
+std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
+  // The worst severity, whether the run timed out or is inconclusive, and the worst properties.
+  using Key = std::tuple<std::optional<sim::Severity>, bool, bool, std::set<std::string>>;
+  std::map<Key, RunGroup, std::greater<>> groups;
+  for (const TestRun& run : runs) {
+    const TestOutcome& outcome = run.outcome;
+    if (is_clean(outcome)) continue;
+    const bool is_inconclusive = !outcome.inconclusive.empty();
+    const auto worst_properties = list_violated_properties(outcome, outcome.severity());
+    const Key key{outcome.severity(), outcome.timed_out, is_inconclusive, worst_properties};
+    groups[key].push_back(&run);
+  }
+  return map_to_vector(groups, [](const auto& entry) { return entry.second; });
+}
+
+RunGroup list_all_runs(const CampaignResult& result) {
+  RunGroup all;
+  for (const TestRun& run : result.baselines) all.push_back(&run);
+  for (const TestRun& run : result.runs) all.push_back(&run);
+  return all;
+}
+
+std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutcome&)) {
+  const RunGroup all = list_all_runs(result);
+  return static_cast<std::size_t>(std::ranges::count_if(all, test, &TestRun::outcome));
+}
+
+std::string format_test_violation(const test::TestViolation& violation) {
+  const std::string text = format_violation(violation);
+  if (!violation.follows_success) return text;
+  const std::string& work = violation.skipped_work;  // what it had left undone at its exit
+  return fmt::format("the program exited with status 0{}, but {}",
+                     work.empty() ? "" : " although " + work, text);
+}
+
+std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
+  std::string text;
+  for (const test::TestViolation& each : outcome.violations) {
+    std::string detail = format_test_violation(each);
+    if (!each.excuse.empty()) detail += ", because " + format_excuse(each.excuse);
+    const auto colour = each.severity >= options.fail_on ? red : yellow;
+    text += format_banner(colour(to_upper(sim::severity_name(each.severity))), detail);
+  }
+  for (const std::string& reason : outcome.inconclusive)
+    text += format_banner(yellow("INCONCLUSIVE"), reason);
+  if (outcome.timed_out) {
+    std::string advice = fmt::format("the program made no progress for {} s; raise --timeout",
+                                     options.timeout_seconds);
+    if (!options.controller) advice += ", or use --controller if it never exits";
+    text += format_banner(yellow("TIMEOUT"), advice);
+  }
+  return text;
+}
+
+// Formats the faults of a run. The last has no command number, which the row already shows.
+std::string format_run_faults(const TestRun& run) {
+  const std::vector<test::TestFault>& faults = run.request.faults;
+  std::string text;
+  for (std::size_t i = 0; i + 1 < faults.size(); ++i) {
+    text += fmt::format("{} (command {}), then ", faults[i].text, faults[i].command());
+  }
+  return text + faults.back().text;
+}
+
+// Lists the causes of the runs' violations, the most frequent first.
+std::string format_causes(const RunGroup& group) {
+  std::vector<std::string> causes;
+  std::map<std::string, std::size_t> counts;
+  for (const TestRun* run : group) {
+    for (const std::string& cause : run->outcome.causes) {
+      if (++counts[cause] == 1) causes.push_back(cause);
+    }
+  }
+  std::ranges::stable_sort(causes, std::greater(), [&](const auto& each) { return counts[each]; });
+  if (group.size() > 1 && causes.size() > kMaxCausesShown) causes.resize(kMaxCausesShown);
+  std::string text;
+  for (const std::string& cause : causes) {
+    const std::size_t count = counts[cause];
+    const std::string share = count < group.size() ? " (" + format_count(count, "run") + ")" : "";
+    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause + share);
+  }
+  return text;
+}
+
+// Formats the runs whose last fault is at the same command, apart from its slots and keys:
+//   12  CLUSTER SETSLOT 7 NODE B (and 3 similar)
+//         A crashes, B crashes
+std::string format_fault_row(const RunGroup& row) {
+  std::vector<std::string> faults;
+  std::set<std::uint64_t> commands;
+  for (const TestRun* run : row) {
+    commands.insert(run->request.faults.back().command());
+    append_if_absent(faults, format_run_faults(*run));
+  }
+  const test::RunRequest& first = row.front()->request;
+  const test::TestFault& last = first.faults.back();
+  std::string text = fmt::format("{:>4}  {}", last.command(), last.command_text);
+  if (first.seed != 1) text += fmt::format(" (seed {})", first.seed);
+  if (commands.size() != 1) text += fmt::format(" (and {} similar)", commands.size() - 1);
+  return text + "\n" + wrap_list("        ", faults, kMaxFaultsShown);
+}
+
+std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
+  std::vector<std::string> shapes;  // A shape is a command without its slots and keys.
+  std::map<std::string, RunGroup> rows;
+  for (const TestRun* run : group) {
+    const std::string& shape = run->request.faults.back().command_shape;
+    if (!rows.contains(shape)) shapes.push_back(shape);
+    rows[shape].push_back(run);
+  }
+  std::string text = format_outcome(options, group.front()->outcome);
+  text +=
+      fmt::format("{} of this kind, by command and fault:\n", format_count(group.size(), "run"));
+  for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsShown); ++i)
+    text += format_fault_row(rows[shapes[i]]);
+  if (rows.size() > kMaxRowsShown) {
+    text += fmt::format("      ({}; see --json)\n",
+                        format_count(rows.size() - kMaxRowsShown, "other command"));
+  }
+  return text + format_causes(group) + "Replay: " + format_replay_command(options, *group.front()) +
+         "\n";
+}
+
+// Lists the commands of the program's first invocation, without the middle of a long list.
+std::string format_command_log(const TestRun& run) {
+  const std::size_t count = run.faultable_commands().size();
+  const std::size_t omitted = count > kMaxCommandsShown ? count - kMaxCommandsShown : 0;
+  std::string text;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (omitted > 0 && i == kMaxCommandsShown / 2) {
+      text += fmt::format("      ({}; see --json)\n", format_count(omitted, "other command"));
+      i += omitted;
+    }
+    text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
+  }
+  return text.empty() ? text : "Commands:\n" + text;
+}
+
+std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
+  if (run.outcome.compute_status(options.fail_on) == Status::passed) return "";
+  std::string_view output = run.outcome.output;
+  if (output.ends_with('\n')) output.remove_suffix(1);
+  if (output.empty()) return "Program output: none\n";
+  return fmt::format("Program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
+}
+
+std::string format_test_run(const ToolTestOptions& options, const TestRun& run) {
+  std::string text = fmt::format(
+      "{} (seed {}): {}, {}\n",
+      run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
+      format_count(run.faultable_count, "command"), run.outcome.termination);
+  if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
+  return text + format_outcome(options, run.outcome) + format_causes({&run}) +
+         format_program_output(options, run);
+}
+
+// Returns the first worst baseline. Failing ranks above incomplete; severity breaks ties.
+const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
+  return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
+    const bool fails = run.outcome.severity() >= options.fail_on;
+    return std::tuple(fails, is_incomplete(run.outcome), run.outcome.severity());
+  });
+}
+
+// Returns the run whose commands the JSON lists: that of --inject (`requested`), or a baseline.
+const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
+  const bool is_requested = !options.requested.empty() && !result.runs.empty();
+  return is_requested ? result.runs.front() : select_baseline(options, result);
+}
+
+std::string describe_missing_runs(const CampaignResult& result) {
+  if (result.missing > 0) {
+    return fmt::format("interrupted after {} of {} with faults", format_number(result.runs.size()),
+                       format_count(result.runs.size() + result.missing, "run"));
+  }
+  if (!result.exceeds_budget) return "";
+  return "the default budget does not cover every group of fault points; choose one with --budget";
+}
+
+std::string format_run_totals(const std::vector<TestRun>& runs) {
+  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};  // Always shown.
+  for (const TestRun& run : runs) {
+    const auto severity = run.outcome.severity();
+    if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
+      ++counts["inconclusive"];
+    } else if (severity) {
+      ++counts[sim::severity_name(*severity)];
+    } else {
+      ++counts[run.outcome.inapplicable.empty() ? "clean" : "inapplicable"];
+    }
+  }
+  std::vector<std::string> parts;
+  for (const char* name :
+       {"permanent", "documented", "transient", "clean", "inconclusive", "inapplicable"}) {
+    if (counts.contains(name)) parts.push_back(format_number(counts[name]) + " " + name);
+  }
+  return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
+}
+
+// Counts the runs in which `slotlab test` stopped the program some commands after the fault.
+std::size_t count_shortened_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.stopped_at != 0; });
+}
+
+std::size_t count_real_time_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time(); });
+}
+
+std::string format_test_coverage(const ToolTestOptions& options, const CampaignResult& result) {
+  const test::Coverage& coverage = result.coverage;
+  std::vector<std::string> parts = {format_count(result.baselines.size(), "seed")};
+  if (options.requested.empty() && coverage.points > 0) {
+    parts.push_back(fmt::format("{} of {}", format_number(coverage.points_run),
+                                format_count(coverage.points, "fault point")));
+    parts.push_back(fmt::format("{} of {} of equivalent points", format_number(coverage.groups_run),
+                                format_count(coverage.groups, "group")));
+  }
+  if (const std::uint64_t writes = result.baselines.front().outcome.client_writes) {
+    parts.push_back(format_count(writes, "client write") + " in the first run");
+  }
+  std::string text = wrap_list("Coverage:   ", parts);
+  if (const std::size_t count = count_real_time_runs(result)) {
+    text +=
+        wrap_text("Timing:     ",
+                  fmt::format("not deterministic: in {}, the program waited on a real timer and "
+                              "the cluster followed the real clock, so a replay may differ",
+                              format_count(count, "run")));
+  }
+  return text;
+}
+
+// Returns the names of the read commands that the model does not implement, from the runs without
+// faults. Writes are omitted, because an unimplemented write already affects the verdict.
+std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
+  std::set<std::string> names;
+  for (const TestRun& run : result.baselines) {
+    for (const test::ToolCommand& command : run.commands) {
+      if (!command.is_unmodelled || test::is_unmodelled_write(command)) continue;
+      names.insert(printable(to_upper(command.args[0])));
+    }
+  }
+  return names;
+}
+
+std::string format_caveats_of_pass(const ToolTestOptions& options, const CampaignResult& result) {
+  std::string text;
+  if (result.coverage.groups_run < result.coverage.groups) {
+    text += fmt::format("Only a sample: --budget covers {} of {} of fault points.\n",
+                        format_number(result.coverage.groups_run),
+                        format_count(result.coverage.groups, "group"));
+  }
+  if (count_runs(result, [](const TestOutcome& each) { return !each.violations.empty(); }) > 0) {
+    text += fmt::format("Violations milder than {} do not fail the test; see --fail-on.\n",
+                        sim::severity_name(options.fail_on));
+  }
+  return text;
+}
+
+std::vector<std::string> list_unchecked(const ToolTestOptions& options,
+                                        const CampaignResult& result) {
+  std::vector<std::string> out;
+  const TestRun& baseline = result.baselines.front();
+  if (baseline.outcome.client_writes == 0) {
+    out.emplace_back(options.traffic ? "concurrent client writes (none succeeded)"
+                                     : "concurrent client writes (--traffic)");
+  }
+  if (std::ranges::none_of(baseline.commands, &test::ToolCommand::is_migrate)) {
+    out.emplace_back("key transfer by MIGRATE (none was sent)");
+  }
+  if (const std::set<std::string> names = list_unmodelled_commands(result); !names.empty()) {
+    out.push_back(
+        fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
+  }
+  for (const scenario::CheckSpec& check : options.scenario.checks) {
+    if (is_goal(check) && check.name() != properties::kProcedureDone)
+      out.push_back("whether a run reaches " + check.name());
+  }
+  if (!options.goal) out.emplace_back("the intended result (--goal)");
+  if (result.runs.empty()) {
+    out.emplace_back("any fault");
+  } else if (!options.requires_recovery()) {
+    out.emplace_back("completion after a fault (--rerun)");
+  }
+  if (const std::size_t count = count_shortened_runs(result)) {
+    out.push_back(fmt::format("the end of {} stopped at least {} commands after the fault",
+                              format_count(count, "run"), test::kShortenedTail));
+  }
+  const auto skips_search = [](const TestOutcome& each) { return each.search_skipped; };
+  if (const std::size_t count = count_runs(result, skips_search)) {
+    const std::string runs = format_count(count, "run");
+    out.push_back("other orders of gossip after the program ends (" + runs + ")");
+  }
+  return out;
+}
+
+Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
+  const TestOutcome& outcome = run.outcome;
+  const Status status = outcome.compute_status(options.fail_on);
+  Json faults = Json::array(), violations = Json::array();
+  for (const test::TestFault& fault : run.request.faults) {
+    faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
+  }
+  for (const test::TestViolation& each : outcome.violations) {
+    violations.push_back({{"property", each.property},
+                          {"severity", sim::severity_name(each.severity)},
+                          {"text", format_test_violation(each)},
+                          {"excuse", text_or_null(format_excuse(each.excuse))}});
+  }
+  return {{"seed", run.request.seed},
+          {"faults", std::move(faults)},
+          {"status", result_status_name(status)},
+          {"severity", severity_or_null(outcome.severity())},
+          {"commands", run.faultable_count},
+          {"termination", outcome.termination},
+          {"client_writes", outcome.client_writes},
+          {"violations", std::move(violations)},
+          {"violated", list_violated_properties(outcome, sim::Severity::documented)},
+          {"inconclusive", outcome.inconclusive},
+          {"inapplicable", outcome.inapplicable},
+          {"causes", outcome.causes},
+          {"output", status == Status::passed ? Json() : Json(outcome.output)},
+          {"replay", format_replay_command(options, run)}};
+}
+
+// Describes the worst finding, or else the first documented loss, or returns "".
+std::string describe_test_damage(const CampaignResult& result, const Report& report) {
+  if (!report.findings.empty())
+    return std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
+  for (const TestRun* run : list_all_runs(result)) {
+    const auto* loss =
+        find_first_if(run->outcome.violations, &test::TestViolation::is_documented_loss);
+    if (loss) return properties::format_outcome(*loss);
+  }
+  return "";
+}
+
+// `report` must have its findings and what was not checked.
+std::string format_test_banner(const CampaignResult& result, const Report& report) {
+  std::vector<std::string> clauses;  // The first says why the result is incomplete, if it is.
+  if (result.status == Status::inconclusive && !report.unchecked.empty())
+    clauses = {report.unchecked.front()};
+  if (result.status == Status::failed && result.missing > 0)
+    clauses = {describe_missing_runs(result)};
+  clauses.push_back(fmt::format("tested {} without faults and {} with faults",
+                                format_count(result.baselines.size(), "run"),
+                                format_number(result.runs.size())));
+  return format_sample_banner(result.status, describe_test_damage(result, report), clauses);
+}
+
+std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
+  std::string text = fmt::format("\nProgram: {}\n", fmt::join(options.program, " "));
+  if (result.status == Status::passed) text += format_caveats_of_pass(options, result);
+  const TestRun& baseline = select_baseline(options, result);
+  text += "\n" + format_test_run(options, baseline);
+  if (baseline.request.seed != options.seed)
+    text += "Replay: " + format_replay_command(options, baseline) + "\n";
+  if (result.runs.empty()) {
+    text += format_command_log(baseline);
+  } else if (!options.requested.empty()) {  // --inject gives a single run
+    text += "\n" + format_test_run(options, result.runs.front()) +
+            format_command_log(result.runs.front());
+  } else {
+    text += "\n" + format_run_totals(result.runs);
+    for (const RunGroup& group : group_runs(result.runs))
+      text += "\n" + format_run_group(options, group);
+  }
+  text += "\n" + format_test_coverage(options, result);
+  const std::vector<std::string> unchecked = list_unchecked(options, result);
+  if (!unchecked.empty()) text += wrap_list("Not checked: ", unchecked);
+  return text + format_assumptions(result.assumptions);
+}
+
+Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+  const auto run_to_json = [&](const TestRun& run) { return test_run_to_json(options, run); };
+  Json commands = Json::array();
+  for (const test::ToolCommand& command : select_listed_run(options, result).faultable_commands()) {
+    commands.push_back({{"node", command.node}, {"command", command.text()}});
+  }
+  return {{"target", options.scenario.file},
+          {"program", options.program},
+          {"interrupted", result.missing > 0},
+          {"runs_planned", result.runs.size() + result.missing},
+          {"coverage",
+           {{"points", result.coverage.points},
+            {"points_run", result.coverage.points_run},
+            {"groups", result.coverage.groups},
+            {"groups_run", result.coverage.groups_run},
+            {"shortened_runs", count_shortened_runs(result)}}},
+          {"real_time_runs", count_real_time_runs(result)},
+          {"commands", std::move(commands)},
+          {"baselines", map_to_vector(result.baselines, run_to_json)},
+          {"runs", map_to_vector(result.runs, run_to_json)}};
+}
+
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
+                                            const CampaignResult& result) {
+  std::vector<TestReportCase> cases;
+  const auto add = [&](const std::string& name, ExitStatus status, const std::string& text) {
+    cases.push_back({.file = options.scenario.file,
+                     .run = ", " + name,
+                     .dialect = options.dialect.value_or(""),
+                     .status = status,
+                     .summary = text.substr(0, text.find('\n')),
+                     .text = text});
+  };
+  for (const TestRun* run : list_all_runs(result)) {
+    const ExitStatus status = to_exit_status(run->outcome.compute_status(options.fail_on));
+    if (status == ExitStatus::success && !run->outcome.inapplicable.empty()) continue;
+    std::string name = fmt::format("seed {}", run->request.seed);
+    for (const test::TestFault& fault : run->request.faults) {
+      name += fmt::format(", command {}: {}", fault.command(), fault.text);
+    }
+    add(name, status,
+        strip_colours(format_outcome(options, run->outcome)) + format_causes({run}) +
+            format_program_output(options, *run) + format_replay_command(options, *run));
+    if (status == ExitStatus::failure) cases.back().severity = run->outcome.severity();
+  }
+  if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
+    add("remaining runs", ExitStatus::inconclusive, reason);
+  }
+  return cases;
+}
+
+// Counts each failing violation in the finding for its property and severity. The first such run
+// supplies the text of the finding. Also adds what the run left unchecked to `report`.
+void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
+  for (const test::TestViolation& each : run.outcome.violations) {
+    if (each.severity < options.fail_on) continue;
+    auto found = std::ranges::find_if(report.findings, [&](const ReportedFinding& other) {
+      return other.property == each.property && other.severity == each.severity;
+    });
+    if (found == report.findings.end()) {
+      found = report.findings.insert(found, {.property = each.property,
+                                             .severity = each.severity,
+                                             .outcome = format_test_violation(each),
+                                             .cause = join_with_spaces(run.outcome.causes),
+                                             .seed = run.request.seed,
+                                             .commands = {format_replay_command(options, run)}});
+    }
+    found->details["runs"] = found->details.value("runs", 0) + 1;
+  }
+  for (const auto& reason : run.outcome.inconclusive) append_if_absent(report.unchecked, reason);
+  if (run.outcome.timed_out)
+    append_if_absent(report.unchecked, "the end of a run that timed out is unknown");
+}
+
+}  // namespace
+
+std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run) {
+  std::string text = "slotlab test " + shell_quote(options.scenario.file);
+  if (run.request.seed != 1) text += fmt::format(" --seed {}", run.request.seed);
+  if (run.request.faults.empty()) text += " --seeds 1 --faults 0";
+  text += format_test_options(options);
+  for (const test::TestFault& fault : run.request.faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers)
+      text += " --inject " + shell_quote(serve::format_trigger(trigger));
+  }
+  // If `slotlab test` stopped the program early, the replay must stop it at the same command.
+  if (run.outcome.stopped_at != 0)
+    text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
+  text += " --";
+  for (const std::string& arg : options.program) text += " " + shell_quote(arg);
+  return text;
+}
+
+Report make_test_report(const ToolTestOptions& options, const CampaignResult& result) {
+  Report report{.format = "slotlab-test/4",
+                .status = result.status,
+                .assumptions = result.assumptions,
+                .details = campaign_details_to_json(options, result),
+                .cases = make_test_cases(options, result)};
+  if (const std::string reason = describe_missing_runs(result); !reason.empty())
+    report.unchecked = {reason};
+  std::set<std::string> unchecked_keys;
+  for (const TestRun* run : list_all_runs(result)) {
+    add_test_run(options, *run, report);
+    unchecked_keys.insert(run->outcome.unchecked_keys.begin(), run->outcome.unchecked_keys.end());
+  }
+  append_range(report.unchecked, list_unchecked(options, result));
+  report.text = format_test_banner(result, report);
+  report.text += add_unchecked_keys(report, unchecked_keys) + format_campaign(options, result);
+  return report;
+}
+
+}  // namespace slotlab::cli

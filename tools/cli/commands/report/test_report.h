@@ -1,0 +1,19 @@
+// Formats the results of `slotlab test`. Runs with equal outcomes are grouped, and each group lists
+// its faults by the command at which they were injected.
+#pragma once
+
+#include <string>
+#include "tools/analysis/test/campaign.h"
+#include "tools/analysis/test/options.h"
+#include "tools/cli/report/report.h"
+
+namespace slotlab::cli {
+
+// The command line that repeats a run of `slotlab test`.
+
+std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run);
+
+// Has a finding for each failing property and severity, and a JUnit case for each applicable run.
+Report make_test_report(const test::ToolTestOptions& options, const test::CampaignResult& result);
+
+}  // namespace slotlab::cli

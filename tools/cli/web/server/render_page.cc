@@ -1,0 +1,93 @@
+#include "tools/cli/web/server/render_page.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/protocol/dialect.h"
+#include "models/scenario/builtin.h"
+#include "models/scenario/load.h"
+#include "sim/base/text.h"
+#include "tools/analysis/learn/level.h"
+#include "tools/cli/report/report.h"
+#include "tools/cli/web/page_api.h"
+#include "tools/cli/web/page_template.h"
+
+namespace slotlab::cli {
+namespace {
+
+std::string fill_template(const Json& data, std::string_view engine) {
+  std::string json = data.dump(-1, ' ', false, Json::error_handler_t::replace);
+  // Escape each '<', so that untrusted text cannot close the script element.
+  json = fmt::format("{}", fmt::join(split(json, '<'), "\\u003c"));
+  std::string page(page_template());
+  replace_all(page, "SLOTLAB_ENGINE", engine);
+  replace_all(page, "SLOTLAB_DATA", json);  // This comes last: the data can contain a placeholder.
+  return page;
+}
+
+// Lists the built-in scenarios of known server bugs (findings), except those expected to pass.
+Json list_page_findings() {
+  Json findings = Json::array();
+  for (const std::string& name : scenario::list_builtins("findings")) {
+    const std::string_view text = scenario::find_builtin(name)->text;
+    const scenario::Scenario finding = scenario::load_text(text, name);
+    const auto is_violated = [&](const scenario::CheckSpec& check) {
+      return finding.expected(check.name(), finding.dialects.front().value) ==
+             scenario::Expectation::violated;
+    };
+    if (std::ranges::none_of(finding.checks, is_violated)) continue;
+    findings.push_back({{"name", name},
+                        {"title", finding.title},
+                        {"description", finding.description},
+                        {"text", text}});
+  }
+  return findings;
+}
+
+Json make_page_catalog(bool has_engine) {
+  Json data;
+  data["dialects"] = protocol::dialect_names();
+  data["commands"] = learn::list_redis_commands();
+  for (const learn::ControlHelp& control : learn::list_controls()) {
+    data["controls"].push_back(Json::array({control.name, control.arguments, control.description}));
+  }
+  data["levels"] = data["findings"] = Json::array();
+  if (!has_engine) return data;  // Such a page can only replay its own run.
+  for (const std::string_view text : level_files()) {
+    data["levels"].push_back({{"title", learn::parse_level(text, "level").title}, {"text", text}});
+  }
+  data["findings"] = list_page_findings();
+  return data;
+}
+
+}  // namespace
+
+std::string render_learn_page(bool is_served) {
+  if (!is_served && page_engine().empty()) {
+    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
+  }
+  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
+  data["served"] = is_served;
+  return fill_template(data, is_served ? "" : page_engine());
+}
+
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
+  const std::string_view engine = page_engine();
+  Json data = make_page_catalog(!engine.empty());
+  data["run"] = selected_run_to_page_json(target, run);
+  data["run"]["assumptions"] = format_assumptions(target.assumptions);
+  Json request{{"op", "open"},
+               {"name", target.name},
+               {"scenario", target.scenario_text},
+               {"dialect", target.dialect},
+               {"lines", data["run"]["lines"]}};
+  data["opened"] = PageApi().dispatch(request);  // lets the page replay without an engine
+  if (data["opened"].contains("stopped")) {      // the first line that failed, with its error
+    throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
+  }
+  data["name"] = target.name;
+  return fill_template(data, engine);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,68 @@
+// Runs the model's operators and clients against a cluster. The pauses between their steps are
+// random, or with RunRequest::ordinary, the times that the nodes need for their commands.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "tools/cluster/run/run_context.h"
+
+namespace slotlab::run {
+
+class ActorGroup final : private cluster::ActorHost {
+ public:
+  struct Member {
+    std::string name;
+    std::unique_ptr<sim::Actor> actor;
+    std::map<std::uint32_t, std::uint32_t> connections = {};  // actor's ID -> event loop's ID
+    std::uint32_t phase = 0;                                  // its last position in its plan
+    std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
+    unsigned replies_to_drop = 0;      // injected fault: the actor misses this many replies
+    // For ordinary timing. An actor that only repeats itself is polling or retrying.
+    std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
+    sim::Instant last_new_command = {};
+    unsigned repeated_steps = 0;                            // since then
+    sim::Instant command_arrival = {}, reply_arrival = {};  // of the last one
+  };
+  using Members = std::map<sim::ActorId, Member>;
+
+  struct Handlers {
+    std::function<void(const std::string&)> before_step = {};  // optional; gets the actor's name
+    std::function<void()> after_reply = {};  // an actor has processed a reply or a failed call
+  };
+
+  ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
+             Handlers handlers);
+
+  // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
+  void update() { driver_.schedule_enabled_steps(); }
+  bool is_idle() const { return driver_.is_idle(); }
+
+  const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
+  Member& find_member(const std::string& name);  // REQUIRES: it exists
+
+ private:
+  // `driver_` runs the actors, and calls these three for their timing and their network.
+  void schedule_step(sim::ActorId id, const sim::EnabledStep& step,
+                     std::function<void()> take) override;
+  void send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
+                    cluster::ReplyHandler on_reply) override;
+  bool is_reachable(sim::ActorId id, sim::ActorId node) const override;
+
+  sim::Duration sample_random_pause(Member& member);
+  sim::Duration sample_ordinary_pause(Member& member);
+  // Runs `task` at once if the cluster has its own latency. Otherwise delays it, but not to before
+  // `last_arrival`, so that pipelined commands and their replies stay in order.
+  void add_latency(sim::Instant& last_arrival, std::function<void()> task);
+
+  RunContext& context_;
+  Members members_;
+  sim::Random random_;
+  sim::Duration max_pause_;
+  Handlers handlers_;
+  cluster::ActorDriver driver_;
+};
+
+}  // namespace slotlab::run

@@ -1,0 +1,296 @@
+#include "tools/cluster/run/execution.h"
+
+#include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
+
+namespace slotlab::run {
+namespace {
+
+// Whether a master with several replicas may hand one to a master that has none.
+// SOURCE: Redis 8.8.0, clusterHandleSlaveMigration, with the default cluster-migration-barrier.
+bool may_migrate_replica(const scenario::Scenario& scenario) {
+  std::multiset<std::string> masters;  // has one entry for each replica
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) masters.insert(node.replica_of->value);
+  }
+  const auto is_orphan = [&](const auto& node) {
+    return !node.slots.empty() && !masters.contains(node.name.value);
+  };
+  const auto has_spare = [&](const std::string& master) { return masters.count(master) > 1; };
+  return std::ranges::any_of(scenario.nodes, is_orphan) && std::ranges::any_of(masters, has_spare);
+}
+
+ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& roles,
+                                                const sim::World& model) {
+  ActorGroup::Members members;
+  for (std::size_t i = roles.nodes.size(); i < model.system().actor_count(); ++i) {
+    const sim::ActorId id{static_cast<std::uint8_t>(i)};
+    members[id] = {model.system().name(id), model.actor(id).clone()};
+  }
+  return members;
+}
+
+using cluster::Evidence;
+using properties::Violation;
+
+// The violation with the greatest rank is reported: a failure, and then the most severe. At equal
+// severity, unfinished work such as an open slot ranks below the others, unless a tool has left the
+// slot open and reported success.
+auto rank_violation(const Violation& violation, sim::Severity fail_on) {
+  using properties::kNoOpenSlots, properties::kReplicasHaveMaster, properties::kSlotsMoved;
+  const std::string& property = violation.detected_by();  // for "P leads to Q", this is Q
+  const bool is_unfinished_work = property == kNoOpenSlots || property == kReplicasHaveMaster ||
+                                  property == kSlotsMoved ||
+                                  property == properties::kOneMasterPerShard;
+  return std::tuple(violation.severity >= fail_on, violation.severity,
+                    !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool);
+}
+
+// These keys show whether the binary from before a patch does the same damage. A violation names
+// only one lost key, so all absent keys are added. That includes keys that were deleted on purpose,
+// which is harmless, because they are absent with both binaries.
+std::vector<std::string> list_damaged_keys(const Evidence& end,
+                                           const std::vector<Violation>& violations) {
+  std::set<std::string> keys;
+  for (const Violation& each : violations) {
+    if (each.severity == sim::Severity::permanent && !each.key.empty()) keys.insert(each.key);
+  }
+  for (const auto& [key, valid_values] : end.history.values.registers) {
+    const bool may_exist = cluster::has_copy(key, end.members).value_or(true);
+    if (!may_exist) keys.insert(key);
+  }
+  return {keys.begin(), keys.end()};
+}
+
+// Returns the worst of the sampled violations and `at_end`, if any, and names the equally severe.
+std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& request,
+                                       const std::vector<Violation>& at_end) {
+  std::vector<Violation> violations = end.history.samples.violations;
+  append_range(violations, at_end);
+  if (violations.empty()) return {};
+  RunViolation worst{std::ranges::max(violations, {}, [&](const Violation& each) {
+    return rank_violation(each,
+                          select_fail_on(end.history.scenario, each.property, request.fail_on));
+  })};
+  for (const Violation& other : violations) {
+    if (other.severity != worst.severity || other.property == worst.property) continue;
+    append_if_absent(worst.other_checks, other.property);
+  }
+  worst.damaged_keys = list_damaged_keys(end, violations);
+  return {worst};
+}
+
+// A key in a slot that no node serves cannot be read. That is a violation of its own only if no
+// other lasting damage is reported, of which it would be a consequence.
+cluster::FinalJudgement judge_unserved_keys(const Evidence& end, cluster::FinalJudgement result) {
+  const auto is_lasting = [](const Violation& each) {
+    return each.severity > sim::Severity::transient;
+  };
+  for (const auto& [check, reason, key] : result.unchecked) {
+    if (key.empty() || std::ranges::any_of(result.violations, is_lasting)) continue;
+    result.violations.push_back(
+        {.property = check, .kind = Violation::Kind::unreadable_key, .key = key});
+    result.violations.back().set_rating(rate_violation(end, properties::kStateOk));
+  }
+  std::erase_if(result.unchecked, [](const auto& each) { return !each.unserved_key.empty(); });
+  return result;
+}
+
+}  // namespace
+
+Execution::Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause)
+    : context_(context),
+      actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
+              context.make_random("pauses"), max_actor_pause,
+              {.before_step = [this](const std::string& actor) { before_step(actor); },
+               .after_reply = [this] { record_progress(); }}),
+      faults_(context, actors_),
+      participants_(context, actors_) {
+  context.set_fault_handler([this] {
+    sample(list_sampled_goals(history_));
+    actors_.update();
+  });
+}
+
+void Execution::start() {
+  for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
+  faults_.on_step();
+  actors_.update();
+}
+
+// Waits without a limit for the other work and the faults, which always end, but only for `limit`
+// for the operators and clients, which may poll or retry forever.
+void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
+  const auto has_ended = [&] {
+    return faults_.is_idle() && (!is_other_work_done || is_other_work_done());
+  };
+  const auto wait_until_idle = [&] {
+    // Allows for a failover, and for one command that runs into its timeout of 70 s.
+    const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
+    do {
+      context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
+    } while (!has_ended() && !context_.must_stop());
+  };
+  wait_until_idle();
+  if (context_.request.ordinary) return;  // A planned fault cannot occur later than planned.
+  faults_.trigger_remaining();
+  wait_until_idle();
+}
+
+// Also runs after each reply to an operator or a client.
+void Execution::record_progress() {
+  for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
+  faults_.on_step();
+  participants_.record_wrong_reads();
+  std::vector<scenario::CheckSpec> checks = list_sampled_goals(history_);
+  append_range(checks, list_sampled_invariants(history_, context_.request));
+  sample(checks);
+}
+
+void Execution::before_step(const std::string& actor) {
+  if (step_times_.contains(actor))  // It is one of the scenario's operators.
+    record_phase(actor).last_command = context_.elapsed();
+  faults_.before_step(actor);
+}
+
+void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
+  if (checks.empty()) return;
+  const auto needs_nodes = [](const scenario::CheckSpec& check) {  // A snapshot is costly.
+    return !check.then.empty() ||
+           properties::find_property(check.property.value)->input != properties::Input::actors;
+  };
+  cluster::Evidence now = std::ranges::any_of(checks, needs_nodes) ? context_.monitor.observe()
+                                                                   : cluster::Evidence{history_};
+  now.task = participants_.describe_task(now.members, checks);
+  history_.samples = add_sample(now, checks);
+}
+
+std::optional<cluster::Evidence> Execution::observe_end(
+    const cluster::SlotRanges& interrupted_slots) {
+  const auto observe = [&] {
+    cluster::Evidence end = context_.monitor.observe_end();
+    end.task = participants_.describe_task(end.members, history_.checks);
+    end.task.interrupted_slots = interrupted_slots;
+    return end;
+  };
+  const auto advance = [&](sim::Duration time) {
+    context_.advance(time);
+    return !context_.must_stop();
+  };
+  const cluster::Quiescence state =
+      context_.monitor.await_quiescence({.advance = advance,
+                                         .is_healthy = [&] { return is_healthy(observe()); },
+                                         .is_provisional = context_.request.is_provisional});
+  if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
+  cluster::Evidence end = observe();
+  // A cluster that keeps changing can fail a check, but cannot pass one.
+  if (state == cluster::Quiescence::changing && is_healthy(end)) return std::nullopt;
+  sample(list_sampled_goals(history_));
+  return participants_.read_end_state(std::move(end));
+}
+
+RunOutcome Execution::summarize() const {
+  RunOutcome outcome;
+  outcome.violations = context_.violations();
+  outcome.unchecked_keys = history_.values.describe_unchecked_keys();
+  outcome.duration = context_.elapsed();
+  outcome.step_times = step_times_;
+  for (const std::string& goal : history_.samples.evaluated)
+    outcome.achieved.insert({Goal::goal_evaluated, goal});
+  for (const std::string& goal : history_.samples.reached)
+    outcome.achieved.insert({Goal::state_reached, goal});
+  for (const auto& [rule, fault] : faults_.injected()) {
+    outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
+    outcome.operations.emplace_back(scenario::fault_keyword(fault));
+  }
+  return outcome;
+}
+
+RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
+  if (!end && context_.must_stop()) return summarize();
+  const EndVerdict verdict =
+      end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
+  for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
+  RunOutcome outcome = summarize();
+  outcome.unchecked = verdict.unchecked;
+  outcome.is_complete = verdict.is_complete;
+  return outcome;
+}
+
+// Returns the times of the actor's present phase. The phases that it has just reached start now.
+StepTimes& Execution::record_phase(const std::string& actor) {
+  std::vector<StepTimes>& times = step_times_[actor];
+  const std::size_t phase = actors_.find_member(actor).actor->phase();
+  if (phase >= times.size()) times.resize(phase + 1, {context_.elapsed(), context_.elapsed()});
+  return times[phase];
+}
+
+scenario::Scenario remove_random_faults(scenario::Scenario scenario) {
+  scenario.faults.clear();
+  for (scenario::OperatorSpec& spec : scenario.operators) spec.may_abort = false;
+  return scenario;
+}
+
+bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
+  return scenario.views.empty() && !may_migrate_replica(scenario) &&
+         properties::evaluate_property(properties::kUniqueEpochs, cluster.snapshot()).verdict ==
+             sim::Verdict::holds;
+}
+
+sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
+                             std::optional<sim::Severity> fail_on) {
+  const bool is_named = !scenario::has_default_checks(scenario) &&
+                        contains(scenario.checks, check, &scenario::CheckSpec::name);
+  if (fail_on || !is_named) return fail_on.value_or(sim::Severity::permanent);
+  const bool is_expected = std::ranges::any_of(scenario.expects, [&](const auto& each) {
+    return each.check.value == check && each.expectation == scenario::Expectation::violated;
+  });
+  return is_expected ? sim::Severity::documented : sim::Severity::transient;
+}
+
+std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history) {
+  return filter_to_vector(history.checks, [&](const scenario::CheckSpec& check) {
+    if (check.modality == sim::Modality::sometimes)
+      return !history.samples.reached.contains(check.name());
+    // A finished procedure stays finished, so for this premise the final state suffices.
+    return check.modality == sim::Modality::leads_to &&
+           check.property.value != properties::kProcedureDone;
+  });
+}
+
+// A snapshot is costly. Unless a transient violation is a failure, one seed of each group samples.
+std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History& history,
+                                                         const RunRequest& request) {
+  if (request.ordinary) return {};  // Such a run counts only lasting damage.
+  const bool is_sampled_seed = request.seed % kSeedsPerGroup == 1;
+  auto invariants = filter_to_vector(history.checks, [&](const scenario::CheckSpec& check) {
+    if (check.modality != sim::Modality::always) return false;
+    return is_sampled_seed || select_fail_on(history.scenario, check.name(), request.fail_on) ==
+                                  sim::Severity::transient;
+  });
+  if (request.fail_on == sim::Severity::transient)
+    invariants.push_back({.property = {properties::kStateOk}, .then = {}});
+  return invariants;
+}
+
+EndVerdict judge_run(const Evidence& end, const RunRequest& request) {
+  const cluster::FinalJudgement result = judge_unserved_keys(end, judge_end_state(end));
+  EndVerdict verdict{.violations = select_worst(end, request, result.violations),
+                     .is_complete = result.unchecked.empty()};
+  for (const Violation& defect : result.defects) verdict.violations.push_back({defect});
+  for (const cluster::Unchecked& each : result.unchecked)
+    verdict.unchecked.insert(each.check + ": " + each.reason);
+  // These notes do not affect the verdict.
+  for (const std::string& node : end.foreign_nodes)
+    verdict.unchecked.insert(node + ", which belongs to another cluster");
+  if (end.task.slots.empty()) verdict.unchecked.insert("the owners of slots: none was assigned");
+  return verdict;
+}
+
+// A sampled violation is at least transient, whether or not the cluster would recover.
+EndVerdict judge_samples(const cluster::History& history, const RunRequest& request) {
+  return {.violations = select_worst({history}, request, /*at_end=*/{}),
+          .unchecked = {"the final state: the cluster did not become quiescent"}};
+}
+
+}  // namespace slotlab::run

@@ -1,0 +1,79 @@
+// Drives one run in virtual time, on model nodes or on binaries: the operators, clients and faults
+// until all are idle, and then the final checks.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/system/world.h"
+#include "tools/cluster/monitor/checks.h"
+#include "tools/cluster/run/participants.h"
+#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/run_request.h"
+
+namespace slotlab::run {
+
+class Execution {
+ public:
+  // The operators and clients start in their states in `model`. `max_actor_pause` limits the random
+  // time between their steps, unless the timing is ordinary.
+  Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause = {});
+
+  void start();  // schedules the first steps and faults
+  // Advances time until they have ended, and `is_other_work_done` holds if it is set.
+  void finish_work(const std::function<bool()>& is_other_work_done = {});
+  void record_progress();  // call after each step of that other work
+  // Advances time until the cluster is quiescent, and then reads its state and keys. Returns
+  // nullopt if it is not. `interrupted_slots` is as in cluster::Task.
+  // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
+  std::optional<cluster::Evidence> observe_end(const cluster::SlotRanges& interrupted_slots = {});
+
+  // The outcome has no events and logs. The first function leaves out the final checks.
+  RunOutcome summarize() const;
+  RunOutcome judge(const std::optional<cluster::Evidence>& end);
+
+  const ActorGroup& actors() const { return actors_; }
+  bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
+
+ private:
+  void before_step(const std::string& actor);
+  void sample(const std::vector<scenario::CheckSpec>& checks);
+  StepTimes& record_phase(const std::string& actor);
+
+  RunContext& context_;
+  cluster::History& history_ = context_.monitor.history();
+  ActorGroup actors_;
+  RandomFaults faults_;
+  Participants participants_;
+  std::map<std::string, std::vector<StepTimes>> step_times_;  // see RunOutcome
+};
+
+scenario::Scenario remove_random_faults(scenario::Scenario scenario);
+
+// Whether gossip leaves the initial state alone: no special view, replica migration or epoch clash.
+bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster);
+
+// Selects what a run samples, and which of its violations it reports. These are pure functions of
+// its history.
+
+// Returns the `sometimes` properties that have not held yet, and the checks "P leads to Q".
+std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history);
+std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History& history,
+                                                         const RunRequest& request);
+
+struct EndVerdict {
+  std::vector<RunViolation> violations = {};
+  std::set<std::string> unchecked = {};  // see RunOutcome
+  bool is_complete = false;
+};
+
+// Of the sampled and the final violations, these report only the first of the highest severity,
+// because the others are usually its consequences. The second is for a cluster that has not become
+// quiescent.
+EndVerdict judge_run(const cluster::Evidence& end, const RunRequest& request);
+EndVerdict judge_samples(const cluster::History& history, const RunRequest& request);
+
+}  // namespace slotlab::run

@@ -1,0 +1,221 @@
+// To rate a violation is to set its severity, and its excuse if Redis documents such a loss. A
+// key's register has its reads and writes, from which its valid values follow.
+#include "tools/cluster/run/participants.h"
+
+#include "models/client/client.h"
+#include "models/properties/clients.h"
+
+namespace slotlab::run {
+namespace {
+
+using properties::ClusterSnapshot;
+using properties::NodeSnapshot;
+using properties::Violation;
+using sim::Verdict;
+
+// Presents the operators and clients of a run as a state of the model, for its properties.
+class ActorView final : public sim::SystemView {
+ public:
+  ActorView(const RunContext& context, const ActorGroup& actors)
+      : system_(*context.compiled.system), actors_(actors) {
+    for (const cluster::Endpoint& node : context.cluster.endpoints()) {
+      environment_.status.push_back(context.cluster.status(node.name));
+    }
+    environment_.status.resize(system_.spec().actors.size(), sim::Status::up);  // the non-nodes
+    for (const std::string& from : system_.spec().names) {
+      for (const std::string& to : system_.spec().names) {
+        environment_.link_status.push_back(context.is_partitioned(from, to)
+                                               ? sim::LinkStatus::partitioned
+                                               : sim::LinkStatus::open);
+      }
+    }
+  }
+
+  const sim::Actor& actor(sim::ActorId id) const override { return actors_.actor(id); }
+  const sim::Environment& environment() const override { return environment_; }
+  const sim::System& system() const override { return system_; }
+
+ private:
+  const sim::System& system_;
+  const ActorGroup& actors_;
+  sim::Environment environment_;
+};
+
+const client::Clients& get_clients(const properties::ActorRoles& roles, const ActorGroup& actors) {
+  return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
+}
+
+// Returns a register that accepts any of `values`, as it does after writes without a reply.
+client::Register make_register_accepting(const std::set<client::RegisterValue>& values) {
+  client::Register result(*values.begin());
+  for (const auto& value : values) cluster::record_write(result, value, /*reply=*/std::nullopt);
+  return result;
+}
+
+}  // namespace
+
+Participants::Participants(RunContext& context, const ActorGroup& actors)
+    : context_(context),
+      history_(context.monitor.history()),
+      actors_(actors),
+      roles_(*context.compiled.roles) {
+  for (const std::string& key : scenario::list_client_keys(context.scenario)) {
+    history_.values.registers.try_emplace(key);  // Only a key with a register is checked.
+  }
+  if (roles_.clients != sim::kNoActor) remember_valid_values();
+}
+
+// A master's anchor is a slot that only gives it a vote. It needs no owner once the master is lost.
+bool Participants::is_anchor_of_lost_master(protocol::SlotClass slot,
+                                            const ClusterSnapshot& members) const {
+  return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& node) {
+    return node.status == sim::Status::permanently_down && context_.is_node(node.name) &&
+           roles_.directory[roles_.directory.by_name(node.name)].actor == roles_.anchor_owner[slot];
+  });
+}
+
+// Returns the slots that must have an owner: those that the scenario names or the run has assigned.
+cluster::SlotRanges Participants::list_slots(const ClusterSnapshot& members) const {
+  const protocol::SlotRanges assigned = context_.list_assigned_slots(members);
+  // If a run creates the cluster but assigns only some slots, cluster-require-full-coverage keeps
+  // it down. All slots are then required, so that the missing ones are reported as the cause.
+  const bool has_created_cluster = roles_.slots.count() == 0 && !assigned.empty();
+  const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
+  const bool is_cluster_down =
+      context_.scenario.servers.require_full_coverage && std::ranges::none_of(members.nodes, is_ok);
+  if (has_created_cluster && is_cluster_down) return protocol::kEverySlot;
+
+  // A slot class is a slot or a range that the scenario names.
+  protocol::SlotRanges named, required;
+  for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
+    named.push_back(roles_.slots.range(slot));
+    if (!is_anchor_of_lost_master(slot, members)) required.push_back(named.back());
+  }
+  append_range(required, subtract_ranges(assigned, named));
+  return required;
+}
+
+// Evaluates a property of the operators and clients, and returns nullopt if it is true.
+std::optional<Violation> Participants::find_actor_violation(std::string_view property) const {
+  return properties::find_property(property)->find_violation(roles_, ActorView(context_, actors_));
+}
+
+// Evaluates a property of the operators and clients, or a reachability goal, which asks whether the
+// nodes ever get into some state.
+properties::SnapshotResult Participants::evaluate(const properties::PropertyInfo& property,
+                                                  const ClusterSnapshot& members) const {
+  if (property.input != properties::Input::actors)
+    return properties::evaluate_reachability(property.name, members, roles_);
+  const auto is_unchecked = [&](const auto& key) { return history_.values.is_unchecked(key); };
+  if (property.name == std::string_view(properties::kLinearizable) && context_.scenario.script &&
+      std::ranges::any_of(scenario::list_client_keys(context_.scenario), is_unchecked))
+    return {.unknown = "the script may have changed a key of the clients"};
+  if (const auto violation = find_actor_violation(property.name))
+    return {Verdict::violated, *violation};
+  // The check of linearizability can miss a violation if, say, several clients write equal values.
+  if (property.describe_approximation != nullptr && roles_.clients != sim::kNoActor) {
+    const std::string why_inexact = property.describe_approximation(actors_.actor(roles_.clients));
+    if (!why_inexact.empty()) return {.unknown = why_inexact};
+  }
+  return {Verdict::holds};
+}
+
+cluster::Task Participants::describe_task(const ClusterSnapshot& members,
+                                          const std::vector<scenario::CheckSpec>& checks) const {
+  // Any lasting fault but a crash can hold up gossip.
+  const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
+  cluster::Task task{.slots = list_slots(members),
+                     .delays_messages = !std::ranges::all_of(context_.active_faults(), is_crash)};
+  for (const properties::PropertyInfo* property : list_task_properties(history_, checks))
+    task.verdicts[std::string(property->name)] = evaluate(*property, members);
+  return task;
+}
+
+void Participants::remember_valid_values() {
+  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
+    if (!key_register.has_invalid_read()) valid_values_[key] = key_register.possible_values();
+  }
+}
+
+// A client writes 2 to a key, and later reads the old value 1. The history knows whether a crash or
+// failover excuses that, but needs to know which values the read should have returned.
+void Participants::record_wrong_reads() {
+  if (roles_.clients == sim::kNoActor) return;
+  std::map<std::string, Violation>& wrong_reads = history_.values.wrong_reads;
+  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
+    if (!key_register.has_invalid_read() || wrong_reads.contains(key)) continue;
+    // The clients can describe only the first wrong reply of the run. If several keys have wrong
+    // reads, they therefore share that description, but each gets its own severity.
+    wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
+    history_.record_wrong_read(key, valid_values_[key]);
+    wrong_reads[key].set_rating(
+        history_.rate_wrong_read(key, valid_values_[key], /*lost_nodes=*/{}));
+  }
+  remember_valid_values();
+}
+
+// Whether a new client still gives up on one of the keys after too many redirections.
+bool Participants::has_redirection_loop() const {
+  for (const auto& entry : history_.values.registers) {
+    std::optional<cluster::Exchange> last;
+    cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& each) {
+      if (each.reply) last = each;
+    });
+    if (!reader.read({"GET", entry.first}) && last && last->redirection()) return true;
+  }
+  return false;
+}
+
+// An operator aborts the migration of slot 7, which stays open. Such unfinished work has an excuse
+// if the operator was interrupted. A slot that has not moved is unfinished work too.
+cluster::Task Participants::add_excuses(cluster::Task task) const {
+  const bool has_aborted = holds(properties::kOperatorAborted);
+  // After an abort, the operator's recovery steps may still have finished the procedure.
+  task.facts.was_interrupted = has_aborted && !holds(properties::kProcedureDone);
+  // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
+  const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
+  task.facts_by_property[properties::kSlotsMoved] = {
+      .is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
+
+  // A violation of linearizability is as severe as the worst wrong read. If no read was wrong,
+  // nothing can excuse it.
+  const std::map<std::string, Violation>& reads = history_.values.wrong_reads;
+  const auto worst =
+      std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
+  task.ratings[properties::kLinearizable] =
+      worst == reads.end() ? properties::Rating{sim::Severity::permanent}
+                           : properties::Rating{worst->second.severity, worst->second.excuse};
+  const auto* const redirects = find_or_null(task.verdicts, properties::kBoundedRedirects);
+  if (redirects && cluster::is_violated(*redirects) && !has_redirection_loop())
+    task.ratings[properties::kBoundedRedirects] = properties::classify({.has_recovered = true});
+  return task;
+}
+
+// The final values are compared with the registers of the history, so it gets those of the clients.
+void Participants::record_client_writes() {
+  for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
+    const client::Clients& clients = get_clients(roles_, actors_);
+    client::Register& copy = history_.values.registers[key] = clients.state().registers.at(key);
+    if (copy.is_violated())  // It would reject even a correct final value.
+      copy = make_register_accepting(properties::list_final_values(clients, key));
+  }
+}
+
+cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
+  // Clients avoid the nodes that have been outside the cluster at some time. One that is a member
+  // now may have the only copy of a key, so the final reads must be able to use it.
+  for (const NodeSnapshot& node : end.members.nodes) context_.loop.foreign_nodes.erase(node.name);
+  end.task = add_excuses(std::move(end.task));
+  for (const std::string& node : context_.list_members_with_untracked_keys()) {
+    end.task.unchecked.emplace(properties::kNoLostWrites,
+                               "the keys that " + node + " stored before it joined the cluster");
+  }
+  record_client_writes();
+  cluster::RoutingClient reader(context_.loop,
+                                [this](const auto& each) { context_.observe_reply(each); });
+  // A run with ordinary timing counts only its worst damage.
+  return context_.monitor.read_keys(std::move(end), reader,
+                                    /*stops_at_damage=*/context_.request.ordinary.has_value());
+}
+
+}  // namespace slotlab::run

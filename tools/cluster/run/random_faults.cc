@@ -1,0 +1,219 @@
+#include "tools/cluster/run/random_faults.h"
+
+#include "models/operator/operator.h"
+#include "models/scenario/fault_syntax.h"
+
+namespace slotlab::run {
+namespace {
+
+// Estimates how often a run calls on_step(). A fault without a window is due at one of these calls.
+std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
+  std::size_t count = scenario::script_steps(scenario).size();
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    // A tool's plan is not known yet, so assume a few commands per node and a few for the slot.
+    count += spec.tool ? 3 * scenario.nodes.size() + 6 : spec.steps.size() + 2;
+  }
+  for (const scenario::SessionSpec& session : scenario.clients.sessions) {
+    count += 2 * session.program.size();
+  }
+  return count;
+}
+
+std::vector<std::string> list_targets(const scenario::Scenario& scenario,
+                                      const scenario::FaultSpec& rule) {
+  std::vector<std::string> names = map_to_vector(rule.actors, &Sourced<std::string>::value);
+  if (!rule.any) return names;  // otherwise the rule applies to every possible target
+  if (!scenario::fault_syntax(rule.kind).targets_operators()) return scenario.node_names();
+  for (const scenario::OperatorSpec& spec : scenario.operators) names.push_back(spec.name.value);
+  return names;
+}
+
+}  // namespace
+
+sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
+  sim::Window window = scenario::make_window(scenario, spec, sim::kNoActor);
+  const std::size_t steps = scenario.get_operator(spec.operator_name).steps.size();
+  if (!spec.before) window.last = static_cast<std::uint32_t>(steps);
+  return window;
+}
+
+scenario::Delay select_length(sim::FaultKind kind) {
+  if (kind == sim::FaultKind::crash) return scenario::Delay::restart;
+  return kind == sim::FaultKind::pause ? scenario::Delay::pause : scenario::Delay::partition;
+}
+
+std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario) {
+  std::vector<scenario::FaultSpec> rules = scenario.faults;
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    if (!spec.may_abort) continue;
+    rules.emplace_back().kind = sim::FaultKind::abort;
+    rules.back().actors = {spec.name};
+  }
+  return rules;
+}
+
+RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
+    : context_(context), actors_(actors) {
+  if (context.request.ordinary) {
+    sim::Random random = context.make_random("planned faults");
+    for (const auto& [rule, window, offset] : context.request.ordinary->faults)
+      injections_.push_back({rule, sim::Random(random.bits()), window, window.first, offset});
+    return;
+  }
+  std::map<std::string, unsigned> rules_by_name;  // gives rules of equal name separate streams
+  for (const scenario::FaultSpec& rule : list_fault_rules(context.scenario)) {
+    const std::string name = scenario::format_fault_name(rule);
+    sim::Random random = context.make_random(name + std::to_string(rules_by_name[name]++));
+    const std::uint64_t count = random.between(1, rule.max_count);
+    for (std::uint64_t i = 0; i < count; ++i) plan(rule, sim::Random(random.bits()));
+  }
+}
+
+void RandomFaults::plan(const scenario::FaultSpec& rule, sim::Random random) {
+  Injection injection{rule, random};
+  if (rule.window) injection.window = resolve_window(context_.scenario, *rule.window);
+  const std::uint64_t last =
+      rule.window ? injection.window.last : estimate_step_count(context_.scenario);
+  if (injection.window.first > last) return;  // the window is empty
+  injection.trigger = injection.random.between(injection.window.first, last);
+  injections_.push_back(std::move(injection));
+}
+
+std::uint32_t RandomFaults::get_phase(const Injection& injection) const {
+  return actors_.find_member(injection.rule.window->operator_name).actor->phase();
+}
+
+void RandomFaults::on_step() {
+  for (Injection& injection : injections_) {
+    const std::uint64_t progress = injection.rule.window ? get_phase(injection) : steps_;
+    if (progress >= injection.trigger) trigger(injection);
+    // The window has closed with a reply that changes nothing, such as an empty list of keys.
+    if (injection.rule.window && progress > injection.window.last) inject(injection);
+  }
+  ++steps_;
+}
+
+void RandomFaults::before_step(const std::string& actor) {
+  if (!contains(context_.scenario.operators, Sourced<std::string>{actor},
+                &scenario::OperatorSpec::name))
+    return;
+  const auto& op = static_cast<const oper::Operator&>(*actors_.find_member(actor).actor);
+  if (op.phase() >= op.plan().size()) return;
+  // A poll may be repeated, and the plan of the faults has taken that into account.
+  if (context_.request.ordinary && op.plan()[op.phase()].until) return;
+  const bool is_last_step =
+      op.phase() + 1 == op.plan().size() && (!op.config().tool || op.state().planned);
+  for (Injection& injection : injections_) {
+    const scenario::FaultSpec& rule = injection.rule;
+    const bool closes_window = rule.window && rule.window->operator_name == actor &&
+                               op.phase() == injection.window.last && !op.plan()[op.phase()].move;
+    const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
+                           contains(list_targets(context_.scenario, rule), actor);
+    if (closes_window || (is_target && is_last_step)) inject(injection);
+  }
+}
+
+void RandomFaults::trigger_remaining() {
+  for (Injection& injection : injections_) trigger(injection);
+}
+
+bool RandomFaults::is_permanent(const sim::Fault& fault) const {
+  return std::ranges::any_of(injected_, [&](const InjectedFault& each) {
+    return each.fault == fault && !each.rule.recovers;
+  });
+}
+
+void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
+  ++scheduled_;
+  context_.loop.schedule(delay, [this, task] {
+    --scheduled_;
+    task();
+  });
+}
+
+void RandomFaults::trigger(Injection& injection) {
+  if (std::exchange(injection.triggered, true)) return;
+  if (injection.offset)
+    return schedule(*injection.offset, [this, &injection] { inject(injection); });
+  // The fault follows at once (a limit of 0), within a round trip or so, or within a node timeout.
+  const sim::Duration limit =
+      sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
+  schedule(sample_duration(injection.random, sim::microseconds(20), limit),
+           [this, &injection] { inject(injection); });
+}
+
+// Returns one fault or, if the rule names two groups of nodes, one for each link between them.
+std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
+  const scenario::FaultSpec& rule = injection.rule;
+  std::vector<std::string> targets = list_targets(context_.scenario, rule);
+  if (targets.empty()) return {};
+  sim::Fault fault{.kind = rule.kind,
+                   .actor = sample(injection.random, targets),
+                   .one_way = !rule.symmetric,
+                   .power_loss = rule.power_loss,
+                   .binary = rule.restart_binary.value};
+  const scenario::FaultSyntax& syntax = scenario::fault_syntax(rule.kind);
+  if (syntax.targets_pairs() || syntax.has_delay()) {  // only a delay fault uses the value
+    fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
+  }
+  if (!syntax.targets_pairs()) return {fault};  // not a fault of a link
+  if (rule.any) {
+    std::erase(targets, fault.actor);
+    if (targets.empty()) return {};
+    fault.peer = sample(injection.random, targets);
+    return {fault};
+  }
+  std::vector<sim::Fault> faults;
+  for (std::size_t i = 0; i < rule.first_side_size; ++i) {
+    for (std::size_t j = rule.first_side_size; j < targets.size(); ++j) {
+      fault.actor = targets[i];
+      fault.peer = targets[j];
+      faults.push_back(fault);
+    }
+  }
+  return faults;
+}
+
+bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
+  ActorGroup::Member& member = actors_.find_member(fault.actor);
+  if (fault.kind == sim::FaultKind::drop_reply) {
+    std::vector<sim::EnabledStep> steps;
+    member.actor->enabled_steps(steps);  // without one, it has no command to send
+    if (!steps.empty()) ++member.replies_to_drop;
+    return !steps.empty();
+  }
+  if (fault.kind != sim::FaultKind::abort || !member.actor->can_abort()) return false;
+  member.actor->abort();
+  context_.trace({sim::EventKind::abort, fault.actor}, "abort " + fault.actor);
+  actors_.update();
+  return true;
+}
+
+sim::Duration RandomFaults::sample_length(Injection& injection) const {
+  if (context_.request.ordinary) {
+    const scenario::TimingSpec& timing = context_.scenario.timing;
+    return sample_uniformly(injection.random, timing.get(select_length(injection.rule.kind)));
+  }
+  // Half of the faults last long enough for a failover.
+  const sim::Duration timeout = context_.node_timeout();
+  const sim::Duration shortest = injection.random.bernoulli(1, 2) ? timeout : sim::milliseconds(1);
+  return sample_duration(injection.random, shortest, {3 * timeout.us});
+}
+
+void RandomFaults::inject(Injection& injection) {
+  const scenario::FaultSpec& rule = injection.rule;
+  if (rule.window && get_phase(injection) < injection.window.first) return;  // it has not opened
+  if (std::exchange(injection.is_done, true)) return;
+  const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
+  const sim::Duration duration = sample_length(injection);
+  for (const sim::Fault& fault : choose_faults(injection)) {
+    const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
+    if (!is_injected) continue;
+    injected_.push_back({rule, fault});
+    // An abort or a lost reply has no recovery.
+    if (rule.recovers && !targets_actor)
+      schedule(duration, [this, fault] { context_.recover(fault); });
+  }
+}
+
+}  // namespace slotlab::run

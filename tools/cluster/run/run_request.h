@@ -1,0 +1,147 @@
+// The input and the result of one run in virtual time.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
+#include "models/scenario/build.h"
+#include "models/scenario/script.h"
+#include "sim/base/ranges.h"
+#include "sim/trace/trace.h"
+
+namespace slotlab::cluster {
+struct DebugTarget;
+}
+
+namespace slotlab::run {
+
+struct Cause {
+  std::string text = {};       // the chain of reasons, or else the last changes
+  std::string mechanism = {};  // cause::name_chain(); empty if no reason is known
+  std::string entry = {};      // "docs/findings.md, finding 2"; empty if it is undocumented
+  bool is_documented() const { return !entry.empty(); }
+  auto members() { return std::tie(text, mechanism, entry); }  // for serialization
+};
+
+struct RunViolation : properties::Violation {
+  Cause cause = {};
+  std::vector<std::string> other_checks = {};  // other checks violated with the same severity
+  std::vector<std::string> damaged_keys = {};  // keys that are missing or lost a write; sorted
+
+  bool is_server_failure() const {
+    return property == properties::kNoServerCrash || property == properties::kNoServerHang;
+  }
+  // The loss of k1 is like the loss of k2, but crashes at two different assertions are not alike.
+  bool is_like(const properties::Violation& other) const {
+    return property == other.property && severity == other.severity &&
+           has_same_defect(*this, other);
+  }
+  auto members() {
+    return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, damaged_keys));
+  }
+};
+
+// Consecutive seeds form a group, whose runs branch from one snapshot of the started servers. The
+// group of a seed is seed / kSeedsPerGroup.
+inline constexpr std::uint64_t kSeedsPerGroup = 32;
+// Seeds of a group with equal `seed % kProfilesPerGroup` have the same range of latencies and the
+// same start time. Shrinking uses them to retry a race in similar conditions.
+inline constexpr std::uint64_t kProfilesPerGroup = 8;
+
+// Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
+struct Breakpoint {
+  std::size_t event = 1;  // 1-based
+  // Receives the event's label. The servers wait until it returns.
+  std::function<void(const std::string&, const std::vector<cluster::DebugTarget>&)> on_stop = {};
+};
+
+// One injection of a fault of the scenario.
+struct PlannedFault {
+  scenario::FaultSpec rule;
+  sim::Window window = {};    // the phases of the operator in `rule.window`, if that is set
+  sim::Duration offset = {};  // from the opening of the window, or else from the start of the run
+};
+
+// Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
+struct OrdinaryTiming {
+  bool adds_latency = false;  // to commands and replies, because the cluster's calls take no time
+  std::vector<PlannedFault> faults = {};             // instead of those that the seed would select
+  std::map<std::string, sim::Duration> starts = {};  // by operator; the others start at once
+};
+
+struct RunRequest {
+  std::uint64_t seed = 1;
+  std::optional<sim::Severity> fail_on = {};  // see select_fail_on()
+  bool records = false;                       // fill RunOutcome::events and logs
+  std::optional<sim::Duration> horizon = {};  // abandon the run after this time
+  // Speeds up shrinking: wait only briefly for a recovery, so a slow one seems permanent.
+  bool is_provisional = false;
+  std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
+  bool takes_optional_steps = true;           // false: operators and clients idle where they may
+  std::optional<OrdinaryTiming> ordinary = {};
+};
+
+// Returns the mildest violation of `check` that is a failure on a binary. Unless the user gives
+// `fail_on`, that is a permanent one. But a property that the scenario names is judged as written,
+// except that a violation which it expects is a failure only if it does lasting damage.
+sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
+                             std::optional<sim::Severity> fail_on);
+
+// A coverage goal: something that at least one run must achieve for a search to pass.
+struct Goal {
+  enum Kind : std::uint8_t {
+    script_completed,
+    any_step_completed,
+    step_completed,
+    step_well_formed,  // it may fail, but not with a syntax error
+    migration_completed,
+    operator_finished,
+    slot_moved,    // by an operator's step that an `if` may skip
+    nodes_joined,  // by an operator's MEET
+    fault_injected,
+    goal_evaluated,  // a `sometimes` property
+    state_reached,   // one in which it holds
+  };
+  Kind kind = script_completed;
+  std::string subject = {};  // the name of the step, kind of migration, operator, fault or check
+
+  auto operator<=>(const Goal&) const = default;
+  auto members() { return std::tie(kind, subject); }  // for serialization
+};
+
+// The two kinds of migration, in Goal::subject and RunOutcome::operations.
+inline constexpr const char *kManualMigration = "migration", *kAtomicMigration = "atomic-migration";
+inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
+
+// When an operator has reached a step, and when it has last sent a command of that step.
+struct StepTimes {
+  sim::Duration start, last_command;  // since the start of the run
+};
+
+struct RunOutcome {
+  std::vector<RunViolation> violations;     // no two are alike
+  std::set<std::string> unchecked;          // the checks without a result, each with the reason
+  std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
+  std::set<Goal> achieved;
+  std::vector<std::string> operations;  // the kind of each one that has started
+  sim::Duration duration;               // virtual time
+  // By operator and phase. The last element is for the time after its last completed step.
+  std::map<std::string, std::vector<StepTimes>> step_times;
+  std::vector<sim::TraceEvent> events;
+  std::map<std::string, std::string> logs;  // by node
+  std::set<std::string> errors;  // where the script or an operator has failed, with the reply
+  std::vector<std::string> ignored_errors;  // by step, one that did not stop the script, or ""
+  bool has_failed_step = false;  // of the script, although it may not fail and no fault has hit it
+  bool is_complete = false;      // the final state was checked, and every check has a verdict
+};
+
+}  // namespace slotlab::run

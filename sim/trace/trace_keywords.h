@@ -28,6 +28,8 @@ inline constexpr std::string_view kFingerprintKey = "fingerprint";
 inline constexpr const char* kSessionDriver = "served";
 // The driver of a trace that records a run on server binaries.
 inline constexpr const char* kServerDriver = "binaries";
+// The driver of a trace that records a timed run of `check`, on the model or on binaries.
+inline constexpr const char* kTimedRunDriver = "timed-run";
 
 // Returns true if `name` matches [a-z][a-z0-9-]*.
 inline constexpr bool is_setting_name(std::string_view name) {

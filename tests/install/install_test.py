@@ -1,5 +1,6 @@
 """Tests `cmake --install` and the Debian package of --build-dir outside the source tree."""
 
+import json
 import os
 import re
 import shutil
@@ -7,10 +8,11 @@ import subprocess
 
 import pytest
 
-from harness import ROOT, Slotlab
+from harness import ROOT, SEED, Slotlab
+from questions import DEFAULT_BUDGET_STATES, generate_question
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def build_dir(pytestconfig):
     return pytestconfig.getoption("build_dir").resolve()
 
@@ -81,7 +83,10 @@ def check_api_example(directory, executable):
     assert "counterexample for slot-has-owner" in call(executable, cwd=directory, status=1)
 
 
-def test_consumer_finds_the_package(tmp_path, build_dir):
+@pytest.fixture(scope="module")
+def programs(tmp_path_factory, build_dir):
+    """The directory in which tests/install/consumer is built with the installed package."""
+    tmp_path = tmp_path_factory.mktemp("consumer")
     call("cmake", "--install", build_dir, "--prefix", tmp_path / "usr")
     consumer = ROOT / "tests/install/consumer"
     call(
@@ -95,10 +100,48 @@ def test_consumer_finds_the_package(tmp_path, build_dir):
         f"-DCMAKE_PREFIX_PATH={tmp_path / 'usr'}",
     )
     call("cmake", "--build", tmp_path / "build")
-    check_api_example(tmp_path, tmp_path / "build/migration_test")
+    return tmp_path / "build"
+
+
+def test_consumer_finds_the_package(tmp_path, programs):
+    check_api_example(tmp_path, programs / "migration_test")
     page = (ROOT / "docs/reference/api.md").read_text(encoding="utf-8")
     shown = re.search(r"^```text\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[1]
-    assert call(tmp_path / "build/lost_update") == shown
+    assert call(programs / "lost_update") == shown
+
+
+def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAULT_BUDGET_STATES):
+    """Asserts that the text, the JSON, the API and a cell agree. Returns the JSON."""
+    slotlab, runs = Slotlab(slotlab.path, makes_timed_runs=True), 10
+    bounds = ("--dialect", dialect, "--delays", delays, "--runs", runs, "--max-states", states)
+    text = slotlab.run("check", *args, *bounds, "--out", path)
+    report = slotlab.json("check", *args, *bounds, status=text.returncode)
+    assert text.stdout.split("  ")[0] == report["answer"], args
+    assert report["status"] == {0: "passed", 1: "failed", 3: "inconclusive"}[text.returncode]
+    timed = report["timed_runs"]
+    damaged = timed["damage"].get("permanent", {"runs": 0})["runs"]
+    api = call(programs / "answer", path, dialect, delays, runs, states, status=text.returncode)
+    assert api == f"{report['answer']}\n{timed['runs']}\n{damaged}\n", args
+    rows = {"--crash": "crashes", "--restart": "restarts"}
+    if "--between" in args and args[-4] in rows:  # The table has no other faults.
+        *size, fault, node, _, window = args
+        table = slotlab.run("crash-points", *size, *bounds, "--process", node, "--json").stdout
+        cells = {(each["failure"], each["between"]): each for each in json.loads(table)["cells"]}
+        for key in ("answer", "status", "timed_runs"):
+            assert cells[rows[fault], window][key] == report[key], args
+    return report
+
+
+def test_callers_agree_on_generated_questions(slotlab, programs, tmp_path, pytestconfig):
+    for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 3)):
+        question = generate_question(seed, tmp_path)
+        ask_all_callers(slotlab, programs, tmp_path / f"{seed}.yaml", *question, delays=0)
+
+
+def test_callers_agree_on_a_failure_of_only_the_timed_runs(slotlab, programs, tmp_path):
+    args = ["--crash", "B", "--between", "3,4"]
+    report = ask_all_callers(slotlab, programs, tmp_path / "a.yaml", "redis-8", args, 0, states=1)
+    assert (report["verdict"], report["answer"]) == ("inconclusive", "FAIL")
 
 
 def test_debian_package(tmp_path, build_dir):

@@ -23,7 +23,7 @@ LAYERS = {
     "tools/analysis": ["context", "search replay", "cause", "server frequency", "campaign check",
                        "api confirm crash_points fuzz learn route show test", "compare"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "options",
-                  "server_check", "check commands", "program", "main native wasm"],
+                  "check commands", "program", "main native wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
 STRICT = ("models", "tools/cluster", "tools/analysis")

@@ -163,14 +163,13 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
 }
 
 using Argv = std::vector<std::string>;
-const std::vector<Argv> kCommandLines = {
-    {"check", "--max-depth", "5", "--no-frequency"},
-    {"check", "--max-depth", "4", "--json", "--no-frequency"},
-    {"show", "--seed", "3", "--events", "60"},
-    {"show", "--seed", "4", "--events", "20", "--format", "html"},
-    {"crash-points", "--max-states", "50", "--no-frequency"},
-    {"crash-points", "--max-states", "50", "--permute-steps"},
-    {"step", "--do", "state; events; view; check"}};
+const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5", "--no-frequency"},
+                                         {"check", "--max-depth", "4", "--json", "--no-frequency"},
+                                         {"show", "--seed", "3"},
+                                         {"show", "--seed", "4", "--json"},
+                                         {"crash-points", "--max-states", "50", "--no-frequency"},
+                                         {"crash-points", "--max-states", "50", "--permute-steps"},
+                                         {"step", "--do", "state; events; view; check"}};
 
 // Arms or disarms a timer that kills the process after 600 s of CPU time.
 void set_cpu_limit(bool on) {

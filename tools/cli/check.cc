@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/cause/variants.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
@@ -18,9 +18,8 @@
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
+#include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/suite_report.h"
-#include "tools/cli/report/verdicts.h"
-#include "tools/cli/server_check.h"
 
 namespace slotlab::cli {
 namespace {
@@ -34,114 +33,105 @@ struct CheckOptions {
   std::optional<std::string> trace;     // Output path for the trace.
   std::optional<std::string> property;  // Property whose trace to report.
   std::optional<std::string> goal;      // A state to reach; replaces the properties.
+  std::optional<std::uint64_t> runs, seed;
   ReportOptions report;
   bool quiet = false;
   bool verbose = false;
   bool skips_frequency = false;
   bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
   ServerCheckOptions server_options;
-  std::shared_ptr<ServerCheck> server;  // Made from `server_options`; may be null.
+  std::shared_ptr<Servers> server;  // Made from `server_options`; may be null.
 };
-
-// Without a file, returns the documented migration.
-CheckTarget load_case(const CheckOptions& options, const std::optional<std::string>& file,
-                      std::optional<std::string> dialect) {
-  if (options.server && !options.dialect) dialect = options.server->measure_dialect();
-  CheckTarget target = load_varied_target(file, options.variation, dialect, options.search.kind);
-  if (options.server && options.trace)
-    require_writable_logs(*options.trace, target.scenario->node_names());
-  save_scenario(options.out, target, options.search.max_delays);
-  // Pruning removes uninvolved masters. A goal may name any node, so it needs them all.
-  if (options.goal) set_reachability_goal(*options.goal, target);
-  if (!options.all_nodes && !options.goal) prune_bystanders(target);
-  if (options.search.fail_on) target.has_expectations = false;  // They count every violation.
-  return target;
-}
 
 // How much of a case is shown: a suite has only verdicts, and a list of dialects one line for each.
 enum class Detail : std::uint8_t { verdict, line, full };
 
-// A scenario with its own properties asks for their verdicts, and gets timed runs only on request.
-// With --server, --seed and --stop-at select a run with random timing, and --against a difference.
-bool wants_timed_runs(const CheckOptions& options, const CheckTarget& target) {
-  const ServerCheckOptions& given = options.server_options;
-  if (!target.scenario || options.goal || options.skips_frequency) return false;
-  if (options.server && (given.seed || given.stop_at || given.against)) return false;
-  if (has_default_checks(target)) return true;
-  return target.scenario->timing != scenario::TimingSpec() || (given.runs && !options.server);
+WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
+  const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
+  return {.causes = true,
+          .expected_causes = prints_all || options.report.json || options.server,
+          .advice = prints_all,
+          .frequency = options.report.json || (detail != Detail::verdict && !options.quiet),
+          .example = prints_all || options.trace};
 }
 
-// Completes the report of the search. Its failure is printed first, since no run can change it.
-CaseReport add_timed_runs(CaseReport report, const CheckOptions& options, const CheckTarget& target,
-                          Detail detail, const AnalysisContext& context) {
-  const BriefAnswer searched = report.brief;
-  const bool has_failed = searched.answer == Answer::fail;
-  const bool is_shown = options.report.json || (detail != Detail::verdict && !options.quiet);
-  if (!wants_timed_runs(options, target) || (has_failed && !is_shown)) return report;
-  if (has_failed && detail == Detail::full && !options.report.json)
-    write_out(std::exchange(report.result->text, ""));
-  frequency::EstimateOptions timed{options.server_options.runs,
-                                   options.server_options.seed.value_or(1)};
-  if (options.server) timed.backend = options.server->make_backend();
-  const auto estimate = frequency::estimate_frequency(target, timed, options.search, context);
-  const BriefAnswer answer = frequency::combine_answers(searched, estimate, options.search.fail_on);
-  report = apply_estimate(std::move(report), estimate, answer);
-  if (!is_shown) return report;
-  const auto example =
-      frequency::find_example(target, estimate, searched, answer, options.search.budget);
-  report.result->text += "\n" + format_estimate(estimate, searched, example);
-  return report;
-}
-
-CaseReport check_case(CheckOptions options, const SuiteCase& question, Detail detail) {
-  const bool is_single = detail == Detail::full;  // Some analyses are only for the full report.
-  if (detail == Detail::verdict) options.search.budget.stopwatch = {};  // Each case of a suite.
-  const auto file = question.file.empty() ? std::nullopt : std::optional(question.file);
-  const bool is_varied = options.variation != Variation{};
-  AnswerParts parts{.trace = options.trace.value_or(""),
-                    .suggests_trace = is_single,
-                    .verbose = options.verbose,
-                    .quiet = options.quiet};
-  ProgressLine progress(!options.quiet);
-  const AnalysisContext context = progress.make_context(
-      is_single ? "" : question.file + " " + question.dialect.value_or("") + ": ");
+// Loads the case, which is the documented migration if it has no file, and saves it for --out.
+Question make_question(const CheckOptions& options, SuiteCase given, Detail detail) {
+  Question question{.search = options.search,
+                    .property = options.property,
+                    .goal = options.goal,
+                    .keeps_all_nodes = options.all_nodes,
+                    .runs = options.runs,
+                    .seed = options.seed,
+                    .servers = options.server.get(),
+                    .wants = select_evidence(options, detail)};
+  // --stop-at asks about one run, and --against about a difference.
+  if (options.skips_frequency || options.server_options.stop_at || options.server_options.against)
+    question.timed_runs = TimedRuns::none;
+  if (detail == Detail::verdict) question.search.budget.stopwatch = {};  // for each case of a suite
+  const auto file = given.file.empty() ? std::nullopt : std::optional(given.file);
   if (options.server && file && options.server->skips_search(*file)) {
-    if (is_varied || options.out || options.goal || options.property || options.search.max_delays ||
-        (options.dialect && is_trace_file(*file))) {
+    if (options.variation != Variation{} || options.out || options.goal || options.property ||
+        options.search.max_delays || (options.dialect && is_trace_file(*file))) {
       throw InputError(*file +
                        ": it runs on the binary as it is; omit the options that vary, save or "
                        "search a scenario");
     }
-    return options.server->check_file(*file, parts, context);
+    if (options.trace && !is_trace_file(*file))
+      require_writable_logs(*options.trace, scenario::load_file(*file).node_names());
+    question.file = *file;
+    return question;
   }
+  if (options.server && !options.dialect)
+    given.dialect = options.server->measure_dialect(question.search.budget);
+  question.target = load_varied_target(file, options.variation, given.dialect, options.search.kind);
+  if (options.server && options.trace)
+    require_writable_logs(*options.trace, question.target->scenario->node_names());
+  save_scenario(options.out, *question.target, options.search.max_delays);
+  return question;
+}
 
-  CheckTarget target = load_case(options, file, question.dialect);
-  std::optional<std::size_t> selected;
-  if (options.goal) selected = 0;  // The goal is then the only property.
-  if (options.property)
-    selected = find_property_index(*target.space, *options.property, "--property");
-  SearchResult result = search_target(target, options.search, context);
-  result.selected_property = selected;
-  const std::optional<std::size_t> reported = find_reported_property(result);
-  if (options.property && !reported)
-    write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
+AnswerParts make_answer_parts(const CheckOptions& options, const std::string& file, Detail detail) {
+  const std::vector<std::string>& servers = options.server_options.servers;
+  const bool is_file = !file.empty() && options.variation == Variation{};
+  std::string show = "show " + shell_quote(is_file ? file : options.out.value_or("run.yaml"));
+  if (options.dialect) show += " --dialect " + shell_quote(*options.dialect);
+  return {.trace = options.trace.value_or(""),
+          .suggests_trace = detail == Detail::full,
+          .verbose = options.verbose,
+          .quiet = options.quiet,
+          .check_command = is_file ? format_server_command("check " + shell_quote(file), servers,
+                                                           options.search.fail_on)
+                                   : "the same command with",
+          .show_command =
+              (is_file || options.out ? "To see it: " : "To see it, add --out run.yaml, then: ") +
+              format_server_command(show, servers, {})};
+}
 
-  const bool prints_answer = is_single && !options.quiet && !options.report.json;
-  if (prints_answer || options.report.json || options.server || result.status != Status::passed)
-    explain_violations(target, options.search.budget, result);
-  if (prints_answer && reported && result.violations[*reported])
-    parts.fixes = find_fixes(target, result, *reported, options.search);
-  if (prints_answer) parts.comparison = compare_with_documented(target, result, options.search);
-  CaseReport report = options.server
-                          ? options.server->check_model(
-                                target, result, is_varied ? std::nullopt : file, parts, context)
-                          : make_case_report(target, result, parts);
-  if (!options.server) {
-    report.result->text =
-        prints_answer ? format_answer(target, result, parts) : format_verdicts(target, result);
-  }
+// The text of the result is what remains to be printed.
+CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
+  const AnswerParts parts = make_answer_parts(options, given.file, detail);
+  ProgressLine progress(!options.quiet);
+  const std::string prefix =
+      detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
+  const bool prints_all = select_evidence(options, detail).advice;
+  std::size_t printed = 0;
+  const auto print_failure = [&](const CheckResult& so_far) {
+    if (!prints_all) return;
+    const std::string text = make_case_report(so_far, parts).result->text;
+    progress.clear();
+    write_out(text);
+    printed = text.size();
+  };
+  const CheckResult result = answer_question(make_question(options, given, detail),
+                                             progress.make_context(prefix), print_failure);
   progress.clear();
-  return add_timed_runs(std::move(report), options, target, detail, context);
+  if (options.property && !find_reported_property(*result.search))
+    write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
+  CaseReport report = make_case_report(result, parts);
+  std::string& text = report.result->text.erase(0, printed);
+  if (prints_all && result.estimate) text += "\n" + format_estimate(result, parts.show_command);
+  return report;
 }
 
 // In a suite, an invalid file or an interrupt fails only its own case.
@@ -151,6 +141,8 @@ CaseReport check_suite_case(const CheckOptions& options, const SuiteCase& questi
   return check_case(options, question, Detail::verdict);
 } catch (const InputError& error) {
   return make_unchecked_case(ExitStatus::bad_input, error.what(), error.at().line);
+} catch (const sim::BudgetExceeded& stop) {
+  return make_unchecked_case(ExitStatus::inconclusive, format_stop_cause(stop.reason));
 }
 
 // Rejects a report path that names a scenario in an input directory. The general check,
@@ -209,7 +201,7 @@ ExitStatus run_check(const CheckOptions& given) {
   const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the work.
   if (!options.server_options.servers.empty()) {
     if (has_dialect_list) throw InputError("--server: a binary has one dialect; omit the list");
-    options.server = make_server_check(options.server_options, options.search);
+    options.server = load_checked_servers(options.server_options);
   }
   if (is_suite) return check_as_suite(options);
 
@@ -238,12 +230,11 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_dialect(command, options.dialect,
               "Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
-  add_count(command, "--runs", options.server_options.runs, {.min = 1, .max = frequency::kMaxRuns},
+  add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
             "Number of timed runs that estimate how often damage occurs (default: 200, on a binary "
             "20), and of the runs of a binary with random timing (default: 50)");
   command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
-  add_count(command, "--seed", options.server_options.seed, {.min = 0},
-            "Seed of the first run (default: 1)");
+  add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first run (default: 1)");
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K "
             "times (default: as many as the budget allows)")

@@ -17,6 +17,7 @@
 #include "sim/base/input_error.h"
 #include "sim/time/time_text.h"
 #include "tools/cli/report/output.h"
+#include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
 namespace {
@@ -243,6 +244,13 @@ void save_scenario(const std::optional<std::string>& out, const CheckTarget& tar
   scenario::Scenario saved = *target.scenario;
   if (max_delays) saved.max_delays = max_delays;
   write_file("--out", *out, kScenarioFile, format_commented_scenario(saved));
+}
+
+std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
+                                  std::optional<sim::Severity> fail_on) {
+  std::string text = "slotlab " + words;
+  for (const std::string& server : servers) text += " --server " + shell_quote(server);
+  return fail_on ? fmt::format("{} --fail-on {}", text, severity_name(*fail_on)) : text;
 }
 
 }  // namespace slotlab::cli

@@ -9,6 +9,7 @@
 #include <type_traits>
 
 #include "sim/explorer.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/search/options.h"
 #include "tools/analysis/search/variation.h"
 #include "tools/cli/exit_status.h"
@@ -150,5 +151,18 @@ void add_scenario_options(CLI::App& command, Variation& variation, std::optional
 // ERRORS: throws InputError if the file cannot be written or the target is a textbook model.
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,
                    std::optional<std::uint32_t> max_delays);
+
+struct ServerCheckOptions {
+  std::vector<std::string> servers;         // [NAME=]PATH
+  std::optional<std::string> against = {};  // An older binary; its failures are not reported.
+  std::optional<std::size_t> stop_at = {};  // 1-based number of an event.
+};
+// These two are defined in commands/, since WebAssembly has `check` but cannot run binaries.
+void add_server_check(CLI::App& command, ServerCheckOptions& options);
+// REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
+std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options);
+// Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
+std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
+                                  std::optional<sim::Severity> fail_on);
 
 }  // namespace slotlab::cli

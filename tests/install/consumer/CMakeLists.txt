@@ -10,3 +10,6 @@ target_link_libraries(migration_test PRIVATE slotlab::slotlab GTest::gtest_main)
 # The model of docs/reference/api.md needs only the engine.
 add_executable(lost_update lost_update.cc)
 target_link_libraries(lost_update PRIVATE slotlab::sim)
+
+add_executable(answer answer.cc)
+target_link_libraries(answer PRIVATE slotlab::slotlab)

@@ -310,3 +310,44 @@ def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
 def test_runs_that_stop_early_are_counted(slotlab):
     args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
     slotlab.expect(0, "the procedure does not finish: 3 of them", "check", *args)
+
+
+@pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])
+def test_a_seed_names_one_run(slotlab, tmp_path, server):
+    """A sample is the sum of the runs of its seeds, and `show` displays each of them."""
+    path, seeds = tmp_path / "question.yaml", range(SEED, SEED + 6)
+    args = ("--crash", "A", "--keys", 20, "--dialect", "redis-7.0", "--out", path, *server)
+    sample = estimate(slotlab, *args, "--runs", len(seeds))
+    runs = [estimate(slotlab, *args, "--runs", 1, seed=seed) for seed in seeds]
+    assert sample["window_us"] == sum(run["window_us"] for run in runs) // len(runs)
+    for kind in sample["damage"]:
+        assert count(sample, kind) == sum(count(run, kind) for run in runs)
+    for seed, run in zip(seeds, runs):
+        status = count(run, "permanent", "DOWN")
+        slotlab.expect(status, "crash A", "show", path, "--seed", seed, *server)
+
+
+# The search has no key to lose. The timed runs have five, which the procedure leaves behind.
+LEAVES_KEYS = """title: t
+cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+timed-runs: {keys: 5}
+check: {always: [no-key-loss]}
+"""
+
+
+def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file, tmp_path):
+    path, trace = write_file(LEAVES_KEYS), tmp_path / "run.trace"
+    assert slotlab.output("check", path, "--no-frequency").startswith("PASS")
+    report = slotlab.output("check", path, "--trace", trace, status=1)
+    suggested = report.split("To see it: slotlab ")[1].splitlines()[0].split()
+    shown = slotlab.output(*suggested, status=1)
+    assert shown.splitlines()[0] == report.splitlines()[0]
+    assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
+    for file in (path, trace):
+        assert slotlab.output("show", file, status=1) == shown
+    orders = ("crash-points", path, "--permute-steps", "--keep", "1<4")
+    assert slotlab.output(*orders, status=1).startswith("FAIL")

@@ -46,7 +46,7 @@ def test_missing_violation_is_a_finding(slotlab, write_file):
 
 
 @pytest.mark.parametrize(
-    "args", [["check", "--delays", 0], ["show", "--seed", 1], ["crash-points", "--max-states", 1]]
+    "args", [["check", "--delays", 0], ["show"], ["crash-points", "--max-states", 1]]
 )
 def test_every_search_names_the_bound_on_imports(slotlab, args):
     path = ROOT / "tests/data/assumptions/import-retried-forever.yaml"

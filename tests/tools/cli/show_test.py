@@ -59,9 +59,7 @@ def test_timed_run_replays_to_the_same_events(slotlab, tmp_path):
         slotlab.run("show", WRONG_ORDER, "--seed", 3, "--trace", trace, "--json").stdout
     )
     replay = json.loads(slotlab.run("show", trace, "--json").stdout)
-    assert first["events"] == replay["events"]
-    assert first["fingerprint"] == replay["fingerprint"]
-    assert replay["origin"].startswith("a saved trace, seed 3")
+    assert first["events"] and first == replay
 
 
 def test_textbook_run_replays(slotlab, tmp_path):
@@ -106,11 +104,11 @@ def test_mermaid_export(slotlab):
     assert "  Note over p1: 5. B crashes permanently\n" in diagram
 
 
-def test_inconclusive_check_falls_back_to_a_timed_run(slotlab, write_file):
+def test_inconclusive_check_falls_back_to_the_run_without_faults(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
     report = slotlab.json("show", path, status=3)
     assert report["verdict"] == "inconclusive"
-    assert re.match("INCONCLUSIVE: no run reaches .*; a run in virtual time", report["origin"])
+    assert re.match("INCONCLUSIVE: no run reaches .*; the run without faults", report["origin"])
     slotlab.expect(3, "inconclusive", "show", path, "--format", "html")
 
 
@@ -138,7 +136,7 @@ def test_show_liveness_violations(slotlab, tmp_path, write_file):
 
 def test_only_a_complete_search_reports_holds(slotlab):
     assert slotlab.json("show", RIGHT_ORDER)["verdict"] == "holds"
-    assert slotlab.json("show", RIGHT_ORDER, "--seed", 1)["verdict"] == "inconclusive"
+    assert slotlab.output("show", RIGHT_ORDER, "--seed", 1).startswith("NO FAILURE FOUND")
 
 
 def test_extracts_the_scenario_of_a_trace(slotlab, tmp_path):

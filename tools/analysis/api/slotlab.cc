@@ -1,4 +1,4 @@
-// Converts between the public types and those of tools/analysis/search.
+// Converts between the public types and those of tools/analysis/check.
 #include "tools/analysis/api/slotlab.h"
 
 #include <fmt/format.h>
@@ -13,6 +13,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/os/stopwatch.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/verdict_text.h"
 
@@ -51,6 +52,8 @@ SearchOptions make_search_options(const CheckOptions& options) {
     throw Error(
         fmt::format("max_delays is {}; expected 0 to {}", *options.max_delays, sim::kMaxDelays));
   }
+  if (options.runs > frequency::kMaxRuns)
+    throw Error(fmt::format("runs is {}; expected 0 to {}", *options.runs, frequency::kMaxRuns));
   SearchOptions search;
   search.max_delays = options.max_delays;
   search.threads = options.threads;
@@ -113,11 +116,18 @@ PropertyReport make_property_report(const CheckTarget& target, const SearchResul
   return report;
 }
 
-Report make_report(const CheckTarget& target, const SearchResult& result) {
+Report make_report(const CheckResult& answer) {
+  const CheckTarget& target = answer.target();
+  const SearchResult& result = *answer.search;
   Report report;
   report.title = target.title;
   report.dialect = target.dialect;
-  report.status = to_public(result.status);
+  report.status = to_public(answer.verdict.status);
+  report.answer = answer_name(answer.verdict.answer);
+  report.outcome = describe_answer(answer.verdict);
+  if (answer.estimate) report.timed_runs = answer.estimate->runs;
+  if (answer.estimate) report.damaged_runs = answer.estimate->count_permanent();
+  if (answer.has_timed_damage()) report.seed = answer.estimate->worst().seed;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     report.properties.push_back(make_property_report(target, result, i));
   }
@@ -166,15 +176,20 @@ const PropertyReport& Report::property(std::string_view name) const {
 Report check(const Scenario& input, const CheckOptions& options) {
   const SearchOptions search = make_search_options(options);
   return translate_errors([&] {
-    CheckTarget target = make_target(input.data_->parsed, options.dialect);
-    // Omits the masters that the scenario does not involve, as `slotlab check` does.
-    const SearchResult result = search_pruned_target(target, search, make_context(options));
-    return make_report(target, result);
+    Question question{.target = make_target(input.data_->parsed, options.dialect),
+                      .search = search,
+                      .timed_runs = options.runs == 0u ? TimedRuns::none : TimedRuns::usual,
+                      .runs = options.runs,
+                      .seed = options.seed,
+                      .wants = {.frequency = true}};
+    return make_report(answer_question(std::move(question), make_context(options)));
   });
 }
 
 std::ostream& operator<<(std::ostream& out, const Report& report) {
   out << report.title << ": " << report.status << '\n';
+  out << report.answer << ": " << report.outcome;
+  out << (report.seed ? fmt::format(", in the timed run with seed {}\n", *report.seed) : "\n");
   for (const PropertyReport& property : report.properties) {
     out << "  " << property.name << ' ' << property.summary << '\n';
   }

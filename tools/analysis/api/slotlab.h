@@ -58,6 +58,10 @@ struct CheckOptions {
   std::function<void(const SearchProgress&)> on_progress = {};
   // Set the flag from any thread to stop the search. It must outlive the call to check().
   const std::atomic<bool>* cancel = nullptr;
+  // The number of timed runs, 0 to 1,000,000, and the seed of the first. The default is that of the
+  // command: up to 200, but none for a scenario with `check` and without `timed-runs`.
+  std::optional<std::uint64_t> runs = {};
+  std::uint64_t seed = 1;
 };
 
 // A `sometimes` property asks whether at least one run reaches a condition.
@@ -109,7 +113,13 @@ struct Report {
 
   std::string title;    // The scenario's title.
   std::string dialect;  // The server version that was modelled.
+  // These three cover the search and the timed runs; `properties` has only the search's verdicts.
   Status status = Status::inconclusive;
+  std::string answer;   // "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".
+  std::string outcome;  // A clause for display, such as "the key k is lost (1 delay)".
+  std::uint64_t timed_runs = 0, damaged_runs = 0;  // With a verdict, and with permanent damage.
+  std::optional<std::uint64_t>
+      seed;  // Of the timed run with `outcome`, if the search has missed it.
   std::vector<PropertyReport> properties;  // One for each entry of the scenario's `check`.
   // Restrictions on the explored behaviour, such as "failure detection off (no automatic
   // failover)". A verdict of `holds` is valid only under these and the scenario's fault bounds.

@@ -1,8 +1,10 @@
 #include "tools/analysis/cause/history.h"
 
+#include <array>
 #include <ranges>
 #include <utility>
 
+#include "models/protocol/reason_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/ranges.h"
 
@@ -100,6 +102,17 @@ Entry HistoryIndex::find_beside(Entry entry, Effects effects) const {
     if (found == nullptr) found = &each;
   }
   return found;
+}
+
+std::string describe_change(const RecordedReason& change) {
+  using enum Effect;
+  if (!change.message.empty() && change.effect != skip_election)
+    return change.node + " logs: " + change.message;
+  const bool is_shown_elsewhere =
+      contains(std::array{crash, restart, stall, partition, edit_config, store_key, skip_election},
+               change.effect);
+  if (is_shown_elsewhere || change.trigger == Trigger::migrate) return {};
+  return change.node + " " + describe_reason(change);
 }
 
 }  // namespace slotlab::cause

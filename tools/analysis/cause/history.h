@@ -17,9 +17,9 @@ using protocol::Effect;
 using protocol::Trigger;
 
 struct RecordedReason : protocol::Reason {
-  std::size_t event = 0;  // never decreases within a history; 0 for the initial state
+  std::size_t event = 0;   // never decreases within a history; 0 for the initial state
+  sim::Instant time = {};  // in a run in virtual time
   // Only for a binary. Its trigger is unknown unless its log or a command in progress shows it.
-  sim::Instant time = {};
   unsigned shard = 0;  // equal for a master, its replicas and its successors
 
   bool takes_slot(protocol::Slot slot) const {
@@ -27,6 +27,9 @@ struct RecordedReason : protocol::Reason {
   }
 };
 using History = std::vector<RecordedReason>;  // oldest first
+
+// For example "B takes slot 7 on SETSLOT NODE". Empty if a trace has another event that shows it.
+std::string describe_change(const RecordedReason& change);
 
 // What one node knows about one slot at the start. The members are names, or empty.
 struct InitialNode {

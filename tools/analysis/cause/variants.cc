@@ -156,7 +156,10 @@ ProcedureComparison compare_with_corrected(const CheckTarget& target, const Sear
 }  // namespace
 
 std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResult& result,
-                                    std::size_t property, const SearchOptions& options) {
+                                    const SearchOptions& options) {
+  const std::optional<std::size_t> reported = find_reported_property(result);
+  if (!reported || !result.violations[*reported]) return {};
+  const std::size_t property = *reported;
   const sim::PropertyResult& violated = result.search.properties[property];
   const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
   std::vector<std::string> fixes;

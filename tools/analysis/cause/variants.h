@@ -12,9 +12,9 @@ namespace slotlab {
 
 // Returns sentences such as "Send step 4 before step 5. That prevents this run, but not every
 // failure." Each has been checked by a replay of the run, and by a search of the changed scenario.
-// REQUIRES: explain_violations() has described the violation of `property` in `result`.
+// REQUIRES: explain_violations() has described the reported violation, if there is one.
 std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResult& result,
-                                    std::size_t property, const SearchOptions& options);
+                                    const SearchOptions& options);
 
 struct ProcedureComparison {
   std::string effect = {};  // What only the user's steps cause, even without a fault; may be empty.

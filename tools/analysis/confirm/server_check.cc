@@ -4,17 +4,30 @@
 
 #include <algorithm>
 
+#include "models/scenario/load.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/shrink.h"
+#include "sim/trace/trace_keywords.h"
 #include "tools/analysis/replay/probes.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/classifier.h"
 #include "tools/analysis/search/trace_replay.h"
 
-namespace slotlab::run {
+namespace slotlab {
 namespace {
 
+using run::CampaignOptions;
+
+struct ServerCheckOptions {
+  CampaignOptions campaign;  // without a scenario
+  // The user has selected runs, so they are made even if a replay has already shown a failure.
+  bool wants_runs = false;
+  replay::ReplayOptions replay = {};
+  SearchOptions search = {};  // for the model of the old binary
+};
+
+constexpr std::uint64_t kDefaultRandomRuns = 50;
 constexpr std::size_t kMaxContinuedEvents = 300;  // that are replayed after a counterexample
 
 // Whether the damage is a past event, which no later one can repair.
@@ -75,10 +88,10 @@ Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Clas
   const bool can_recover = !is_irreversible(classified.outcome);
   actions = actions.first(
       std::min(actions.size(), options.required_events + (can_recover ? kMaxContinuedEvents : 0)));
-  std::optional<RunOutcome> end;
+  std::optional<run::RunOutcome> end;
   const auto run_freely = [&](cluster::ProcessCluster& servers, const sim::World& model) {
     classifier.continuation().visit([&](const auto& last) { impose_faults(last, servers); });
-    end = continue_run(*target.scenario, target, servers, model, property);
+    end = run::continue_run(*target.scenario, target, servers, model, property);
   };
   if (can_recover) options.on_release = run_freely;
 
@@ -130,7 +143,7 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
   result.outcome = classified->outcome;
   result.is_failure =
       result.verdict == ReplayVerdict::confirmed &&
-      classified->severity >= select_fail_on(*target.scenario, result.property, fail_on);
+      classified->severity >= run::select_fail_on(*target.scenario, result.property, fail_on);
   return result;
 }
 
@@ -187,31 +200,6 @@ void mark_old_failures(const std::vector<Confirmation>& old_replays,
   }
 }
 
-}  // namespace
-
-const Confirmation* ServerCheckResult::find_failure() const {
-  const Confirmation* worst = nullptr;
-  for (const Confirmation& each : replays) {
-    if (each.is_failure && (!worst || each.outcome->severity > worst->outcome->severity))
-      worst = &each;
-  }
-  return worst;
-}
-
-// If the binary leaves a counterexample, it may have a fix, and the random runs decide.
-bool ServerCheckResult::leaves_doubt(const Confirmation& replay) const {
-  return replay.verdict != ReplayVerdict::confirmed &&
-         (replay.verdict != ReplayVerdict::diverged || !runs);
-}
-
-Status ServerCheckResult::status() const {
-  const Status of_runs = runs ? runs->status : Status::passed;
-  if (find_failure() || of_runs == Status::failed || has_unexpected_goal) return Status::failed;
-  const auto is_doubtful = [&](const Confirmation& each) { return leaves_doubt(each); };
-  return is_model_undecided || std::ranges::any_of(replays, is_doubtful) ? Status::inconclusive
-                                                                         : of_runs;
-}
-
 std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   if (scenario.script) return "it has a script";
   const auto is_unknown = [](const auto& binary) {
@@ -226,19 +214,19 @@ std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   return has_unknown ? "it names a binary without a 'dialect'" : "";
 }
 
-ServerCheckResult check_on_servers(const CheckTarget& target, const SearchResult& model,
-                                   const ServerCheckOptions& options,
-                                   const AnalysisContext& context) {
+ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& model,
+                              const ServerCheckOptions& options, const AnalysisContext& context) {
   context.on_progress("replaying on " + options.campaign.binaries.at("").description());
-  ServerCheckResult result{confirm_runs(target, model, options.replay, options.search)};
+  ServerEvidence result{confirm_runs(target, model, options.replay, options.search)};
   if (result.find_failure() && !options.campaign.old_binaries.empty())
     mark_old_failures(confirm_on_old_binary(*target.scenario, options), result.replays);
 
   CampaignOptions campaign = options.campaign;
   campaign.scenario = target.scenario;
+  if (options.replay.stop_at) campaign.breakpoint.reset();
   // Only the random runs can judge what the model lacks.
   campaign.checks_goals = !model.describe_unmodelled().empty();
-  const bool is_answered = has_default_checks(target) && model.answer == slotlab::Answer::fail;
+  const bool is_answered = has_default_checks(target) && model.answer == Answer::fail;
   for (std::size_t i = 0; i < model.search.properties.size() && !campaign.checks_goals; ++i) {
     const sim::PropertyResult& property = model.search.properties[i];
     if (property.verdict == sim::Verdict::inconclusive && !is_answered)
@@ -253,17 +241,31 @@ ServerCheckResult check_on_servers(const CheckTarget& target, const SearchResult
   return result;
 }
 
-ServerCheckResult check_on_servers(const scenario::Scenario& scenario,
-                                   const ServerCheckOptions& options,
-                                   const AnalysisContext& context) {
-  if (options.replay.stop_at) throw InputError("--stop-at: select a random run with --runs 1");
+ServerEvidence run_randomly(const scenario::Scenario& scenario, const ServerCheckOptions& options,
+                            const AnalysisContext& context) {
+  if (options.campaign.breakpoint && options.campaign.runs != 1)
+    throw InputError("--stop-at: select a random run with --runs 1");
   CampaignOptions campaign = options.campaign;
   campaign.scenario = scenario;
   return {.runs = fuzz_servers(campaign, context)};
 }
 
-ServerCheckResult check_on_servers(const CheckTarget& target, const sim::Trace& trace,
-                                   const std::string& path, const ServerCheckOptions& options) {
+// A trace of the model is replayed event by event. One of binaries is repeated from its seed.
+ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options,
+                             const AnalysisContext& context) {
+  CampaignOptions& campaign = options.campaign;
+  if (options.wants_runs || !campaign.old_binaries.empty())
+    throw InputError("a trace is a single run; omit --runs, --seed and --against");
+  const sim::Trace trace = read_trace_file(path);
+  if (trace.driver == sim::kServerDriver) {
+    campaign.runs = 1;
+    campaign.seed = trace.seed.value_or(campaign.seed);
+    for (const auto& [name, value] : trace.settings) {
+      if (name == "severity" && !campaign.fail_on) campaign.fail_on = sim::parse_severity(value);
+    }
+    return run_randomly(scenario::load_text(trace.scenario_text, path), options, context);
+  }
+  const CheckTarget target = load_trace_target(trace, SearchKind::full);
   const sim::BudgetScope scope(options.search.budget);
   const sim::Run run = resolve_trace_actions(*target.space, trace, path);
   std::optional<std::size_t> index;  // the property that the trace declares, or else any
@@ -274,4 +276,147 @@ ServerCheckResult check_on_servers(const CheckTarget& target, const sim::Trace& 
   return {{confirm_run(target, index, run, options.replay, options.campaign.fail_on)}};
 }
 
-}  // namespace slotlab::run
+// Returns the replay that is the answer, or null. That is a failure, unless a random run is worse.
+// Without a failure or a doubt, it is a confirmed run that the user expects or has asked for.
+const Confirmation* select_shown_replay(const ServerEvidence& result,
+                                        const std::optional<SearchResult>& model,
+                                        bool prefers_run) {
+  const Confirmation* const failure = result.find_failure();
+  if (result.runs && !result.runs->findings.empty()) {
+    const sim::Severity severity = result.runs->findings.front().signature.severity;
+    const bool is_worse =
+        failure && std::pair(failure->outcome->severity, !prefers_run) > std::pair(severity, false);
+    return is_worse ? failure : nullptr;
+  }
+  if (failure || result.replays.empty() || result.status() != Status::passed) return failure;
+  const Confirmation& first = result.replays.front();
+  const bool is_wanted = !model || model->status == Status::passed;
+  return is_wanted && first.verdict == ReplayVerdict::confirmed && !first.is_old ? &first : nullptr;
+}
+
+BriefAnswer judge_servers(const ServerEvidence& found, const std::optional<SearchResult>& search) {
+  BriefAnswer verdict{Answer::no_failure_found, found.status()};
+  const BriefAnswer model = search ? make_brief_answer(*search) : BriefAnswer{Answer::pass};
+  if (!found.shows_runs) verdict.answer = model.answer;
+  if (verdict.status == Status::inconclusive) verdict.answer = Answer::inconclusive;
+  if (model.answer != Answer::fail || found.find_failure()) verdict.violation = model.violation;
+  const auto is_loss = [](const auto& each) { return each.second.is_documented_loss(); };
+  const auto* loss =
+      found.shows_runs ? find_first_if(found.runs->tolerated_outcomes, is_loss) : nullptr;
+  if (loss && verdict.status != Status::failed)
+    return {Answer::documented_loss, verdict.status, loss->second};
+  if (verdict.status == Status::failed) verdict.answer = Answer::fail;
+  return verdict;
+}
+
+class SimulatedServers final : public Servers {
+ public:
+  explicit SimulatedServers(CampaignOptions binaries) : given_(std::move(binaries)) {}
+
+  std::string measure_dialect(const sim::Budget& budget) override {
+    const sim::BudgetScope scope(budget);
+    if (!is_measured_) dialect_ = replay::measure_dialect(given_.binaries.at(""));
+    is_measured_ = is_measured_ || !budget.exhausted();
+    return dialect_->name;
+  }
+
+  bool skips_search(const std::string& path) const override {
+    if (is_textbook(path))
+      throw InputError("--server: a textbook model cannot run on a server; omit the option");
+    return is_trace_file(path) || !describe_obstacle_to_model(scenario::load_file(path)).empty();
+  }
+
+  ServerResult confirm(const Question& question, const std::optional<SearchResult>& search,
+                       const AnalysisContext& context) const override {
+    const ServerCheckOptions options = make_options(question);
+    ServerEvidence found;
+    if (search) {
+      found = confirm_search(*question.target, *search, options, context);
+      found.dialect = dialect_;
+    } else if (is_trace_file(question.file)) {
+      found = confirm_trace(question.file, options, context);
+    } else {
+      const scenario::Scenario scenario = scenario::load_file(question.file);
+      found = run_randomly(scenario, options, context);
+      found.obstacle = describe_obstacle_to_model(scenario);
+    }
+    found.binaries = given_.binaries;
+    if (const auto* shown = select_shown_replay(found, search, question.seed.has_value())) {
+      found.shown_replay = static_cast<std::size_t>(shown - found.replays.data());
+    } else if (found.runs) {
+      found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
+    }
+    return {judge_servers(found, search), std::make_shared<const ServerEvidence>(found)};
+  }
+
+  frequency::Backend make_backend() const override {
+    const auto start = [binaries = given_.binaries](scenario::Scenario scenario,
+                                                    std::uint64_t seed) {
+      const scenario::TimeRange range = scenario.timing.get(scenario::Delay::latency);
+      scenario.faults.clear();
+      const auto servers = std::make_shared<cluster::ProcessCluster>(
+          scenario,
+          cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
+      return [servers, range, seed, saved = servers->save()]() -> cluster::Cluster& {
+        servers->restore(*saved);
+        servers->simulation().reseed(seed, {range.min, range.max});
+        return *servers;
+      };
+    };
+    return {start, given_.binaries.at("").description()};
+  }
+
+ private:
+  ServerCheckOptions make_options(const Question& question) const {
+    ServerCheckOptions options{.campaign = given_,
+                               .wants_runs = question.runs || question.seed,
+                               .replay = {.named_binaries = given_.binaries},
+                               .search = question.search};
+    options.campaign.seed = question.seed.value_or(given_.seed);
+    options.campaign.runs = question.runs.value_or(kDefaultRandomRuns);
+    options.campaign.fail_on = question.search.fail_on;
+    options.campaign.threads = question.search.threads;
+    options.campaign.budget = question.search.budget;
+    if (!given_.breakpoint || question.runs == 1u) return options;
+    options.replay.stop_at = given_.breakpoint->event;
+    options.replay.on_stop = [this](const auto& label, const auto& targets) {
+      given_.breakpoint->on_stop(label.text(), targets);
+    };
+    return options;
+  }
+
+  const CampaignOptions given_;
+  std::optional<replay::MeasuredDialect> dialect_;
+  bool is_measured_ = false;  // completely; a later case of a suite has a new time limit
+};
+
+}  // namespace
+
+const Confirmation* ServerEvidence::find_failure() const {
+  const Confirmation* worst = nullptr;
+  for (const Confirmation& each : replays) {
+    if (each.is_failure && (!worst || each.outcome->severity > worst->outcome->severity))
+      worst = &each;
+  }
+  return worst;
+}
+
+// If the binary leaves a counterexample, it may have a fix, and the random runs decide.
+bool ServerEvidence::leaves_doubt(const Confirmation& replay) const {
+  return replay.verdict != ReplayVerdict::confirmed &&
+         (replay.verdict != ReplayVerdict::diverged || !runs);
+}
+
+Status ServerEvidence::status() const {
+  const Status of_runs = runs ? runs->status : Status::passed;
+  if (find_failure() || of_runs == Status::failed || has_unexpected_goal) return Status::failed;
+  const auto is_doubtful = [&](const Confirmation& each) { return leaves_doubt(each); };
+  return is_model_undecided || std::ranges::any_of(replays, is_doubtful) ? Status::inconclusive
+                                                                         : of_runs;
+}
+
+std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries) {
+  return std::make_unique<SimulatedServers>(std::move(binaries));
+}
+
+}  // namespace slotlab

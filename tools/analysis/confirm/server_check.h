@@ -7,9 +7,10 @@
 #include <vector>
 
 #include "tools/analysis/campaign/campaign.h"
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/check/check.h"
+#include "tools/analysis/replay/probes.h"
 
-namespace slotlab::run {
+namespace slotlab {
 
 enum class ReplayVerdict : std::uint8_t {
   confirmed,     // the binary takes the same events, and permanent damage lasts
@@ -30,19 +31,17 @@ struct Confirmation {
   bool is_old = false;
 };
 
-struct ServerCheckOptions {
-  CampaignOptions campaign;  // without a scenario
-  // The user has selected runs, so they are made even if a replay has already shown a failure.
-  bool wants_runs = false;
-  replay::ReplayOptions replay = {};
-  SearchOptions search = {};  // for the model of the old binary
-};
-
-struct ServerCheckResult {
+struct ServerEvidence {
   std::vector<Confirmation> replays = {};
-  std::optional<CampaignResult> runs = {};
+  std::optional<run::CampaignResult> runs = {};
   bool is_model_undecided = false;   // for another reason than input that only binaries honour
   bool has_unexpected_goal = false;  // in the model
+  cluster::ServerBinaries binaries = {};
+  std::optional<replay::MeasuredDialect> dialect = {};
+  std::string obstacle = {};  // why the model cannot run the scenario, as in "it has a script"
+  // What the answer is about: a replay, or else the random runs, or else the model's goals.
+  std::optional<std::size_t> shown_replay = {};
+  bool shows_runs = false;
 
   // Returns the first of the most severe replays that are failures, or null.
   const Confirmation* find_failure() const;
@@ -51,22 +50,8 @@ struct ServerCheckResult {
   Status status() const;
 };
 
-// Returns why the model cannot run the scenario, as in "it has a script", or "".
-std::string describe_obstacle_to_model(const scenario::Scenario& scenario);
+// `binaries` supplies the new and the old binaries. Its breakpoint is in the run of a question with
+// one run, and otherwise in the first replay.
+std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries);
 
-// ERRORS: the following throw InputError as fuzz_servers() and replay_on_servers() do.
-
-// `model` is the result of search_target() for `target`.
-ServerCheckResult check_on_servers(const CheckTarget& target, const SearchResult& model,
-                                   const ServerCheckOptions& options,
-                                   const AnalysisContext& context);
-// Makes only the random runs.
-ServerCheckResult check_on_servers(const scenario::Scenario& scenario,
-                                   const ServerCheckOptions& options,
-                                   const AnalysisContext& context);
-// Only replays a trace of the model. `path` is used in error messages.
-// REQUIRES: `target` is from load_trace_target().
-ServerCheckResult check_on_servers(const CheckTarget& target, const sim::Trace& trace,
-                                   const std::string& path, const ServerCheckOptions& options);
-
-}  // namespace slotlab::run
+}  // namespace slotlab

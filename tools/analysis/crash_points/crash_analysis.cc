@@ -148,15 +148,17 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell) {
   return variation;
 }
 
-Cell make_cell(const CheckTarget& target, const BriefAnswer& searched, const SearchOptions& options,
-               const frequency::EstimateOptions& runs) {
-  if (runs.runs == 0u) return {searched};
-  const frequency::Estimate estimate = frequency::estimate_frequency(target, runs, options);
-  return {frequency::combine_answers(searched, estimate, options.fail_on), estimate};
+Question make_cell_question(CheckTarget target, const SearchOptions& options,
+                            std::optional<std::uint64_t> runs) {
+  return {.target = std::move(target),
+          .search = options,
+          .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::always,
+          .runs = runs,
+          .wants = {.frequency = true}};
 }
 
 void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
-                      const frequency::EstimateOptions& runs,
+                      std::optional<std::uint64_t> runs,
                       const std::function<void(std::size_t)>& on_cell) {
   grid.assumptions.clear();
   for (std::size_t i = 0; i < grid.cells.size(); ++i) {
@@ -167,9 +169,11 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
     }
     on_cell(i);
     CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, i));
-    const SearchResult result = search_pruned_target(target, options);
-    cell = make_cell(target, make_brief_answer(result), options, runs);
-    if (cell.answer.answer != Answer::fail) merge_assumptions(result.assumptions, grid.assumptions);
+    const CheckResult result =
+        answer_question(make_cell_question(std::move(target), options, runs));
+    cell = make_cell(result);
+    if (cell.answer.answer != Answer::fail)
+      merge_assumptions(result.search->assumptions, grid.assumptions);
   }
 }
 
@@ -209,18 +213,15 @@ std::vector<CellLabel> label_cell(const Cell& cell) {
 }
 
 std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& search,
-                                       const frequency::EstimateOptions& runs,
+                                       std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context) {
   std::vector<MethodRow> rows;
   for (const Method& method : kMethods) {
     MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
       CheckTarget target = make_method_target(method, i == 0 ? "A" : "B", keys);
-      auto& [answer, estimate] = row.cells[i];
-      estimate = frequency::estimate_frequency(target, runs, search, context);
-      if (estimate.worst().damage < frequency::Damage::unavailable)
-        answer = make_brief_answer(search_pruned_target(target, search, context));
-      answer = frequency::combine_answers(answer, estimate, search.fail_on);
+      row.cells[i] =
+          make_cell(answer_question(make_cell_question(std::move(target), search, runs), context));
     }
   }
   std::ranges::stable_sort(rows, {}, rank_method);

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/variation.h"
 
@@ -67,15 +67,19 @@ CrashGrid make_crash_grid(const CheckTarget& target, const std::optional<std::st
 // Returns the options of `check` that select the cell with this index in CrashGrid::cells.
 Variation make_cell_variation(const CrashGrid& grid, std::size_t cell);
 
-// Adds the timed runs to the answer of a search, unless `runs` asks for none.
-Cell make_cell(const CheckTarget& target, const BriefAnswer& searched, const SearchOptions& options,
-               const frequency::EstimateOptions& runs);
+// Returns the question of a cell. Here and below, `runs` is the number of timed runs: 0 for none,
+// and nullopt for the default of `check`.
+Question make_cell_question(CheckTarget target, const SearchOptions& options,
+                            std::optional<std::uint64_t> runs);
+inline Cell make_cell(const CheckResult& result) {
+  return {result.verdict, result.estimate.value_or(frequency::Estimate())};
+}
 
 // Checks each cell in turn, after calling `on_cell` with its index. The state limit applies to each
 // cell, and the budget to all. Once that is exhausted, the remaining cells become inconclusive,
 // except for the failures that an earlier call has found.
 void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
-                      const frequency::EstimateOptions& runs,
+                      std::optional<std::uint64_t> runs,
                       const std::function<void(std::size_t)>& on_cell);
 
 struct CellLabel {
@@ -100,9 +104,9 @@ struct MethodRow {
 // Returns the rows with the safest first. They are ranked by the time per slot during which a crash
 // does permanent damage, because a slow method dilutes its frequency. Ties are broken by the time
 // for unavailability, by whether a search finds a failure, and by the time for documented losses.
-// A cell is searched only if none of its timed runs fails. `keys` is the number per slot.
+// `keys` is the number per slot.
 std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& search,
-                                       const frequency::EstimateOptions& runs,
+                                       std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context);
 
 }  // namespace slotlab::crash_points

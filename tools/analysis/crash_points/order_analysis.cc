@@ -8,6 +8,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/crash_points/tools.h"
 
 namespace slotlab::crash_points {
@@ -62,7 +63,8 @@ std::vector<StepOrder> enumerate_orders(const scenario::Scenario& scenario,
 }
 
 void check_order(const scenario::Scenario& scenario, const StepOrder& order,
-                 const SearchOptions& options, OrderAnalysis& analysis) {
+                 const SearchOptions& options, std::optional<std::uint64_t> runs,
+                 OrderAnalysis& analysis) {
   OrderResult& result = analysis.orders.emplace_back();
   scenario::Scenario permuted = scenario;
   scenario::OperatorSpec& op = permuted.operators.front();
@@ -80,11 +82,15 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
     result.check.unchecked = format_stop_cause(*cause);
     return;
   }
-  CheckTarget target = make_target(permuted);
-  const SearchResult check = search_pruned_target(target, options);
-  result.check = make_brief_answer(check);
-  result.is_blocked = check.status == Status::inconclusive && !check.unreached_step.empty();
-  if (check.answer != Answer::fail && !result.is_blocked)
+  const CheckResult answer =
+      answer_question({.target = make_target(permuted),
+                       .search = options,
+                       .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::usual,
+                       .runs = runs});
+  const SearchResult& check = *answer.search;
+  result.check = answer.verdict;
+  result.is_blocked = result.check.status == Status::inconclusive && !check.unreached_step.empty();
+  if (result.check.answer != Answer::fail && !result.is_blocked)
     merge_assumptions(check.assumptions, analysis.assumptions);
 }
 
@@ -112,14 +118,15 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
 
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
-                             const SearchOptions& options, const AnalysisContext& context) {
+                             const SearchOptions& options, std::optional<std::uint64_t> runs,
+                             const AnalysisContext& context) {
   SIM_ASSERT(target.scenario);
   const scenario::Scenario scenario = make_procedure_scenario(target);  // Expands a tool to steps.
   const std::vector<StepOrder> orders = enumerate_orders(scenario, constraints);
   OrderAnalysis analysis;
   for (const StepOrder& order : orders) {
     context.on_progress(fmt::format("order {} of {}", analysis.orders.size() + 1, orders.size()));
-    check_order(scenario, order, options, analysis);
+    check_order(scenario, order, options, runs, analysis);
   }
   if (std::ranges::all_of(analysis.orders, &OrderResult::omits_fault)) {
     analysis.unchecked.emplace_back("every order reverses the steps between which a fault occurs");

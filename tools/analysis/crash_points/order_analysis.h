@@ -32,12 +32,14 @@ struct OrderAnalysis {
 };
 
 // Permutes the steps of the first operator or its tool. The state limit applies to each order.
+// `runs` is the number of timed runs: 0 for none, and nullopt for those of `check`.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there are fewer than 2 or more than 10 steps, or more than 5040
 // orders, if the constraints name an unknown step or form a cycle, and as
 // make_procedure_scenario().
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
-                             const SearchOptions& options, const AnalysisContext& context = {});
+                             const SearchOptions& options, std::optional<std::uint64_t> runs,
+                             const AnalysisContext& context = {});
 
 }  // namespace slotlab::crash_points

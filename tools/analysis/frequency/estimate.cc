@@ -16,11 +16,11 @@ namespace slotlab::frequency {
 namespace {
 
 // The result of a task on a thread or a rank. Errors are values, so that all ranks stop together.
-struct GroupResult {
-  std::vector<OrdinaryRun> runs = {};
+struct RunResult {
+  OrdinaryRun run = {};
   std::optional<sim::StopCause> stopped_by = {};
   std::string error = {};
-  auto members() { return std::tie(runs, stopped_by, error); }
+  auto members() { return std::tie(run, stopped_by, error); }
 };
 
 // The work of a run grows with the links between the nodes, and with the keys.
@@ -86,13 +86,11 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
   SIM_ASSERT(runs <= kMaxRuns);
   const sim::Workers workers{search.threads, context.communicator,
                              /*is_pinned=*/!options.backend.server.empty()};
-  const std::uint64_t size = options.backend.runs_per_start;
-  const auto run_group = [&](std::uint64_t first) -> GroupResult {
-    GroupResult result;
+  const auto run_one = [&](std::uint64_t number) -> RunResult {
+    RunResult result;
     try {
       result.stopped_by = sim::run_within(search.budget, [&] {
-        result.runs = run_ordinary(timed, options.backend, options.seed + first,
-                                   std::min(size, runs - first));
+        result.run = run_ordinary(timed, options.backend, options.seed + number);
       });
     } catch (const InputError& error) {
       result.error = error.what();
@@ -104,55 +102,21 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
   for (std::uint64_t done = 0; done < runs && !stop;) {
     context.on_progress(format_number(done) + " of " + format_count(runs, "timed run"));
     const auto wanted = std::clamp<std::uint64_t>(done, 2 * workers.count(), 32 * workers.count());
-    const auto count = static_cast<std::size_t>(std::min(wanted, (runs - done + size - 1) / size));
-    for (const GroupResult& group : sim::run_batch(
-             workers, count, [&](std::size_t i) { return run_group(done + i * size); })) {
-      if (!group.error.empty()) throw InputError(group.error);
-      stop = group.stopped_by;
+    const auto count = static_cast<std::size_t>(std::min(wanted, runs - done));
+    const auto task = [&](std::size_t i) { return run_one(done + i); };
+    for (const RunResult& each : sim::run_batch(workers, count, task)) {
+      if (!each.error.empty()) throw InputError(each.error);
+      stop = each.stopped_by;
       if (stop) break;  // The later runs that have ended are the short ones, and so no fair sample.
-      for (const OrdinaryRun& run : group.runs) add_run(run, estimate);
+      add_run(each.run, estimate);
     }
-    done += count * size;
+    done += count;
   }
   if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs == 0) return estimate;
   estimate.window.us /= estimate.runs;
   for (sim::Duration& length : estimate.step_lengths) length.us /= estimate.runs;
   return estimate;
-}
-
-BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
-                            std::optional<sim::Severity> fail_on) {
-  if (searched.answer == Answer::fail || searched.status == Status::failed) return searched;
-  const std::optional<properties::Violation>& violation = estimate.worst().violation;
-  if (violation &&
-      violation->severity >= run::select_fail_on(estimate.scenario, violation->property, fail_on))
-    return {Answer::fail, Status::failed, violation};
-  if (violation && !searched.violation) {
-    searched.answer = Answer::documented_loss;
-    searched.violation = violation;
-  }
-  if (estimate.unchecked.empty() || searched.status != Status::passed) return searched;
-  if (!searched.violation) searched.answer = Answer::inconclusive;
-  searched.status = Status::inconclusive;
-  searched.unchecked = estimate.unchecked;
-  return searched;
-}
-
-std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
-                                    const BriefAnswer& searched, const BriefAnswer& answer,
-                                    const sim::Budget& budget) {
-  const bool is_missed = answer.violation != searched.violation;
-  const OrdinaryRun& run =
-      is_missed ? estimate.worst() : estimate.first_runs.at(estimate.find_most_frequent());
-  if (!run.violation) return std::nullopt;
-  if (!is_missed && searched.violation && classify_damage(*searched.violation) == run.damage)
-    return std::nullopt;
-  Example example{run, ""};
-  if (estimate.server.empty())
-    sim::finish_within(budget,
-                       [&] { example.cause = explain_ordinary_run(TimedScenario(target), run); });
-  return example;
 }
 
 DamageText describe_damage(Damage damage) {

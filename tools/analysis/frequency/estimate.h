@@ -58,22 +58,6 @@ struct Estimate {
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context = {});
 
-// Returns the answer of the search and the timed runs together: damage in a run is the verdict if
-// the search has missed it, and a run without a verdict makes a pass inconclusive.
-BriefAnswer combine_answers(BriefAnswer searched, const Estimate& estimate,
-                            std::optional<sim::Severity> fail_on);
-
-// A timed run that shows damage which the report of the search does not.
-struct Example {
-  OrdinaryRun run;
-  std::string cause;  // empty on a binary, and if no reason is known
-};
-// Returns the run that has changed the answer of the search, or else one with the most frequent
-// permanent damage, unless the search has found that kind.
-std::optional<Example> find_example(const CheckTarget& target, const Estimate& estimate,
-                                    const BriefAnswer& searched, const BriefAnswer& answer,
-                                    const sim::Budget& budget);
-
 struct DamageText {
   const char* word;    // for a table; in upper case for a failure
   const char* clause;  // "keys are lost or unreadable"

@@ -6,6 +6,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
+#include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
 #include "tools/cluster/model/simulated_cluster.h"
@@ -145,18 +146,21 @@ std::map<std::string, sim::Duration> plan_starts(const StartedCluster& started,
   return starts;
 }
 
-OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
-                     std::uint64_t seed) {
-  const scenario::Scenario& scenario = started.scenario;
+RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
+                     bool records) {
   const sim::Random random(seed);
+  const scenario::Scenario scenario = timed.shuffle(random.stream("order"));
+  const StartedCluster started{scenario,
+                               scenario::build(scenario::replace_dialects_with_binaries(scenario)),
+                               backend.start(scenario, seed), backend.server.empty()};
   const sim::World actors(started.compiled.system);
   const auto prepare = [&]() -> cluster::Cluster& {
-    cluster::Cluster& nodes = started.restore(seed);
+    cluster::Cluster& nodes = started.restore();
     if (run::has_stable_start(scenario, nodes))
       nodes.advance({random.stream("age").below(kHeartbeatRound.us)});
     return nodes;
   };
-  run::RunRequest request{.seed = seed, .ordinary = {{started.adds_latency}}};
+  run::RunRequest request{.seed = seed, .records = records, .ordinary = {{started.adds_latency}}};
   request.ordinary->starts = plan_starts(started, prepare, request);
   OrdinaryRun run{.seed = seed};
   if (!run::list_fault_rules(scenario).empty()) {
@@ -185,7 +189,7 @@ OrdinaryRun run_seed(const TimedScenario& timed, const StartedCluster& started,
   run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
     return get_operator(execution, id).is_done();
   });
-  return add_verdict(std::move(run), context, outcome, end);
+  return {add_verdict(std::move(run), context, outcome, end), context.events()};
 }
 
 std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
@@ -207,9 +211,9 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
 }  // namespace
 
 Backend make_model_backend() {
-  return {[](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
-    return [scenario, nodes = std::shared_ptr<cluster::Cluster>()](
-               std::uint64_t seed) mutable -> cluster::Cluster& {
+  return {[](const scenario::Scenario& scenario, std::uint64_t seed) -> ClusterSource {
+    return [scenario, seed,
+            nodes = std::shared_ptr<cluster::Cluster>()]() mutable -> cluster::Cluster& {
       nodes = start_model_nodes(scenario, seed);
       return *nodes;
     };
@@ -252,37 +256,48 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
   return run;
 }
 
-std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,
-                                      std::uint64_t seed, std::uint64_t count) {
-  const scenario::Scenario scenario = timed.shuffle(sim::Random(seed).stream("order"));
-  const StartedCluster started{scenario,
-                               scenario::build(scenario::replace_dialects_with_binaries(scenario)),
-                               backend.start(scenario, seed), backend.server.empty()};
-  std::vector<OrdinaryRun> runs;
-  for (std::uint64_t i = 0; i < count; ++i) runs.push_back(run_seed(timed, started, seed + i));
-  return runs;
+OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed) {
+  return run_seed(timed, backend, seed, /*records=*/false);
 }
 
-std::string explain_ordinary_run(const TimedScenario& timed, const OrdinaryRun& run) {
-  SIM_ASSERT(run.violation.has_value());
+RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, std::uint64_t seed) {
+  RecordedRun run;
+  if (!backend.server.empty()) {
+    sim::run_pinned([&] { run = run_seed(timed, backend, seed, /*records=*/true); });
+    return run;
+  }
+  // These belong to the last start of the nodes, which is the run with the faults.
   std::unique_ptr<cluster::SimulatedCluster> nodes;
-  cause::History history;  // of the last start of `nodes`, which is the run with the faults
+  std::optional<sim::World> initial;
+  cause::History changes;
   std::size_t events = 0;
   const auto record = [&](const sim::World&, const sim::RunStep& step) {
-    append_range(history, cause::list_event_reasons(step.event, ++events));
+    for (const cause::RecordedReason& each : cause::list_event_reasons(step.event, ++events))
+      changes.emplace_back(each).time = step.at;
   };
-  const auto start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
-    return [&, scenario](std::uint64_t seed) -> cluster::Cluster& {
+  backend.start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
+    return [&, scenario]() -> cluster::Cluster& {
       nodes = start_model_nodes(scenario, seed, record);
-      const auto slot = nodes->roles()->slots.find_class(cause::select_slot(*run.violation));
-      history = slot ? cause::list_initial_reasons(*nodes->roles(), nodes->world(), *slot)
-                     : cause::History();
+      initial = nodes->world();
+      changes.clear();
       return *nodes;
     };
   };
-  run_ordinary(timed, {start}, run.seed, /*count=*/1);
+  run = run_seed(timed, backend, seed, /*records=*/true);
+  if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
+  for (const cause::RecordedReason& each : changes) {
+    const std::string text = describe_change(each);
+    if (!text.empty()) run.events.push_back({each.time, {sim::EventKind::step, each.node}, text});
+  }
+  std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
+  if (!run.violation) return run;
+  const auto slot = nodes->roles()->slots.find_class(cause::select_slot(*run.violation));
+  auto history =
+      slot ? cause::list_initial_reasons(*nodes->roles(), *initial, *slot) : cause::History();
+  append_range(history, changes);
   const cause::Chain chain = cause::find_chain(history, *run.violation);
-  return chain.kinds.empty() ? "" : describe_chain(chain);
+  if (!chain.kinds.empty()) run.cause = describe_chain(chain);
+  return run;
 }
 
 }  // namespace slotlab::frequency

@@ -9,20 +9,19 @@
 #include <string>
 #include <vector>
 
+#include "sim/trace/trace.h"
 #include "tools/analysis/frequency/timed_scenario.h"
 #include "tools/cluster/run/run_context.h"
 
 namespace slotlab::frequency {
 
 // Each call returns the cluster in the same state, and invalidates the result of the previous one.
-// The seed selects the latencies from then on.
-using ClusterSource = std::function<cluster::Cluster&(std::uint64_t seed)>;
+using ClusterSource = std::function<cluster::Cluster&()>;
 
 struct Backend {
   // The cluster is in the scenario's initial state, and has the latency of its `timing`.
   std::function<ClusterSource(const scenario::Scenario&, std::uint64_t seed)> start;
-  std::string server = {};           // "redis 8.8.0"; empty for the model
-  std::uint64_t runs_per_start = 1;  // They share an order of the config epochs and node IDs.
+  std::string server = {};  // "redis 8.8.0"; empty for the model
 };
 Backend make_model_backend();
 
@@ -60,13 +59,16 @@ struct OrdinaryRun {
 OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome outcome,
                         const std::optional<cluster::Evidence>& end);
 
-// Starts a cluster, and makes `count` runs on it with consecutive seeds.
-// ERRORS: throws as the backend's cluster does.
-std::vector<OrdinaryRun> run_ordinary(const TimedScenario& timed, const Backend& backend,
-                                      std::uint64_t seed, std::uint64_t count);
+// The seed alone determines the run, including its order of config epochs and node IDs.
+// ERRORS: these two functions throw as the backend's cluster does.
+OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed);
 
-// Repeats a run of the model, and returns the chain of reasons for its violation, or "" if none is
-// known. REQUIRES: `run` is a result of run_ordinary() on the model, and has a violation.
-std::string explain_ordinary_run(const TimedScenario& timed, const OrdinaryRun& run);
+struct RecordedRun : OrdinaryRun {
+  // Its commands, replies and faults. On the model, also what each node has changed.
+  std::vector<sim::TraceEvent> events = {};
+  std::string cause = {};  // of the violation; empty on a binary, and if no reason is known
+};
+// Makes the same run as run_ordinary(), and records it.
+RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, std::uint64_t seed);
 
 }  // namespace slotlab::frequency

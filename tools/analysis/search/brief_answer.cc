@@ -54,7 +54,8 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
 }
 
 std::string describe_answer(const BriefAnswer& brief) {
-  if (brief.answer == Answer::inconclusive) return brief.unchecked;
+  if (brief.answer == Answer::inconclusive)
+    return brief.unchecked.empty() ? "it has no answer" : brief.unchecked;
   if (brief.answer == Answer::pass) return "all runs were searched";
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {

@@ -14,7 +14,6 @@
 namespace slotlab {
 
 struct TimelineEvent : sim::World::Event {
-  std::optional<sim::Instant> at = {};  // Virtual time, if the run is timed.
   // Set for a routine event that a summary may fold: "gossip", "failure detection", "election".
   std::string routine_activity = {};
 };

@@ -17,7 +17,8 @@ constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header, which says what has chosen the events of the trace.
 const std::vector<std::string> kTraceDrivers = {
-    "exhaustive", "bounded", "timed", "random", "replay", sim::kSessionDriver, sim::kServerDriver};
+    "exhaustive",       "bounded",           "timed", "random", "replay", sim::kSessionDriver,
+    sim::kServerDriver, sim::kTimedRunDriver};
 
 std::optional<sim::Action> find_action_by_id(const sim::Space& space,
                                              const std::vector<std::uint32_t>& state,
@@ -68,6 +69,8 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   if (trace.driver == sim::kServerDriver) {
     throw InputError("the model cannot replay a run on server binaries; use 'slotlab show'");
   }
+  if (trace.driver == sim::kTimedRunDriver)
+    throw InputError("a timed run cannot be replayed event by event; use 'slotlab show'");
   if (trace.driver == sim::kSessionDriver) {
     throw InputError(
         "traces recorded by 'slotlab serve' are not supported here; "

@@ -28,9 +28,6 @@ struct ObservedNode {
   protocol::SlotRanges never_owned = protocol::kEverySlot;  // unassigned in all its views
 };
 
-// For example "B takes slot 7 on SETSLOT NODE". Empty if a trace has another event that shows it.
-std::string describe_change(const RecordedReason& change);
-
 // Tells from the log of a replica how it was promoted: in an election, by CLUSTER FAILOVER
 // (`manual`), with FORCE or TAKEOVER, or with the votes that were left from an earlier election.
 

@@ -45,17 +45,6 @@ std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const s
 
 }  // namespace
 
-std::string describe_change(const RecordedReason& change) {
-  using enum Effect;
-  if (!change.message.empty() && change.effect != skip_election)
-    return change.node + " logs: " + change.message;
-  const bool is_shown_elsewhere =
-      contains(std::array{crash, restart, stall, partition, edit_config, store_key, skip_election},
-               change.effect);
-  if (is_shown_elsewhere || change.trigger == Trigger::migrate) return {};
-  return change.node + " " + describe_reason(change);
-}
-
 ReasonRecorder::ReasonRecorder(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                                const std::vector<std::string>& keys)
     : cluster_(cluster),

@@ -12,7 +12,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/drive/replay.h"
-#include "sim/drive/timed.h"
+#include "sim/drive/run.h"
 #include "sim/shrink.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/trace_replay.h"
@@ -37,7 +37,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   for (const sim::TraceEvent& event : trace.events) {
     const std::optional<sim::Action> action = sim::find_action(world, event.id);
     SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
-    timeline.events.push_back({world.take(*action, sim::TraceLevel::local_views), event.at});
+    timeline.events.push_back({world.take(*action, sim::TraceLevel::local_views)});
     run.actions.push_back(*action);
     if (change.empty()) change = properties::describe_membership_change(*target.roles, world);
   }
@@ -81,22 +81,31 @@ sim::Verdict judge_absence_of_violation(const SearchResult& result) {
 
 // Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
 // Otherwise returns the answer of the whole check, which also says how far the search went.
-std::string describe_absence_of_violation(const SearchResult& result, sim::Verdict verdict) {
+std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict verdict) {
+  const SearchResult& result = *check.search;
   if (result.selected_property && verdict == sim::Verdict::holds) {
     const sim::PropertyResult& property = result.search.properties[*result.selected_property];
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
     return fmt::format("'{}' is {}", property.name, is_goal(property) ? label : "not violated");
   }
-  const BriefAnswer brief = make_brief_answer(result);
+  const BriefAnswer& brief = check.verdict;
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
 }
 
-// Returns the counterexample or witness that `check` prints, or else the last witness, or else a
-// run in virtual time. Only a counterexample has a verdict.
+// Returns the counterexample or witness that `check` prints, or else the last witness, or else the
+// run without faults and delays. Only a counterexample has a verdict.
 SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
   std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
-  if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
+  if (!index) {
+    sim::Run plain;
+    Continuation(target).finish(/*is_fair_only=*/false,
+                                [&](sim::Action each) { plain.actions.push_back(each); });
+    while (!fits_scenario(target, plain))
+      plain.actions.resize(plain.actions.size() / 2);  // It may retry too often.
+    return {make_trace(target, "replay", make_timeline(target.system, plain)),
+            "the run without faults and delays"};
+  }
   const sim::PropertyResult& property = result.search.properties[*index];
   const sim::Trace trace = make_trace(target, result, *index);
   if (!result.violations[*index])
@@ -109,38 +118,17 @@ SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
 
 }  // namespace
 
-SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
-                               SearchOptions search, const AnalysisContext& context) {
-  SIM_ASSERT(target.scenario.has_value());
-  std::optional<std::size_t> selected;
-  if (property) selected = find_property_index(*target.space, *property, "--property");
-  SearchResult result = search_pruned_target(target, search, context);
-  result.selected_property = selected;
-  SelectedRun run = choose_run(target, result);
-  if (run.verdict != sim::Verdict::violated) {
-    run.verdict = judge_absence_of_violation(result);
-    run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
-  }
-  // The check may have found the run with other config epochs or node IDs than those of `target`.
-  const bool is_variant = run.trace.scenario_text != target.scenario_text;
-  if (is_variant) target = load_trace_target(run.trace, target.search);
+SelectedRun select_checked_run(const CheckResult& result) {
+  SIM_ASSERT(result.target().scenario.has_value());
+  if (result.has_timed_damage())
+    return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
+                             result.question.search.fail_on)};
+  SelectedRun run = choose_run(result.target(), *result.search);
+  if (run.verdict == sim::Verdict::violated) return run;
+  run.verdict = result.is_decided_by_timed_runs() ? sim::Verdict::inconclusive
+                                                  : judge_absence_of_violation(*result.search);
+  run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
   return run;
-}
-
-SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps) {
-  sim::World world(target.system);
-  sim::TimedOptions options;
-  options.seed = seed;
-  options.max_events = steps;
-  options.random_faults = true;
-  options.quiescence_period = sim::seconds(5);
-  const sim::RunResult run = sim::run_timed(world, options);
-  SelectedRun selected{.trace = make_trace(target, "timed")};
-  selected.trace.seed = seed;
-  selected.trace.events = sim::trace_events(run);
-  selected.origin = fmt::format("a run in virtual time, seed {}, ended after {}: {}", seed,
-                                format_count(run.events, "event"), sim::to_text(run.stop_reason));
-  return selected;
 }
 
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,

@@ -1,6 +1,5 @@
-// The three sources of the run that `slotlab show` and its web page display: a check of the
-// scenario, a simulation in virtual time, and a saved trace. Each yields a trace, the common input
-// of all output formats.
+// Selects the run that `slotlab show` and its web page display: that of a check, or a saved one.
+// Both yield a trace, the common input of all output formats.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +9,7 @@
 
 #include "sim/trace/trace.h"
 #include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/search/run_verdicts.h"
 #include "tools/analysis/search/target.h"
@@ -18,24 +18,18 @@
 
 namespace slotlab::show {
 
-inline constexpr std::uint64_t kDefaultTimedEvents = 200;
-
 struct SelectedRun {
   sim::Trace trace = {};                     // trace.property names the violated property, if any
-  std::string origin = {};                   // e.g. "a run in virtual time, seed 32"
+  std::string origin = {};                   // e.g. "a saved trace"
   std::string violation = {};                // e.g. "slot 7 has no owner"; may be empty
   std::optional<sim::Verdict> verdict = {};  // of the check, or of a saved liveness violation
 };
 
-// Checks the scenario as `slotlab check` does, and returns the run that it reports for `property`
-// (default: any). If it reports none, returns a witness of a `sometimes` property or else a timed
-// run; `origin` and `verdict` then have the result of the check. If the run needs other config
-// epochs or node IDs, replaces `target` with that variant.
-// REQUIRES: `target` is a scenario. ERRORS: throws InputError if `property` is not checked.
-SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
-                               SearchOptions search, const AnalysisContext& context = {});
-// Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.
-SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps);
+// Returns the run that `slotlab check` reports, which can be a timed run. If it reports none,
+// returns a witness of a `sometimes` property or else the run without faults; `origin` and
+// `verdict` then have the result of the check. The trace has the run's own config epochs and node
+// IDs. REQUIRES: the question is about a scenario, and wants an example if it has timed runs.
+SelectedRun select_checked_run(const CheckResult& result);
 // Wraps a trace that was read from `path`, and finds the liveness properties that it violates.
 // If the trace violates `property`, the result's trace.property is set to `property`.
 // ERRORS: throws InputError if the trace does not replay, or `property` is not checked.

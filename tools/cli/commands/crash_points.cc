@@ -17,7 +17,7 @@ namespace {
 
 struct CrashPointsOptions {
   SearchOptions search;
-  frequency::EstimateOptions timed;
+  std::optional<std::uint64_t> runs;  // Timed runs for each question; 0 for none.
   bool compares_methods = false;
   std::optional<std::string> process;
   std::optional<crash_points::RepairKind> repair;
@@ -94,9 +94,9 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
 
 // On a terminal, first fills the table without delays, and then refines it in place.
 void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& search,
-                         const frequency::EstimateOptions& timed) {
+                         std::optional<std::uint64_t> timed) {
   if (!ProgressLine().is_active()) return check_crash_grid(grid, search, timed, [](std::size_t) {});
-  const auto check_all = [&](const SearchOptions& options, const frequency::EstimateOptions& runs,
+  const auto check_all = [&](const SearchOptions& options, std::optional<std::uint64_t> runs,
                              const char* activity) {
     check_crash_grid(grid, options, runs, [&](std::size_t cell) {
       write_status_block(fmt::format("  {}: cell {} of {}. Ctrl-C ends the search.\n\n{}", activity,
@@ -105,7 +105,7 @@ void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& sea
   };
   SearchOptions first = search;
   first.max_delays = 0;
-  if (search.max_delays != 0u) check_all(first, {.runs = 0}, "Searching without delays");
+  if (search.max_delays != 0u) check_all(first, /*runs=*/0, "Searching without delays");
   check_all(search, timed, "Searching, and making timed runs");
   write_status_block("");
 }
@@ -116,7 +116,7 @@ ExitStatus run_methods(const CrashPointsOptions& options) {
   if (!search.max_delays) search.max_delays = 1;
   const Interrupt interrupt;
   const auto rows = crash_points::compare_methods(options.variation.keys.value_or(kKeys), search,
-                                                  options.timed, ProgressLine().make_context());
+                                                  options.runs, ProgressLine().make_context());
   return write_report(make_methods_report(rows), {.json = options.json});
 }
 
@@ -136,11 +136,11 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
     // The progress line is a temporary, so it is cleared before the report is written.
     const auto analysis =
         crash_points::analyze_orders(target, parse_order_constraints(options.constraints), search,
-                                     ProgressLine().make_context());
+                                     options.runs, ProgressLine().make_context());
     report = make_order_report(target, analysis);
   } else {
     crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
-    check_and_draw_grid(grid, search, options.timed);
+    check_and_draw_grid(grid, search, options.runs);
     report = make_grid_report(
         target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
   }
@@ -170,12 +170,11 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K times")
       ->type_name("K");
-  add_count(command, "--runs", options.timed.runs, {.min = 1, .max = frequency::kMaxRuns},
-            "Number of timed runs for the frequency in each cell (default: 200)")
-      ->excludes(permute);
+  add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
+            "Number of timed runs for the frequency in each cell (default: 200)");
   command
       .add_flag_callback(
-          "--no-frequency", [&options] { options.timed.runs = 0; }, "Make no timed runs")
+          "--no-frequency", [&options] { options.runs = 0; }, "Make no timed runs")
       ->excludes("--runs");
   add_dialect(command, options.dialect);
   command

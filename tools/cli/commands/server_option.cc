@@ -7,6 +7,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/confirm/server_check.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/layout.h"
@@ -27,13 +28,6 @@ run::CampaignOptions make_campaign_options(const std::vector<std::string>& serve
   campaign.old_binaries = campaign.binaries;
   campaign.old_binaries[""] = cluster::validate_server(*against, {.interrupt = &Interrupt::flag()});
   return campaign;
-}
-
-std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
-                                  std::optional<sim::Severity> fail_on) {
-  std::string text = "slotlab " + words;
-  for (const std::string& server : servers) text += " --server " + shell_quote(server);
-  return fail_on ? fmt::format("{} --fail-on {}", text, severity_name(*fail_on)) : text;
 }
 
 void wait_for_debugger(std::size_t event, const std::string& label,
@@ -77,6 +71,25 @@ cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
   for (const auto& [name, path] : paths)
     binaries[name] = cluster::validate_server(path, {.interrupt = &Interrupt::flag()});
   return binaries;
+}
+
+void add_server_check(CLI::App& command, ServerCheckOptions& options) {
+  auto* server = add_server(command, options.servers,
+                            "Also test this binary: replay the model's counterexample, and run the "
+                            "scenario with random timing");
+  add_against(command, options.against)->needs(server);
+  add_count(command, "--stop-at", options.stop_at, {.min = 1, .max = UINT32_MAX},
+            "Pause the replay, or the run of --runs 1, before event N, and print the commands that "
+            "attach gdb")
+      ->needs(server);
+  move_to_group(command, "Server binaries", {"--server", "--against"});
+}
+
+std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options) {
+  run::CampaignOptions binaries = make_campaign_options(options.servers, options.against);
+  if (options.stop_at)
+    binaries.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
+  return make_servers(binaries);
 }
 
 }  // namespace slotlab::cli

@@ -23,9 +23,6 @@ CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path);
 // Returns options that have only the binaries of --server and --against. ERRORS: as load_servers().
 run::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
                                            const std::optional<std::string>& against);
-// Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
-std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
-                                  std::optional<sim::Severity> fail_on);
 
 // Prints the commands that attach gdb, and waits for a line of input, its end, or Ctrl-C.
 void wait_for_debugger(std::size_t event, const std::string& label,

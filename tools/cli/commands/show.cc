@@ -32,9 +32,8 @@ namespace {
 struct ShowOptions {
   std::string file;  // trace or scenario file
   std::string format = "text";
-  std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
-  std::uint64_t events = show::kDefaultTimedEvents;  // event limit of the simulation
-  std::optional<std::string> property;               // property to find a counterexample for
+  std::optional<std::uint64_t> seed;    // of the timed run to show
+  std::optional<std::string> property;  // property to find a counterexample for
   std::optional<std::string> dialect;
   std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
@@ -57,31 +56,6 @@ void write_result(const ShowOptions& options, const std::string& text) {
   write_file("--out", *options.out, kind, needs_signature ? "# slotlab show\n" + text : text);
 }
 
-// Consecutive events without an effect are collapsed into a count.
-std::string format_timed_trace(const Timeline& timeline) {
-  std::string text;
-  std::size_t no_ops = 0;
-  const auto flush = [&] {
-    if (no_ops > 0) {
-      text += fmt::format("         ({} without effect)\n", format_count(no_ops, "event"));
-    }
-    no_ops = 0;
-  };
-  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
-    const TimelineEvent& event = timeline.events[i];
-    const std::vector<std::string> effects = format_event_effects(event);
-    if (effects.empty() && event.replies.empty()) {
-      ++no_ops;
-      continue;
-    }
-    flush();
-    text += fmt::format("{:>6}  {:>14}  {}\n", i + 1, sim::to_text(*event.at), event.label.text());
-    for (const std::string& line : effects) text += fmt::format("{:24}{}\n", "", line);
-  }
-  flush();
-  return text;
-}
-
 // Describes how the run was chosen, and adds the assumptions if the search found no violation.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
   const bool is_pass = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
@@ -91,10 +65,9 @@ std::string describe_origin(const CheckTarget& target, const show::SelectedRun& 
 std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,
                              const show::EvaluatedRun& replayed) {
   const Timeline& timeline = replayed.timeline;
-  const bool timed = !timeline.events.empty() && timeline.events.front().at;
   std::string text = target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
   text += describe_origin(target, run) + "\n";
-  text += timed ? format_timed_trace(timeline) : format_timeline(timeline);
+  text += format_timeline(timeline);
   return text + "\n" + format_run_verdicts(replayed.properties);
 }
 
@@ -122,19 +95,7 @@ ExitStatus warn_if_unmodelled(const CheckTarget& target, const show::EvaluatedRu
   return ExitStatus::inconclusive;
 }
 
-// A search replaces `target` if its run starts with other config epochs or node IDs.
-show::SelectedRun select_shown_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
-                                   const ShowOptions& options) {
-  if (options.seed) return show::simulate_timed_run(target, *options.seed, options.events);
-  if (saved) return show::select_saved_run(target, *saved, options.property, options.file);
-  const Interrupt interrupt;  // While it exists, Ctrl-C only ends the search.
-  SearchOptions search;
-  search.threads = default_thread_count();
-  search.budget.interrupt = &Interrupt::flag();
-  return show::select_checked_run(target, options.property, search, ProgressLine().make_context());
-}
-
-// A simulated or saved run may not yet name or explain its violation. Takes both from the replay.
+// A saved run may not yet name or explain its violation. Takes both from the replay.
 void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) {
   for (const RunVerdict& verdict : replayed.properties) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
@@ -144,10 +105,8 @@ void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) 
   }
 }
 
-// Shows `saved` if it is set, and otherwise a run from a simulation or search of the scenario.
-ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
+ExitStatus show_model_run(const CheckTarget& target, show::SelectedRun run,
                           const ShowOptions& options) {
-  show::SelectedRun run = select_shown_run(target, saved, options);
   const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
   name_violation(replayed, run);
   if (options.trace) sim::write_trace(run.trace, *options.trace);
@@ -212,6 +171,43 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
   return ExitStatus::success;
 }
 
+// A timed run has every heartbeat and a clock, so the model of the page cannot replay it.
+ExitStatus show_timed_run(const sim::Trace& trace, const ShowOptions& options) {
+  if (options.format == "scenario") return show_server_run(trace, options);
+  if (options.format != "text" || options.property) {
+    throw InputError(
+        fmt::format("show: the run is the timed run with --seed {}, which supports only --format "
+                    "text and --json",
+                    trace.seed.value_or(0)));
+  }
+  if (options.trace) sim::write_trace(trace, *options.trace);
+  const Report report = make_timed_run_report(trace);
+  write_result(options, options.json ? format_json(report_to_json(report)) : report.text);
+  return to_exit_status(report.status);
+}
+
+ExitStatus show_seed(const ShowOptions& options) {
+  const auto servers = options.servers.empty() ? nullptr : load_checked_servers({options.servers});
+  const auto dialect = servers && !options.dialect ? servers->measure_dialect({}) : options.dialect;
+  const CheckTarget target = load_target(options.file, dialect, SearchKind::exact);
+  const frequency::Backend backend =
+      servers ? servers->make_backend() : frequency::make_model_backend();
+  const auto run = record_ordinary(frequency::TimedScenario(target), backend, *options.seed);
+  return show_timed_run(make_timed_trace(target, run, backend.server, /*fail_on=*/{}), options);
+}
+
+show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& options) {
+  const Interrupt interrupt;  // While it exists, Ctrl-C only ends the check.
+  Question question{.target = std::move(target),
+                    .property = options.property,
+                    .timed_runs = options.property ? TimedRuns::none : TimedRuns::usual,
+                    .wants = {.example = true}};
+  question.search.threads = default_thread_count();
+  question.search.budget.interrupt = &Interrupt::flag();
+  return show::select_checked_run(
+      answer_question(std::move(question), ProgressLine().make_context()));
+}
+
 ExitStatus show_file(const ShowOptions& options) {
   if ((options.dialect || options.trace) && options.format == "scenario") {
     throw InputError("show: --format scenario only prints the file; omit --dialect and --trace");
@@ -224,9 +220,12 @@ ExitStatus show_file(const ShowOptions& options) {
     throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
   if (saved && saved->driver == sim::kSessionDriver) return show_session(*saved, options);
+  if (options.seed && !is_textbook(options.file)) return show_seed(options);
   if (!options.servers.empty()) {
-    throw InputError("show: --server applies only to a session of 'serve --server'; omit it");
+    throw InputError(
+        "show: --server applies only to --seed and a session of 'serve --server'; omit it");
   }
+  if (saved && saved->driver == sim::kTimedRunDriver) return show_timed_run(*saved, options);
   if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
   CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
                              : load_target(options.file, options.dialect, SearchKind::exact);
@@ -241,7 +240,12 @@ ExitStatus show_file(const ShowOptions& options) {
     write_result(options, target.scenario_text);
     return ExitStatus::success;
   }
-  return show_model_run(target, saved, options);
+  if (saved)
+    return show_model_run(
+        target, show::select_saved_run(target, *saved, options.property, options.file), options);
+  const show::SelectedRun run = check_shown_target(std::move(target), options);
+  if (run.trace.driver == sim::kTimedRunDriver) return show_timed_run(run.trace, options);
+  return show_model_run(load_trace_target(run.trace, SearchKind::exact), run, options);
 }
 
 ExitStatus run_show(const ShowOptions& options) {
@@ -271,15 +275,13 @@ void declare(CLI::App& command, ShowOptions& options) {
   CLI::Option* const open =
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
   CLI::Option* const seed = add_count(command, "--seed", options.seed, {.min = 0},
-                                      "Simulate one run in virtual time with this seed");
-  add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000'000},
-            "Maximum events with --seed (default: 200)")
-      ->needs(seed);
+                                      "Show the timed run that slotlab check names with this seed");
   add_property(command, options.property,
                "Property to show and explain (default: as for slotlab check)")
       ->excludes(seed);
   add_dialect(command, options.dialect);
-  add_server(command, options.servers, "Server binary on which to replay a serve session");
+  add_server(command, options.servers,
+             "Server binary for --seed, or on which to replay a serve session");
   add_trace(command, options.trace);
   add_json(command, options.json)->excludes(format_option)->excludes(open);
 }
@@ -292,7 +294,7 @@ void add_show(Program& program) {
                .description = "Show a trace as text, an interactive HTML page or a diagram",
                .examples = "  slotlab show run.trace\n"
                            "  slotlab show manual/wrong-order --format html -o page.html\n"
-                           "  slotlab show manual/wrong-order --seed 32\n"
+                           "  slotlab show manual/right-order-without-faults --seed 32\n"
                            "  slotlab show manual/wrong-order --format scenario -o copy.yaml"},
               declare, run_show);
 }

@@ -30,7 +30,7 @@ enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violatio
 std::vector<Banner> choose_banners(const CheckTarget& target, const SearchResult& result,
                                    const AnswerParts& parts) {
   if (parts.is_confirmed_failure) return {Banner::violation};
-  const bool is_uncertain = conclude(result, parts) == Status::inconclusive;
+  const bool is_uncertain = parts.is_inconclusive || result.status == Status::inconclusive;
   if (result.answer == Answer::documented_loss) {  // The loss stands even if more is unknown.
     if (is_uncertain) return {Banner::documented_loss, Banner::inconclusive};
     return {Banner::documented_loss};

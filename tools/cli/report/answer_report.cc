@@ -226,12 +226,6 @@ std::string format_labelled_lines(const CheckTarget& target, const SearchResult&
 
 }  // namespace
 
-Status conclude(const SearchResult& result, const AnswerParts& parts) {
-  if (parts.is_confirmed_failure) return Status::failed;
-  const bool is_unfinished = result.status == Status::passed && parts.comparison.cancelled_by;
-  return is_unfinished ? Status::inconclusive : result.status;
-}
-
 std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<9} ", label), text);
 }

@@ -19,15 +19,14 @@ struct AnswerParts {
   ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
   std::string server = {};              // Lines on what a server binary has done.
   bool is_confirmed_failure = false;    // The binary fails in the run that is shown.
+  bool is_inconclusive = false;         // The verdict is, even if that of the search is not.
   std::string trace = {};               // The file to which the run was saved.
   bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
   bool quiet = false;                   // With a binary, prints only the first paragraph.
+  // The commands to which a report adds a seed: they repeat a random run, and show a timed run.
+  std::string check_command = {}, show_command = {};
 };
-
-// Returns the status that the report stands for. A pass does not count if the comparison was cut
-// short.
-Status conclude(const SearchResult& result, const AnswerParts& parts);
 
 // Lines have at most 100 columns, unless a single word is longer.
 // REQUIRES: explain_violations() has completed `result`.

@@ -101,25 +101,6 @@ std::string describe_node_timeout(const Estimate& estimate) {
   return sim::to_text(sim::milliseconds(servers.node_timeout_ms));
 }
 
-// Returns the first lines of a report whose answer comes from the timed runs.
-std::string format_timed_answer(const BriefAnswer& answer) {
-  const std::string word = colour_answer(answer, answer_name(answer.answer));
-  if (!answer.violation) return format_banner(word, make_sentence(answer.unchecked));
-  return format_banner(
-      word, fmt::format("{}\nThe search has missed this, but a timed run shows it.",
-                        make_sentence(fmt::format("{} ({})", format_headline(*answer.violation),
-                                                  severity_name(answer.violation->severity)))));
-}
-
-std::string describe_example(const Estimate& estimate, const frequency::Example& example) {
-  const frequency::OrdinaryRun& run = example.run;
-  const std::string name = estimate.server.empty() ? fmt::format("the run with --seed {}", run.seed)
-                                                   : "a run on " + estimate.server;
-  return fmt::format(
-      "in {}{}, {}.{}", name, run.faults.empty() ? "" : " (" + join(run.faults, "; ") + ")",
-      format_headline(*run.violation), example.cause.empty() ? "" : " " + example.cause);
-}
-
 }  // namespace
 
 std::string describe_rarity(std::uint64_t runs) {
@@ -172,10 +153,18 @@ std::string describe_conditions(const Estimate& estimate) {
          "frequencies (see check --server)";
 }
 
-std::string format_estimate(const Estimate& estimate, const BriefAnswer& searched,
-                            const std::optional<frequency::Example>& example) {
-  const std::string example_line =
-      example ? format_answer_line("Example:", describe_example(estimate, *example)) : "";
+std::string format_estimate(const CheckResult& check, const std::string& show_command) {
+  const Estimate& estimate = check.estimate.value();
+  const BriefAnswer& searched = check.untimed_verdict;
+  std::string example_line;
+  if (const auto& run = check.example) {
+    example_line = format_answer_line(
+        "Example:",
+        fmt::format("in the run with --seed {}{}, {}.{}", run->seed,
+                    run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
+                    format_headline(*run->violation), run->cause.empty() ? "" : " " + run->cause));
+    example_line += fmt::format("{:10}{} --seed {}\n", "", show_command, run->seed);
+  }
   if (estimate.runs == 0)
     return format_answer_line("Often:", summarize_estimate(estimate)) + example_line;
   return format_answer_line("Often:", format_damage_lines(estimate, searched)) + example_line +
@@ -221,36 +210,6 @@ Json estimate_to_json(const Estimate& estimate) {
     if (damage != Damage::none) add(describe_damage(damage).word, count);
   }
   return json;
-}
-
-CaseReport apply_estimate(CaseReport report, const Estimate& estimate, const BriefAnswer& answer) {
-  Report& result = *report.result;
-  result.details["timed_runs"] = estimate_to_json(estimate);
-  report.frequency = summarize_estimate(estimate);
-  if (estimate.lacks_client_of(answer)) report.frequency = "without a client, " + report.frequency;
-  if (answer.answer == report.brief.answer && answer.status == report.brief.status) return report;
-
-  const bool is_missed = answer.violation && answer.violation != report.brief.violation;
-  BriefAnswer shown = answer;
-  if (!is_missed) shown = {.unchecked = answer.unchecked};
-  result.text = format_timed_answer(shown) + "\n" +
-                format_answer_line("Search:", describe_answer(report.brief)) +
-                format_answer_line("Assumes:", join_assumptions(result.assumptions));
-  result.status = answer.status;
-  result.details["answer"] = answer_name(answer.answer);
-  if (!answer.unchecked.empty()) append_if_absent(result.unchecked, answer.unchecked);
-  report.status = to_exit_status(answer.status);
-  report.summary = is_missed ? format_headline(*answer.violation) : answer.unchecked;
-  if (answer.status != Status::passed) report.text = result.text;
-  if (answer.status == Status::failed) {
-    report.severity = answer.violation->severity;
-    result.findings.push_back({.property = answer.violation->property,
-                               .severity = report.severity,
-                               .outcome = report.summary,
-                               .seed = estimate.worst().seed});
-  }
-  report.brief = answer;
-  return report;
 }
 
 }  // namespace slotlab::cli

@@ -12,7 +12,6 @@ Json timeline_to_json(const Timeline& timeline) {
   Json events = Json::array();
   for (const TimelineEvent& event : timeline.events) {
     Json json;
-    if (event.at) json["at_us"] = event.at->us;
     json["text"] = event.label.text();
     if (!event.gained.empty()) json["gained"] = sim::format_fact(event.gained);
     if (!event.lost.empty()) json["lost"] = sim::format_fact(event.lost);

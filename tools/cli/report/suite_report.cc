@@ -11,7 +11,10 @@
 #include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/search/violation.h"
+#include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
@@ -106,25 +109,17 @@ void add_case_result(const CaseReport& report, Report& summary) {
   }
 }
 
-}  // namespace
-
-CaseReport make_unchecked_case(ExitStatus status, const std::string& reason, std::uint32_t line) {
-  CaseReport report{{.status = status}};
-  report.summary = report.text = reason;
-  report.line = line;
-  return report;
-}
-
-CaseReport make_case_report(const CheckTarget& target, const SearchResult& check,
-                            const AnswerParts& parts) {
-  CaseReport report{{.status = to_exit_status(conclude(check, parts))}};
-  report.brief = make_brief_answer(check);
+CaseReport make_search_report(const CheckResult& answer, const AnswerParts& parts) {
+  const CheckTarget& target = answer.target();
+  const SearchResult& check = *answer.search;
+  CaseReport report;
   if (const auto shown = find_reported_property_or_witness(check))
     report.trace = make_trace(target, check, *shown);
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
-  report.result->status = conclude(check, parts);
+  report.result->text = answer.question.wants.advice ? format_answer(target, check, parts)
+                                                     : format_verdicts(target, check);
   if (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
@@ -140,6 +135,68 @@ CaseReport make_case_report(const CheckTarget& target, const SearchResult& check
   // The printed violation explains the failure only if the scenario does not expect it.
   if (reported && is_unexpected_verdict(target, check, *reported))
     summarize_failing_property(check, *reported, report);
+  return report;
+}
+
+// The timed runs have decided. Of the `earlier` stages, the report has only a line and the JSON.
+CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier) {
+  const BriefAnswer& verdict = check.verdict;
+  CaseReport report{{.summary = verdict.unchecked, .note = earlier.note}, earlier.statistics};
+  Report& result = report.result.emplace(*earlier.result);
+  std::string banner = format_banner(yellow("INCONCLUSIVE"), make_sentence(verdict.unchecked));
+  if (verdict.answer != Answer::inconclusive) {
+    const properties::Violation& damage = *verdict.violation;
+    report.summary = format_headline(damage);
+    std::string text =
+        make_sentence(fmt::format("{} ({})", report.summary, severity_name(damage.severity)));
+    if (check.has_timed_damage()) text += "\nThe search has missed this, but a timed run shows it.";
+    banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
+             (verdict.unchecked.empty() ? "" : banner);
+  }
+  result.text = banner + "\n" +
+                format_answer_line("Search:", describe_answer(check.untimed_verdict)) +
+                format_answer_line("Assumes:", join_assumptions(result.assumptions));
+  report.text = verdict.status == Status::passed ? earlier.text : result.text;
+  if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
+  if (verdict.status == Status::failed) {
+    report.severity = verdict.violation->severity;
+    result.findings.push_back({.property = verdict.violation->property,
+                               .severity = report.severity,
+                               .outcome = report.summary,
+                               .seed = check.estimate->worst().seed});
+  }
+  report.trace = check.example && check.has_timed_damage()
+                     ? make_timed_trace(check.target(), *check.example, check.estimate->server,
+                                        check.question.search.fail_on)
+                     : earlier.trace;
+  return report;
+}
+
+}  // namespace
+
+CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
+  parts.fixes = check.fixes;
+  parts.comparison = check.comparison;
+  parts.is_inconclusive = !check.server && check.untimed_verdict.status == Status::inconclusive;
+  const CaseReport untimed =
+      check.server ? make_server_report(check, parts) : make_search_report(check, parts);
+  CaseReport report =
+      check.is_decided_by_timed_runs() ? make_timed_report(check, untimed) : untimed;
+  report.brief = check.verdict;
+  report.status = to_exit_status(check.verdict.status);
+  report.result->status = check.verdict.status;
+  report.result->details["answer"] = answer_name(check.verdict.answer);
+  if (!check.estimate) return report;
+  report.result->details["timed_runs"] = estimate_to_json(*check.estimate);
+  report.frequency = (check.estimate->lacks_client_of(check.verdict) ? "without a client, " : "") +
+                     summarize_estimate(*check.estimate);
+  return report;
+}
+
+CaseReport make_unchecked_case(ExitStatus status, const std::string& reason, std::uint32_t line) {
+  CaseReport report{{.status = status}};
+  report.summary = report.text = reason;
+  report.line = line;
   return report;
 }
 

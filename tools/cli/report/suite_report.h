@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/suite.h"
 #include "tools/cli/report/answer_report.h"
@@ -24,8 +25,11 @@ struct CaseReport : TestReportCase {
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-CaseReport make_case_report(const CheckTarget& target, const SearchResult& check,
-                            const AnswerParts& parts);
+// The text lacks the lines of format_estimate(), so that a failure can be printed before them.
+// REQUIRES: the question has asked for the causes that the text has.
+CaseReport make_case_report(const CheckResult& check, AnswerParts parts);
+// Its part for a check with binaries, which is defined in ../commands/report.
+CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts);
 // For a case that is invalid or was cancelled. `line` locates the `reason` in the file.
 CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,
                                std::uint32_t line = 0);

@@ -2,7 +2,8 @@
 // instead) and the server processes of `check --server`, with their threads.
 #include "sim/os/pinned_workers.h"
 #include "tools/cli/interrupt.h"
-#include "tools/cli/server_check.h"
+#include "tools/cli/options.h"
+#include "tools/cli/report/suite_report.h"
 
 void slotlab::os::run_pinned_workers(unsigned count, const std::function<void(unsigned)>& work) {
   for (unsigned worker = 0; worker < count; ++worker) work(worker);
@@ -20,8 +21,7 @@ Interrupt::~Interrupt() = default;
 const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
-std::shared_ptr<ServerCheck> make_server_check(const ServerCheckOptions&, const SearchOptions&) {
-  return nullptr;
-}
+std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions&) { return nullptr; }
+CaseReport make_server_report(const CheckResult&, const AnswerParts&) { return {}; }
 
 }  // namespace slotlab::cli

@@ -71,7 +71,9 @@ Json answer_search(const Json& request) {
   CheckTarget target =
       parse_target(request.value("name", "scenario"), request.value("scenario", ""),
                    read_page_dialect(request), SearchKind::exact);
-  const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, /*context=*/{});
+  const show::SelectedRun run = show::select_checked_run(
+      answer_question({.target = std::move(target), .timed_runs = TimedRuns::none}));
+  target = load_trace_target(run.trace, SearchKind::exact);
   Json response = selected_run_to_page_json(target, run);
   response["scenario"] = target.scenario_text;  // It states the run's order of epochs and IDs.
   return response;
@@ -122,12 +124,12 @@ Json answer_crashes(const Json& request) {
   options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
   options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
   CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
-  const SearchResult result = search_pruned_target(target, options);
-
-  const std::optional<std::size_t> violated = find_reported_property(result);
-  const sim::Trace trace = violated ? make_trace(target, result, *violated) : sim::Trace{};
-  const crash_points::Cell answer =
-      crash_points::make_cell(target, make_brief_answer(result), options, {.runs = kCellRuns});
+  const CheckResult result =
+      answer_question(crash_points::make_cell_question(std::move(target), options, kCellRuns));
+  const std::optional<std::size_t> violated = find_reported_property(*result.search);
+  const sim::Trace trace =
+      violated ? make_trace(result.target(), *result.search, *violated) : sim::Trace{};
+  const crash_points::Cell answer = crash_points::make_cell(result);
   const BriefAnswer& brief = answer.answer;
   const std::vector<crash_points::CellLabel> labels = crash_points::label_cell(answer);
   return {{"kind", crash_kind_name(kind)},

@@ -173,9 +173,10 @@ Json server_campaign_to_json(const run::CampaignResult& result) {
   return json;
 }
 
-std::string find_trace_setting(const sim::Trace& trace, const std::string& name) {
+std::string find_trace_setting(const sim::Trace& trace, const std::string& name,
+                               const char* fallback = "unknown") {
   const auto* found = find_first_if(trace.settings, [&](auto& each) { return each.first == name; });
-  return found ? printable(found->second) : "unknown";
+  return found ? printable(found->second) : fallback;
 }
 
 std::string make_reproduce_command(const std::string& path) {
@@ -254,6 +255,34 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   json["reproduce"] = make_reproduce_command(path);
   json["events"] = map_to_vector(trace.events, server_event_to_json);
   return json;
+}
+
+Report make_timed_run_report(const sim::Trace& trace) {
+  const auto setting = [&](const char* name) { return find_trace_setting(trace, name, ""); };
+  Report report{.format = "slotlab-show-timed/1", .status = Status::passed};
+  std::vector<std::string> clauses = {fmt::format("This is the timed run with --seed {} on {}.",
+                                                  trace.seed.value_or(0), setting("backend"))};
+  if (!setting("cause").empty()) clauses.push_back(setting("cause"));
+  if (!setting("unchecked").empty()) {
+    report.status = Status::inconclusive;
+    clauses.insert(clauses.begin(),
+                   make_sentence(report.unchecked.emplace_back(setting("unchecked"))));
+  }
+  if (!trace.property.empty()) {
+    report.status = Status::failed;
+    report.findings = {{.property = trace.property,
+                        .outcome = setting("outcome"),
+                        .cause = setting("cause"),
+                        .seed = trace.seed}};
+  }
+  const std::string damage = setting("outcome").empty() ? "" : make_sentence(setting("outcome"));
+  report.text = format_sample_banner(report.status, damage, clauses) + "\n" +
+                format_server_events(trace, /*max_count=*/SIZE_MAX);
+  for (const char* name : {"dialect", "backend", "outcome"})
+    report.details[name] = text_or_null(setting(name));
+  report.details["seed"] = value_or_null(trace.seed);
+  report.details["events"] = map_to_vector(trace.events, server_event_to_json);
+  return report;
 }
 
 }  // namespace slotlab::cli

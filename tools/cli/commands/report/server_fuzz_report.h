@@ -26,4 +26,6 @@ std::string describe_campaign(const run::CampaignResult& result);
 std::string format_server_trace(const sim::Trace& trace, const std::string& path);
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
 
+Report make_timed_run_report(const sim::Trace& trace);  // for a result of make_timed_trace()
+
 }  // namespace slotlab::cli

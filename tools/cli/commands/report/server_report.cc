@@ -1,4 +1,4 @@
-#include "tools/cli/commands/report/server_report.h"
+// The report of `slotlab check --server`: the replays of counterexamples, and the random runs.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,18 +8,27 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/confirm/server_check.h"
 #include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/trace_replay.h"
+#include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/suite_report.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
 
 using replay::ReplayResult;
-using run::Confirmation;
-using run::ReplayVerdict;
+
+struct ServerAnswer {
+  const CheckResult& check;
+  const AnswerParts& parts;
+  const ServerEvidence& result = *check.server->evidence;
+  const std::optional<SearchResult>& model = check.search;
+};
 
 constexpr std::array kVerdictNames = {"confirmed", "recovered", "diverged", "inconclusive"};
 
@@ -85,7 +94,7 @@ std::string format_replays(const ServerAnswer& answer, const Confirmation* shown
     if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose) continue;
     std::vector<std::string> lines = {
         (is_main ? "" : each.property + ": ") +
-        describe_confirmation(each, describe_binaries(answer.binaries))};
+        describe_confirmation(each, describe_binaries(answer.result.binaries))};
     const ReplayResult& replay = each.replay;
     if (!replay.uncompared_replies.empty())
       lines.push_back("not compared: the contents of the replies to " +
@@ -123,7 +132,9 @@ Json confirmation_to_json(const Confirmation& confirmation) {
 }
 
 std::string describe_model(const ServerAnswer& answer, bool has_failed) {
-  if (answer.model == nullptr) return answer.model_note;
+  const std::string& obstacle = answer.result.obstacle;
+  if (!answer.model)
+    return obstacle.empty() ? "" : "it cannot run this scenario, since " + obstacle;
   const BriefAnswer brief = make_brief_answer(*answer.model);
   if (brief.answer == Answer::fail) return describe_answer(brief);
   const bool is_missed = has_failed && brief.status == Status::passed;
@@ -136,33 +147,28 @@ std::vector<std::string> list_doubts(const ServerAnswer& answer) {
   std::vector<std::string> doubts;
   for (const Confirmation& each : answer.result.replays) {
     if (answer.result.leaves_doubt(each))
-      append_if_absent(doubts, describe_confirmation(each, describe_binaries(answer.binaries)));
+      append_if_absent(doubts,
+                       describe_confirmation(each, describe_binaries(answer.result.binaries)));
   }
   if (answer.result.is_model_undecided)
     doubts.push_back("the model gives no answer: " + describe_inconclusive(*answer.model));
   return doubts;
 }
 
-// Returns the replay that is the answer, or null. That is a failure, unless a random run is worse.
-// Without a failure or a doubt, it is a confirmed run that the user expects or has asked for.
-const Confirmation* select_shown_replay(const ServerAnswer& answer) {
-  const run::ServerCheckResult& result = answer.result;
-  const Confirmation* const failure = result.find_failure();
-  if (result.runs && !result.runs->findings.empty()) {
-    const sim::Severity severity = result.runs->findings.front().signature.severity;
-    const bool is_worse = failure && std::pair(failure->outcome->severity, !answer.prefers_run) >
-                                         std::pair(severity, false);
-    return is_worse ? failure : nullptr;
-  }
-  if (failure || result.replays.empty() || result.status() != Status::passed) return failure;
-  const Confirmation& first = result.replays.front();
-  const bool is_wanted = answer.model == nullptr || answer.model->status == Status::passed;
-  return is_wanted && first.verdict == ReplayVerdict::confirmed && !first.is_old ? &first : nullptr;
+std::vector<FindingCommands> list_finding_commands(const ServerAnswer& answer) {
+  const AnswerParts& parts = answer.parts;
+  return map_to_vector(answer.result.runs->findings, [&](const run::Finding& each) {
+    const bool is_trace = !answer.model && answer.result.obstacle.empty();  // It has its seed.
+    if (is_trace) return FindingCommands{parts.check_command};
+    return FindingCommands{
+        fmt::format("{} --seed {} --runs 1", parts.check_command, each.occurrences.seed),
+        parts.trace.empty() ? "" : "slotlab show " + shell_quote(parts.trace)};
+  });
 }
 
 // Words the answer if it is a run of the model, or if there are no random runs.
 Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown) {
-  const run::ServerCheckResult& result = answer.result;
+  const ServerEvidence& result = answer.result;
   Report report{.status = result.status(), .unchecked = list_doubts(answer)};
   for (const Confirmation& each : result.replays) {
     if (!each.is_failure) continue;
@@ -173,8 +179,7 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
   AnswerParts parts = answer.parts;
   parts.server = format_replays(answer, shown);
   if (result.runs) {
-    const Report runs = make_campaign_report(
-        *result.runs, std::vector(result.runs->findings.size(), answer.commands));
+    const Report runs = make_campaign_report(*result.runs, list_finding_commands(answer));
     append_range(report.findings, runs.findings);
     report.details = runs.details;
     const std::string failure = runs.findings.empty()
@@ -188,7 +193,7 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
     SearchResult model = *answer.model;
     if (shown) model.selected_property = shown->index;
     parts.is_confirmed_failure = shown && shown->is_failure;
-    report.text = format_answer(*answer.target, model, parts);
+    report.text = format_answer(answer.check.target(), model, parts);
   } else if (report.status == Status::passed) {
     report.text = format_banner(green("PASS"), "The binary takes the events of the trace.") + "\n" +
                   parts.server;
@@ -204,58 +209,57 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
 
 }  // namespace
 
-CaseReport make_server_report(const ServerAnswer& answer) {
-  const run::ServerCheckResult& result = answer.result;
-  const Confirmation* const shown = select_shown_replay(answer);
+CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts) {
+  const ServerAnswer answer{check, parts};
+  const ServerEvidence& result = answer.result;
+  const Confirmation* const shown =
+      result.shown_replay ? &result.replays[*result.shown_replay] : nullptr;
   const bool has_failed_run = result.runs && !result.runs->findings.empty();
-  CaseReport report{{.status = to_exit_status(result.status())}};
+  const bool has_passed = check.verdict.status == Status::passed;
+  CaseReport report;
   Report worded;
-  if (shown || !result.runs || (result.has_unexpected_goal && !has_failed_run)) {
+  if (!result.shows_runs) {
     worded = make_replay_report(answer, shown);
     if (shown && answer.model)
-      report.trace = make_trace(*answer.target, *answer.model, *shown->index);
+      report.trace = make_trace(answer.check.target(), *answer.model, *shown->index);
   } else {
     const std::string lines = format_answer_line("Model:", describe_model(answer, has_failed_run)) +
                               format_replays(answer, shown);
-    worded = make_campaign_report(*result.runs,
-                                  std::vector(result.runs->findings.size(), answer.commands), lines,
+    worded = make_campaign_report(*result.runs, list_finding_commands(answer), lines,
                                   list_doubts(answer));
     if (answer.model && answer.parts.verbose)
-      worded.text += "\n" + format_verdict_table(*answer.target, *answer.model);
+      worded.text += "\n" + format_verdict_table(answer.check.target(), *answer.model);
     if (has_failed_run) {
       report.trace = result.runs->findings.front().trace;
       report.logs = result.runs->findings.front().logs;
     }
   }
-  const Report of_model = answer.model ? summarize_check(*answer.target, *answer.model) : Report{};
+  const Report of_model =
+      answer.model ? summarize_check(answer.check.target(), *answer.model) : Report{};
   Json details = of_model.details;
-  details.erase("answer");
-  const cluster::ServerBinary& binary = answer.binaries.at("");
+  const cluster::ServerBinary& binary = answer.result.binaries.at("");
   details["server"] = {{"path", binary.path},
                        {"product", binary.product},
                        {"version", binary.version()},
                        {"replays", map_to_vector(result.replays, confirmation_to_json)},
                        {"runs", result.runs ? worded.details : Json()}};
+  if (result.dialect) details["server"]["rules"] = measured_rules_to_json(*result.dialect);
   merge_assumptions(of_model.assumptions, worded.assumptions);
   report.result = {kCheckFormat,       result.status(), worded.findings, worded.unchecked,
                    worded.assumptions, details,         worded.text};
-  report.brief = {result.status() == Status::failed ? Answer::fail : Answer::no_failure_found,
-                  result.status()};
-  if (const BriefAnswer model = answer.model ? make_brief_answer(*answer.model) : BriefAnswer{};
-      model.answer != Answer::fail || result.find_failure())
-    report.brief.violation = model.violation;
   report.statistics = format_count(result.replays.size(), "replay") + ", " +
                       format_count(result.runs ? result.runs->runs : 0, "random run");
-  if (report.status == ExitStatus::success) report.note = strip_colours(worded.text);
-  if (report.status != ExitStatus::success) report.text = worded.text;
+  if (has_passed) report.note = strip_colours(worded.text);
+  if (!has_passed) report.text = worded.text;
   if (!worded.findings.empty()) {
     report.summary = worded.findings.front().outcome;
     report.severity = worded.findings.front().severity;
   } else if (!worded.unchecked.empty()) {
     report.summary = worded.unchecked.front();
   }
-  if (answer.parts.quiet) {
-    const bool has_passed = report.status == ExitStatus::success;
+  if (result.dialect && parts.verbose)
+    report.result->text += format_measured_dialect(*result.dialect);
+  if (parts.quiet) {
     report.result->text = format_sample_banner(
         result.status(), "", {make_sentence(has_passed ? report.statistics : report.summary)});
     if (result.runs) report.result->text += format_unchecked_keys(result.runs->unchecked_keys);

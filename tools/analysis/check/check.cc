@@ -1,0 +1,152 @@
+#include "tools/analysis/check/check.h"
+
+#include <fmt/format.h>
+
+#include "sim/base/assert.h"
+#include "sim/trace/trace_keywords.h"
+#include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/search/step_coverage.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/violation.h"
+#include "tools/cluster/run/run_request.h"
+
+namespace slotlab {
+namespace {
+
+// Prepares the target as the question asks, searches it, and finds the causes.
+SearchResult search_and_explain(Question& question, const AnalysisContext& context) {
+  CheckTarget& target = *question.target;
+  if (question.goal) set_reachability_goal(*question.goal, target);
+  if (!question.keeps_all_nodes && !question.goal)
+    prune_bystanders(target);                                    // A goal may name any node.
+  if (question.search.fail_on) target.has_expectations = false;  // They count every violation.
+  std::optional<std::size_t> selected;
+  if (question.goal) selected = 0;  // The goal is then the only property.
+  if (question.property)
+    selected = find_property_index(*target.space, *question.property, "--property");
+  SearchResult result = search_target(target, question.search, context);
+  result.selected_property = selected;
+  if (result.status == Status::passed ? question.wants.expected_causes : question.wants.causes)
+    explain_violations(target, question.search.budget, result);
+  return result;
+}
+
+// A pass does not count if some work has no result. A loss that was found stands.
+BriefAnswer add_unchecked(BriefAnswer verdict, const std::string& reason) {
+  if (reason.empty() || verdict.status != Status::passed) return verdict;
+  if (verdict.answer != Answer::documented_loss) verdict.answer = Answer::inconclusive;
+  verdict.status = Status::inconclusive;
+  verdict.unchecked = reason;
+  return verdict;
+}
+
+BriefAnswer judge_search(const SearchResult& search, const ProcedureComparison& comparison) {
+  const std::optional<sim::StopCause> stop = comparison.cancelled_by;
+  return add_unchecked(make_brief_answer(search), stop ? format_stop_cause(*stop) : "");
+}
+
+// Whether no timed run can change the verdict. On a binary, even expected damage can.
+bool is_certain_failure(const Question& question, const BriefAnswer& verdict) {
+  return verdict.status == Status::failed || (verdict.answer == Answer::fail && !question.servers);
+}
+
+bool needs_timed_runs(const Question& question) {
+  if (!question.target || !question.target->scenario || question.goal) return false;
+  if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
+  return has_default_checks(*question.target) || (question.runs && !question.servers) ||
+         question.target->scenario->timing != scenario::TimingSpec();
+}
+
+frequency::Backend select_backend(const Question& question) {
+  return question.servers ? question.servers->make_backend() : frequency::make_model_backend();
+}
+
+bool is_failed_run(const frequency::OrdinaryRun& timed, const scenario::Scenario& scenario,
+                   std::optional<sim::Severity> fail_on) {
+  return timed.violation && timed.violation->severity >=
+                                run::select_fail_on(scenario, timed.violation->property, fail_on);
+}
+
+// Damage in a timed run is the verdict if the earlier stages have missed it.
+BriefAnswer judge_timed_runs(BriefAnswer verdict, const frequency::Estimate& estimate,
+                             std::optional<sim::Severity> fail_on) {
+  const frequency::OrdinaryRun& worst = estimate.worst();
+  if (is_failed_run(worst, estimate.scenario, fail_on))
+    return {Answer::fail, Status::failed, worst.violation};
+  if (worst.violation && !verdict.violation) {
+    verdict.answer = Answer::documented_loss;
+    verdict.violation = worst.violation;
+  }
+  return add_unchecked(verdict, estimate.unchecked);
+}
+
+std::optional<frequency::RecordedRun> find_example(const CheckResult& result) {
+  const frequency::Estimate& estimate = *result.estimate;
+  frequency::RecordedRun example{estimate.worst()};
+  if (!result.has_timed_damage()) {
+    example = {estimate.first_runs.at(estimate.find_most_frequent())};
+    const std::optional<properties::Violation>& shown = result.verdict.violation;
+    if (!example.violation || (shown && frequency::classify_damage(*shown) == example.damage))
+      return std::nullopt;
+  }
+  sim::finish_within(result.question.search.budget, [&] {
+    example = record_ordinary(frequency::TimedScenario(result.target()),
+                              select_backend(result.question), example.seed);
+  });
+  return example;
+}
+
+}  // namespace
+
+CheckResult answer_question(Question question, const AnalysisContext& context,
+                            const std::function<void(const CheckResult&)>& on_failure) {
+  SIM_ASSERT(question.target || (question.servers && !question.file.empty()));
+  CheckResult result{std::move(question)};
+  const Question& asked = result.question;
+
+  // Is damage possible, why, and what would avoid it?
+  if (asked.target) result.search = search_and_explain(result.question, context);
+  if (asked.target && asked.wants.advice) {
+    result.fixes = find_fixes(*asked.target, *result.search, asked.search);
+    result.comparison = compare_with_documented(*asked.target, *result.search, asked.search);
+  }
+
+  // Does the binary do that too?
+  if (asked.servers) result.server = asked.servers->confirm(asked, result.search, context);
+  result.verdict = result.untimed_verdict =
+      result.server ? result.server->verdict : judge_search(*result.search, result.comparison);
+
+  // How often does it happen?
+  const bool has_failed = is_certain_failure(asked, result.verdict);
+  if (!needs_timed_runs(asked) || (has_failed && !asked.wants.frequency)) return result;
+  if (has_failed && on_failure) on_failure(result);
+  result.estimate = frequency::estimate_frequency(
+      *asked.target, {asked.runs, asked.seed.value_or(1), select_backend(asked)}, asked.search,
+      context);
+  if (!has_failed)
+    result.verdict = judge_timed_runs(result.verdict, *result.estimate, asked.search.fail_on);
+  if (asked.wants.example) result.example = find_example(result);
+  return result;
+}
+
+sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
+                            const std::string& server, std::optional<sim::Severity> fail_on) {
+  sim::Trace trace = make_trace(target, sim::kTimedRunDriver);
+  trace.seed = run.seed;
+  trace.events = run.events;
+  if (is_failed_run(run, *target.scenario, fail_on)) trace.property = run.violation->property;
+  const auto add = [&](const char* name, const std::string& text) {
+    if (!text.empty()) trace.settings.emplace_back(name, text);
+  };
+  add("backend", server.empty() ? "the model of " + target.dialect : server);
+  if (run.violation)
+    add("outcome", fmt::format("{} ({})", format_headline(*run.violation),
+                               severity_name(run.violation->severity)));
+  add("cause", run.cause);
+  std::string unchecked = server.empty() ? describe_unhonoured(target) : "";
+  if (unchecked.empty()) unchecked = run.lacks_fault ? "a fault could not occur" : run.unchecked;
+  add("unchecked", unchecked);
+  return trace;
+}
+
+}  // namespace slotlab

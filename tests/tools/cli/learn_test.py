@@ -173,6 +173,9 @@ def test_a_solved_level_accepts_any_command(server):
     play(server, 3, [*describe(server, 3)["solution"], "B> DEL alice"])
 
 
+BOTH_KEYS_MOVED = (
+    "A> MIGRATE B alice 0 50; A> MGET alice {alice}:cart; A> MIGRATE B {alice}:cart 0 50"
+)
 UNDONE_WRITE = "A> SET alice x; A> SET alice Alice"
 UNSENT_CLAIM = "B> CLUSTER MIGRATION IMPORT 749 749; next; next; next; next; crash B; settle"
 
@@ -182,6 +185,8 @@ UNSENT_CLAIM = "B> CLUSTER MIGRATION IMPORT 749 749; next; next; next; next; cra
     [
         (1, 'A> SET alice "B> SET C> SET"'),
         (2, "A> MGET alice bob; A> SET {alice}2 1; A> MGET {alice}2 {alice}2"),
+        (2, "A> MGET alice bob; A> SET alice {alice}; A> MGET alice alice {alice}2"),
+        (5, f"{BOTH_KEYS_MOVED}; B> ASKING; B> MGET {{alice}}:cart {{alice}}:cart"),
         (5, "A> MGET alice {alice}2; A> MGET alice {alice}:cart"),
         (5, "A> MIGRATE B alice 0 50; A> MGET alice {alice}:cart; B> ASKING; B> MGET alice alice"),
         (11, f"{UNDONE_WRITE}; crash A; settle; A1> GET alice"),

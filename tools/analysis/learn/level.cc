@@ -178,6 +178,7 @@ bool Referee::is_met(const Condition& condition, const Driver& driver,
     const auto is_replied = [&](const auto& part) {
       return answer.reply.starts_with(part) || answer.reply.find('\n' + part) != line.npos;
     };
+    if (contains(answer.value.items, protocol::Reply::nil())) return false;  // A key was not read.
     if (!condition.sent.empty() && !line.starts_with(to_upper(condition.sent[0]))) return false;
     return std::ranges::all_of(condition.sent, is_sent) &&
            std::ranges::all_of(condition.reply, is_replied);

@@ -32,7 +32,7 @@ goals:
     reply: "(error) TRYAGAIN"
     state: B.key(alice) or B.key({alice}:cart)
   - text: Then read both keys with one `MGET`
-    sent: ["B> MGET", "{alice}:cart"]
+    sent: ["B> MGET", " alice ", "{alice}:cart"]
     reply: ['1) "', '2) "']
     state: B.key(alice) and B.key({alice}:cart)
 mistakes:

@@ -285,19 +285,9 @@ class Connection:
 
 
 @functools.cache
-def find_seed(slotlab, status):
-    """Returns a seed with which `show WRONG_ORDER` has the exit status 0 or 1.
-
-    Each has a probability above 0.35 (178 and 222 of 400). False alarm: 0.65 ** 50 < 1e-9.
-    """
-    statuses = (slotlab.run("show", WRONG_ORDER, "--seed", seed).returncode for seed in range(50))
-    return next(seed for seed, each in enumerate(statuses) if each == status)
-
-
 def save_counterexample(slotlab, tmp_path, *args):
     path = tmp_path / "found.trace"
-    seed = find_seed(slotlab, status=1)
-    slotlab.output("show", WRONG_ORDER, "--seed", seed, "--trace", path, *args, status=1)
+    slotlab.output("show", WRONG_ORDER, "--trace", path, *args, status=1)
     return path
 
 

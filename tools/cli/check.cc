@@ -68,7 +68,9 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   // --stop-at asks about one run, and --against about a difference.
   if (options.skips_frequency || options.server_options.stop_at || options.server_options.against)
     question.timed_runs = TimedRuns::none;
-  if (detail == Detail::verdict) question.search.budget.stopwatch = {};  // for each case of a suite
+  // In a suite, each case has its own time limit, and the measurement that all share has none.
+  const bool is_suite = detail == Detail::verdict;
+  if (is_suite) question.search.budget.stopwatch = {};
   const auto file = given.file.empty() ? std::nullopt : std::optional(given.file);
   if (options.server && file && options.server->skips_search(*file)) {
     if (options.variation != Variation{} || options.out || options.goal || options.property ||
@@ -82,8 +84,11 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
     question.file = *file;
     return question;
   }
-  if (options.server && !options.dialect)
-    given.dialect = options.server->measure_dialect(question.search.budget);
+  if (options.server && !options.dialect) {
+    given.dialect = options.server->measure_dialect(
+        is_suite ? sim::Budget{.interrupt = &Interrupt::flag()} : options.search.budget);
+    if (is_suite) question.search.budget.stopwatch = {};
+  }
   question.target = load_varied_target(file, options.variation, given.dialect, options.search.kind);
   if (options.server && options.trace)
     require_writable_logs(*options.trace, question.target->scenario->node_names());
@@ -94,7 +99,10 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
 AnswerParts make_answer_parts(const CheckOptions& options, const std::string& file, Detail detail) {
   const std::vector<std::string>& servers = options.server_options.servers;
   const bool is_file = !file.empty() && options.variation == Variation{};
-  std::string show = "show " + shell_quote(is_file ? file : options.out.value_or("run.yaml"));
+  std::string unused = "run.yaml";
+  for (int number = 2; sim::path_exists(unused); ++number)
+    unused = fmt::format("run-{}.yaml", number);
+  std::string show = "show " + shell_quote(is_file ? file : options.out.value_or(unused));
   if (options.dialect) show += " --dialect " + shell_quote(*options.dialect);
   return {.trace = options.trace.value_or(""),
           .suggests_trace = detail == Detail::full,
@@ -103,9 +111,9 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
           .check_command = is_file ? format_server_command("check " + shell_quote(file), servers,
                                                            options.search.fail_on)
                                    : "the same command with",
-          .show_command =
-              (is_file || options.out ? "To see it: " : "To see it, add --out run.yaml, then: ") +
-              format_server_command(show, servers, {})};
+          .show_command = (is_file || options.out ? "To see it: "
+                                                  : "To see it, add --out " + unused + ", then: ") +
+                          format_server_command(show, servers, {})};
 }
 
 // The text of the result is what remains to be printed.
@@ -126,7 +134,7 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
   const CheckResult result = answer_question(make_question(options, given, detail),
                                              progress.make_context(prefix), print_failure);
   progress.clear();
-  if (options.property && !find_reported_property(*result.search))
+  if (options.property && !result.has_timed_damage() && !find_reported_property(*result.search))
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   CaseReport report = make_case_report(result, parts);
   std::string& text = report.result->text.erase(0, printed);
@@ -142,7 +150,8 @@ CaseReport check_suite_case(const CheckOptions& options, const SuiteCase& questi
 } catch (const InputError& error) {
   return make_unchecked_case(ExitStatus::bad_input, error.what(), error.at().line);
 } catch (const sim::BudgetExceeded& stop) {
-  return make_unchecked_case(ExitStatus::inconclusive, format_stop_cause(stop.reason));
+  const std::string reason = format_stop_cause(stop.reason);
+  return {{.status = ExitStatus::inconclusive, .summary = reason}, /*statistics=*/reason};
 }
 
 // Rejects a report path that names a scenario in an input directory. The general check,

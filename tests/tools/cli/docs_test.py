@@ -17,7 +17,7 @@ import subprocess
 import pytest
 
 from catalog import format_table, replace_block
-from harness import HANG_SECONDS, ROOT, find_seed, make_workspace, mask_text
+from harness import HANG_SECONDS, ROOT, make_workspace, mask_text
 
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
@@ -325,8 +325,8 @@ def test_exit_statuses(slotlab, tmp_path):
     wrong = "scenarios/manual/wrong-order.yaml"
     trace = tmp_path / "a.trace"
     for args, status in [
-        (("show", wrong, "--seed", find_seed(slotlab, 0)), 0),
-        (("show", wrong, "--seed", find_seed(slotlab, 1), "--trace", trace), 1),
+        (("show", "manual/right-order-without-faults", "--seed", 1), 0),
+        (("show", wrong, "--trace", trace), 1),
         (("show", trace), 1),
         (("step", trace, "--do", "check"), 0),
         (("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1"), 1),

@@ -6,6 +6,7 @@ chance of a false alarm below 1e-6.
 
 import json
 import math
+import re
 import subprocess
 
 import pytest
@@ -347,7 +348,19 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     shown = slotlab.output(*suggested, status=1)
     assert shown.splitlines()[0] == report.splitlines()[0]
     assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
-    for file in (path, trace):
-        assert slotlab.output("show", file, status=1) == shown
+    expecting = write_file(LEAVES_KEYS + "expect: {no-key-loss: violated}\n", "expecting.yaml")
+    for args in ([path], [trace], [path, "--property", "no-key-loss"], [expecting]):
+        assert slotlab.output("show", *args, status=1) == shown
+    slotlab.expect(1, "the run with --seed 1", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<4")
     assert slotlab.output(*orders, status=1).startswith("FAIL")
+
+
+def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_path):
+    path = tmp_path / "question.yaml"
+    args = ("--crash", "A", "--keys", 100, "--max-depth", 1, "--runs", 40, "--seed", SEED)
+    # Over half of the runs do damage, so none does for fewer than 1 seed in 10^12.
+    report = " ".join(slotlab.output("check", *args, "--out", path, status=1).split())
+    seed, time, unit = re.search(r"--seed (\d+) \(permanent crash of A, (\d+)(.)", report).groups()
+    events = slotlab.json("show", path, "--seed", seed, status=1)["events"]
+    assert {"at_us": int(time) * (1 if unit == "u" else 1000), "text": "crash A"} in events

@@ -27,6 +27,7 @@ STATUSES = {
     "fuzz --server redis-server --runs 10 --out violations": 1,
     # Only a run that is shown as text has a verdict.
     "show run.trace": 1,
+    "show manual/right-order-without-faults --seed 32": 0,
     "show manual/wrong-order --format html -o page.html": 0,
     "show manual/wrong-order --format scenario -o copy.yaml": 0,
     "learn": 0,

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import HANG_SECONDS, Slotlab
+from harness import HANG_SECONDS, Slotlab, wait_for_sigint_handler
 
 # The search has no clock, but one timed run simulates days of heartbeats on 20 nodes.
 ENDLESS_RUN = """title: t
@@ -77,3 +77,16 @@ def test_time_limit_ends_a_run_on_a_binary(timed, write_file):
     script = "script:\n" + "  - {sleep: 600s}\n" * 200
     path = write_file("title: t\ncluster: {masters: 10, replicas: 1}\n" + script)
     timed.expect(3, "limit on time", "check", path, "--server", "redis-server", "--max-time", "3s")
+
+
+def test_a_limit_before_any_work_on_a_binary_still_gives_a_report(timed):
+    report = timed.json("check", "--server", "redis-server", "--max-time", "1us", status=3)
+    assert (report["answer"], report["stopped_by"]) == ("INCONCLUSIVE", "time")
+
+
+def test_signal_ends_show(slotlab, write_file):
+    command = [slotlab.path, "show", write_file(ENDLESS_RUN), "--seed", "1"]
+    with subprocess.Popen(command) as process:
+        wait_for_sigint_handler(process)
+        process.send_signal(signal.SIGINT)
+    assert process.returncode == 3

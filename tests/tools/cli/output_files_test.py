@@ -10,7 +10,7 @@ import pytest
 from harness import ROOT, THREE_NODES, TRANSCRIPT, WRONG_ORDER, assert_rejected
 
 TEST = "test serve/three-nodes --faults 0 --seeds 1 %s -- redis-cli -p {A.port} cluster delslots 1"
-SHOW = "show manual/wrong-order --seed 1 --events 5 "
+SHOW = "show manual/wrong-order "
 FUZZ = "fuzz --dialect redis-7.0 --seed 2 --count 1 "
 # Each command line that writes the file OUT, and the kind of that file.
 WRITERS = {

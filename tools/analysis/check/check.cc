@@ -47,7 +47,7 @@ BriefAnswer judge_search(const SearchResult& search, const ProcedureComparison& 
 
 // Whether no timed run can change the verdict. On a binary, even expected damage can.
 bool is_certain_failure(const Question& question, const BriefAnswer& verdict) {
-  return verdict.status == Status::failed || (verdict.answer == Answer::fail && !question.servers);
+  return verdict.answer == Answer::fail && (verdict.status == Status::failed || !question.servers);
 }
 
 bool needs_timed_runs(const Question& question) {
@@ -73,7 +73,7 @@ BriefAnswer judge_timed_runs(BriefAnswer verdict, const frequency::Estimate& est
   const frequency::OrdinaryRun& worst = estimate.worst();
   if (is_failed_run(worst, estimate.scenario, fail_on))
     return {Answer::fail, Status::failed, worst.violation};
-  if (worst.violation && !verdict.violation) {
+  if (worst.violation && !verdict.violation && verdict.status != Status::failed) {
     verdict.answer = Answer::documented_loss;
     verdict.violation = worst.violation;
   }
@@ -89,10 +89,11 @@ std::optional<frequency::RecordedRun> find_example(const CheckResult& result) {
     if (!example.violation || (shown && frequency::classify_damage(*shown) == example.damage))
       return std::nullopt;
   }
-  sim::finish_within(result.question.search.budget, [&] {
+  const auto stop = sim::finish_within(result.question.search.budget, [&] {
     example = record_ordinary(frequency::TimedScenario(result.target()),
                               select_backend(result.question), example.seed);
   });
+  if (stop) example.cause = fmt::format("The run was not recorded ({}).", format_stop_cause(*stop));
   return example;
 }
 

@@ -27,6 +27,7 @@ class Servers {
  public:
   virtual ~Servers() = default;
   // Returns the dialect that has the rules of the binary. The first call takes a few seconds.
+  // The rules that it cannot measure within `budget` are those of the binary's version.
   virtual std::string measure_dialect(const sim::Budget& budget) = 0;
   // Whether the file is a trace, or a scenario that only binaries can run.
   virtual bool skips_search(const std::string& path) const = 0;

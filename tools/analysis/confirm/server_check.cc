@@ -314,10 +314,9 @@ class SimulatedServers final : public Servers {
   explicit SimulatedServers(CampaignOptions binaries) : given_(std::move(binaries)) {}
 
   std::string measure_dialect(const sim::Budget& budget) override {
-    const sim::BudgetScope scope(budget);
-    if (!is_measured_) dialect_ = replay::measure_dialect(given_.binaries.at(""));
-    is_measured_ = is_measured_ || !budget.exhausted();
-    return dialect_->name;
+    const cluster::ServerBinary& binary = given_.binaries.at("");
+    if (!dialect_) sim::run_within(budget, [&] { dialect_ = replay::measure_dialect(binary); });
+    return dialect_ ? dialect_->name : binary.dialect;
   }
 
   bool skips_search(const std::string& path) const override {
@@ -387,7 +386,6 @@ class SimulatedServers final : public Servers {
 
   const CampaignOptions given_;
   std::optional<replay::MeasuredDialect> dialect_;
-  bool is_measured_ = false;  // completely; a later case of a suite has a new time limit
 };
 
 }  // namespace

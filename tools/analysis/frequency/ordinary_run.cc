@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/operator/operator.h"
+#include "models/properties/violation_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
@@ -189,7 +190,14 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, std::ui
   run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
     return get_operator(execution, id).is_done();
   });
-  return {add_verdict(std::move(run), context, outcome, end), context.events()};
+  RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
+  if (records && result.violation)
+    context.trace({sim::EventKind::step, "monitor"},
+                  "in the end, " + format_violation(*result.violation));
+  result.start = {context.cluster.now().us - context.elapsed().us};
+  for (const sim::TraceEvent& event : context.events())
+    result.events.emplace_back(event).at->us -= result.start.us;
+  return result;
 }
 
 std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
@@ -285,10 +293,17 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, std::ui
   };
   run = run_seed(timed, backend, seed, /*records=*/true);
   if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
+  std::vector<sim::TraceEvent> shown;
   for (const cause::RecordedReason& each : changes) {
-    const std::string text = describe_change(each);
-    if (!text.empty()) run.events.push_back({each.time, {sim::EventKind::step, each.node}, text});
+    const bool is_other_key =
+        !each.keys.empty() && (!run.violation || !contains(each.keys, run.violation->key));
+    const std::string text = is_other_key || each.time < run.start ? "" : describe_change(each);
+    const sim::Instant time{each.time.us - run.start.us};
+    if (text.empty() || (!shown.empty() && shown.back().label == text))
+      continue;  // as for each heartbeat
+    shown.push_back({time, {sim::EventKind::step, each.node}, text});
   }
+  run.events.insert(run.events.end() - (run.violation ? 1 : 0), shown.begin(), shown.end());
   std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
   if (!run.violation) return run;
   const auto slot = nodes->roles()->slots.find_class(cause::select_slot(*run.violation));

@@ -64,7 +64,9 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::Ru
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed);
 
 struct RecordedRun : OrdinaryRun {
-  // Its commands, replies and faults. On the model, also what each node has changed.
+  sim::Instant start = {};  // on the cluster's clock; the times of the events count from it
+  // Its commands, replies and faults, and last its violation. On the model, also what each node has
+  // changed, except for the keys that the violation does not name.
   std::vector<sim::TraceEvent> events = {};
   std::string cause = {};  // of the violation; empty on a binary, and if no reason is known
 };

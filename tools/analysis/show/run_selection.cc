@@ -120,7 +120,7 @@ SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
 
 SelectedRun select_checked_run(const CheckResult& result) {
   SIM_ASSERT(result.target().scenario.has_value());
-  if (result.has_timed_damage())
+  if (result.has_timed_damage() && !find_reported_property(*result.search))
     return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
                              result.question.search.fail_on)};
   SelectedRun run = choose_run(result.target(), *result.search);

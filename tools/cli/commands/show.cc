@@ -174,7 +174,7 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
 // A timed run has every heartbeat and a clock, so the model of the page cannot replay it.
 ExitStatus show_timed_run(const sim::Trace& trace, const ShowOptions& options) {
   if (options.format == "scenario") return show_server_run(trace, options);
-  if (options.format != "text" || options.property) {
+  if (options.format != "text") {
     throw InputError(
         fmt::format("show: the run is the timed run with --seed {}, which supports only --format "
                     "text and --json",
@@ -197,11 +197,8 @@ ExitStatus show_seed(const ShowOptions& options) {
 }
 
 show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& options) {
-  const Interrupt interrupt;  // While it exists, Ctrl-C only ends the check.
-  Question question{.target = std::move(target),
-                    .property = options.property,
-                    .timed_runs = options.property ? TimedRuns::none : TimedRuns::usual,
-                    .wants = {.example = true}};
+  Question question{
+      .target = std::move(target), .property = options.property, .wants = {.example = true}};
   question.search.threads = default_thread_count();
   question.search.budget.interrupt = &Interrupt::flag();
   return show::select_checked_run(
@@ -209,6 +206,8 @@ show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& opti
 }
 
 ExitStatus show_file(const ShowOptions& options) {
+  const Interrupt interrupt;  // Ctrl-C ends a check, whose run is still shown if that is quick.
+  const sim::BudgetScope scope({.interrupt = &Interrupt::flag()}, sim::kGraceSeconds);
   if ((options.dialect || options.trace) && options.format == "scenario") {
     throw InputError("show: --format scenario only prints the file; omit --dialect and --trace");
   }
@@ -220,6 +219,8 @@ ExitStatus show_file(const ShowOptions& options) {
     throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
   if (saved && saved->driver == sim::kSessionDriver) return show_session(*saved, options);
+  if (saved && saved->driver == sim::kTimedRunDriver && options.property)
+    throw InputError("show: a timed run has one verdict; omit --property");
   if (options.seed && !is_textbook(options.file)) return show_seed(options);
   if (!options.servers.empty()) {
     throw InputError(
@@ -274,8 +275,9 @@ void declare(CLI::App& command, ShowOptions& options) {
   add_file_option(command, "-o,--out", options.out, "Write to FILE instead of standard output");
   CLI::Option* const open =
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
-  CLI::Option* const seed = add_count(command, "--seed", options.seed, {.min = 0},
-                                      "Show the timed run that slotlab check names with this seed");
+  CLI::Option* const seed =
+      add_count(command, "--seed", options.seed, {.min = 0},
+                "Show the timed run with this seed, as named under Example: by slotlab check");
   add_property(command, options.property,
                "Property to show and explain (default: as for slotlab check)")
       ->excludes(seed);

@@ -159,13 +159,15 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   report.text = verdict.status == Status::passed ? earlier.text : result.text;
   if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
   if (verdict.status == Status::failed) {
+    report.text += format_answer_line(
+        "Example:", fmt::format("the run with --seed {}", check.estimate->worst().seed));
     report.severity = verdict.violation->severity;
     result.findings.push_back({.property = verdict.violation->property,
                                .severity = report.severity,
                                .outcome = report.summary,
                                .seed = check.estimate->worst().seed});
   }
-  report.trace = check.example && check.has_timed_damage()
+  report.trace = check.has_timed_damage() && check.example && !check.example->events.empty()
                      ? make_timed_trace(check.target(), *check.example, check.estimate->server,
                                         check.question.search.fail_on)
                      : earlier.trace;

@@ -300,6 +300,7 @@ bool RunContext::apply(const sim::Fault& fault) {
 bool RunContext::inject(const sim::Fault& fault) {
   std::vector<std::string> peers = {fault.peer};
   if (is_network_fault(fault) && fault.peer.empty()) peers = scenario.node_names();
+  const sim::Instant begin = cluster.now();  // On the model, the links drain after a crash.
   bool applied = false;
   sim::Fault single = fault;
   for (const std::string& peer : peers) {
@@ -311,6 +312,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   trace({.kind = sim::EventKind::control,
          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
         describe_injection(fault));
+  if (request.records && request.ordinary) events_.back().at = begin;
   on_injection(fault);
   on_fault_();
   return true;

@@ -15,11 +15,11 @@
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
+#include "tools/cli/report/check_report.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/suite_report.h"
 
 namespace slotlab::cli {
 namespace {

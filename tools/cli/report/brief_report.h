@@ -7,7 +7,7 @@
 #include <string>
 
 #include "tools/analysis/search/brief_answer.h"
-#include "tools/cli/report/suite_report.h"
+#include "tools/cli/report/check_report.h"
 
 namespace slotlab::cli {
 

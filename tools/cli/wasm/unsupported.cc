@@ -3,7 +3,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
-#include "tools/cli/report/suite_report.h"
+#include "tools/cli/report/check_report.h"
 
 void slotlab::os::run_pinned_workers(unsigned count, const std::function<void(unsigned)>& work) {
   for (unsigned worker = 0; worker < count; ++worker) work(worker);

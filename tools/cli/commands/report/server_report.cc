@@ -13,9 +13,9 @@
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
+#include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/suite_report.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {

@@ -1,5 +1,5 @@
 // Each result becomes a CaseReport when its search ends. All suite reports are built from those.
-#include "tools/cli/report/suite_report.h"
+#include "tools/cli/report/check_report.h"
 
 #include <fmt/format.h>
 

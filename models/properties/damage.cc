@@ -183,6 +183,10 @@ void DamageMonitor::add_unreplicated_write(const NodeHistory& master, const std:
   LossFacts facts = describe_holder(master, key);
   facts.was_unreplicated = true;
   if (classify(facts).excuse.empty()) return;
+  // The master has migrated the write, and the crash of the target has already destroyed it.
+  const LossFacts* const crash = find_or_null(unprotected_writes_, std::pair(key, value));
+  if (crash && crash->was_volatile && !crash->was_served_later && crash->holder != facts.holder)
+    return;
   unprotected_writes_[{key, value}] = std::move(facts);
   if (const auto* copy = find_or_null(master.successor->values, key); copy && copy->back())
     replicated_values_[{key, value}] = copy->back();
@@ -229,6 +233,7 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
     // Its files may have a value that it had deleted, and which this crash therefore has not lost.
     node.values[key].push_back(node.status >= sim::Status::down ? Value() : value);
     if (loses_memory && is_master(before.config)) {
+      if (node.successor == nullptr) replicated_values_.erase({key, old_value});
       unprotected_writes_[{key, old_value}] = {
           .key = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
     } else if (node.successor != nullptr) {
@@ -256,23 +261,41 @@ void DamageMonitor::observe_served_writes(const NodeHistory& node) {
 
 // Rates the absence of the expected value of a key.
 Rating DamageMonitor::rate_lost_key(const KeyStatus& key) const {
-  // A failover that has kept an older value does not explain why that is gone too.
+  // A failover that has kept an older value does not explain why that is gone or unreachable too.
   const bool is_gone = key.problem && key.problem->kind == Violation::Kind::lost_key;
+  bool has_owner = false, is_served = false;
+  for (const NodeHistory& node : nodes_) {
+    const node::DurableState& config = node.state->config;
+    if (node.status == sim::Status::permanently_down || !is_master(config)) continue;
+    has_owner = has_owner || claims(config, key.slot);
+    const bool is_target = std::ranges::any_of(nodes_, [&](const NodeHistory& source) {
+      return source.status != sim::Status::permanently_down &&
+             source.state->config.migrating_to[key.slot] == config.me;
+    });
+    if (claims(config, key.slot) || (is_target && is_open_slot(config, key.slot)))
+      is_served = is_served || find_value(node.state->keys[key.slot], key.key);
+  }
+  const bool is_missing = is_gone || (key.problem && has_owner && !is_served);
+  const bool strands_older_value = is_missing && key.problem->kind == Violation::Kind::lost_write;
   std::set<Value> lost;
   for (const Value& value : key.acceptable) {
     const Value* const older = find_or_null(replicated_values_, std::pair(key.key, value));
-    lost.insert(is_gone && older ? *older : value);
+    lost.insert(is_missing && older ? *older : value);
   }
   for (const Value& value : lost) {
     const auto write = unprotected_writes_.find({key.key, value});
     if (write == unprotected_writes_.end()) continue;
+    // Nor does a crash after which the node has loaded an older value.
+    if (strands_older_value && write->second.was_volatile &&
+        contains(key.problem->nodes, write->second.holder))
+      continue;
     if (Rating rating = classify(write->second); !rating.excuse.empty()) return rating;
   }
   for (const NodeHistory& node : nodes_) {
     const Value value = node.values.contains(key.key) ? node.values.at(key.key).back() : Value();
     if (!value || !lost.contains(value)) continue;
     LossFacts facts = describe_holder(node, key.key);
-    facts.is_only_copy = key.is_lost_with_node || is_gone;
+    facts.is_only_copy = (key.is_lost_with_node && !strands_older_value) || is_gone;
     if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
   }
   return {};

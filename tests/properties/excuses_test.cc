@@ -122,7 +122,34 @@ const std::string kRecovered = R"(operators:
 faults: [{abort: first, after-step: 3}]
 )";
 
+// B takes the slot without its key, and A does not live to see that.
+const std::string kSeizeAfterCrash = "crash A;" + seize("B") + "wait;";
+const std::string kValkey = "dialect: valkey-9\n";
+
 const Row kRows[] = {
+    {"MigratedKeyWhileClusterIsDown",
+     kData,
+     volatile_write,
+     {kMoveKey + "crash B; restart B; wait; crash C", "", "", false},
+     {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; crash C"},
+      {kMoveKey + "crash B; wait; crash C"},
+      {"start; A: SET b other;" + kMoveKey + "crash C", kWriter}}},
+    {"WriteInSlotThatIsTakenWithoutKeys",
+     kData,
+     unreplicated_write,
+     {"cut A A1; start; crash A", kValkey + kWriter},
+     {{kSeizeAfterCrash, kValkey},
+      {kSeizeAfterCrash, kValkey, "A1", false},
+      {"cut A A1; start;" + kSeizeAfterCrash, kWriter},
+      {kNoFailover + "cut A A1; start;" + kSeizeAfterCrash, kWriter},
+      {kOpen + "crash A; B: CLUSTER SETSLOT 3300 NODE B; wait 1; B1: CLUSTER FAILOVER TAKEOVER", "",
+       "A1 B1", true, 3}}},
+    {"CopyOnGoneSuccessor",
+     kData,
+     only_copy,
+     {"start; crash A; wait; crash A1;" + seize("B"), kWriter},
+     {{"cut A A1; start;" + kLeaveKeyOnReplica + "crash A; wait; crash A1", kWriter},
+      {"cut A A1; start;" + kLeaveKeyOnReplica + "crash B; crash A", kWriter, "A1"}}},
     {"WriteBeforeFailure",
      kData,
      unreplicated_write,
@@ -182,7 +209,9 @@ const Row kRows[] = {
      kData,
      volatile_write,
      {"start; crash A; wait; crash A1; restart A1", kWriter, "A1", false},
-     {{"start; crash A; wait; crash A1; restart A1; wait; A1: SET b v0", kWriter, "A1"}}},
+     {{"start; crash A; wait; crash A1; restart A1; wait; A1: SET b v0", kWriter, "A1"},
+      {"start;" + kLeaveKeyOnReplica + "crash A; wait; crash A1; restart A1", kWriter, "A1",
+       false}}},
     {"KeyOfGoneMaster",
      kData,
      only_copy,
@@ -321,6 +350,7 @@ TEST(Excuses, MonitorIsStricterWhereItLacksAFact) {
       run_and_judge({"cut A A1; start;" + kMoveKey + kCloseSlot + "crash A", kWriter});
   EXPECT_EQ(find_worst_severity(run.search), Severity::documented) << run;
   EXPECT_EQ(find_worst_severity(run.monitor), Severity::permanent) << run;
+  EXPECT_TRUE(run.misses_migrated_write);
 }
 
 TEST(Excuses, OfTheVerdictOfATimedRun) {
@@ -332,6 +362,7 @@ TEST(Excuses, OfTheVerdictOfATimedRun) {
       {{"start", kFinished}, "other"},
       // A key cannot be read, because a documented loss has stopped the cluster.
       {{"crash C"}, "documented_loss"},
+      {{"start; crash C", kAborted}, "documented_loss"},
       {{"start; A: SET b other; crash C", kWriter}, "keys"},
       {{"A: CLUSTER DELSLOTS 3300", make_check("no-lost-writes")}, "keys"},
       // A forced failover does not excuse that the old master takes its slots back.

@@ -1,8 +1,6 @@
 // The judge of the search and the monitor find the same lasting damage, with the same severity, in
 // generated runs of the model. They share classify(), but collect its facts independently.
-//
-// The generator avoids runs in which two causes could each explain the loss of one key, such as a
-// missing MIGRATE and a replica that lags. The judges still attribute some of those differently.
+// The monitor is never milder. It is stricter in one case: see JudgedRun::misses_migrated_write.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -64,22 +62,16 @@ History generate_history() {
   if (*rc::gen::arbitrary<bool>())
     history.sections += "clients: {sessions: {app: {program: [SET b new, GET b]}}}\n";
 
-  std::string order = pick({"", "12345", "12354", "1235", "123", "1345"});
-  std::string fault = pick({"", "abort: operator"});
+  const std::string order = pick({"", "12345", "12354", "1235", "123", "1345", "1245"});
+  const std::string fault = pick({"", "abort: operator", "restart: never, crash: " + pick(nodes)});
   std::string incidents = generate_incident(nodes);
   // A replica that is cut off from its master misses the write or the migrated key.
   if (const std::string node = pick(nodes); node.size() > 1) {
     const std::string master = node.substr(0, 1);
-    if (master == "A") order = "";
     incidents = pick({incidents, generate_incident({master, node})});
     history.events = fmt::format("cut {0} {1}; start; {2} heal {0} {1}", node, master, incidents);
   } else {
     history.events = "start;" + incidents + pick({"", generate_incident(nodes)});
-    if (*rc::gen::inRange(0, 4) == 0) {
-      order = "1245";
-    } else if (*rc::gen::arbitrary<bool>()) {
-      fault = "restart: never, crash: " + pick(nodes);
-    }
   }
   if (!order.empty()) history.sections += generate_migration(order, fault);
   return history;
@@ -90,9 +82,9 @@ TEST(Judges, AgreeOnTheDamageOfSettledRuns) {
   ASSERT_TRUE(rc::check([&] {
     const History history = *rc::gen::resize(100, rc::gen::exec(generate_history));
     const JudgedRun run = run_and_judge(history);
-    RC_PRE(run.is_settled && !run.hides_migrated_key);
+    RC_PRE(run.is_settled);
     RC_LOG() << run;
-    RC_ASSERT(run.do_judges_agree);
+    RC_ASSERT(run.do_judges_agree || run.misses_migrated_write);
     const std::string severity = severity_name(find_worst_severity(run.search));
     RC_TAG(severity, run.damage);
     ++counts[severity];

@@ -7,6 +7,8 @@
 
 #include "models/properties/damage.h"
 #include "models/properties/predicates.h"
+#include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
 #include "tools/analysis/frequency/ordinary_run.h"
 #include "tools/cluster/model/simulated_cluster.h"
@@ -128,12 +130,23 @@ bool has_same_damage(const std::vector<Violation>& search, const RunOutcome& out
          });
 }
 
-bool hides_migrated_key(const cluster::Evidence& end) {
-  const auto is_migrating = [](const properties::NodeSnapshot& node) {
-    return node.status == sim::Status::up && !node.view->myself().migrating.empty();
-  };
-  return contains(judge_end_state(end).unchecked, "b", &cluster::Unchecked::unserved_key) &&
-         std::ranges::any_of(end.members.nodes, is_migrating);
+// Whether `excuse` is for an unreplicated write that has left its master in a migration.
+bool is_migrated_write(const properties::Excuse& excuse, const properties::ActorRoles& roles,
+                       const std::vector<State>& states) {
+  if (excuse.kind != properties::Excuse::Kind::unreplicated_write) return false;
+  const protocol::SlotClass slot = roles.slots.find_class(protocol::key_slot(excuse.key)).value();
+  return std::ranges::any_of(states, [&](const State& state) {
+    bool has_left = false, has_arrived = false;
+    for (const sim::ActorId id : roles.nodes) {
+      const node::NodeState& node = properties::node_state(state, id);
+      const bool has_key = node.keys[slot].contains(excuse.key);
+      if (state.system().name(id) == excuse.holder)
+        has_left = properties::is_live(state, id) && !has_key;
+      else if (node.config.importing_from[slot] != protocol::kNoNode && has_key)
+        has_arrived = true;
+    }
+    return has_left && has_arrived;
+  });
 }
 
 class Runner {
@@ -186,7 +199,6 @@ class Runner {
     roles.clients = compiled_.roles->clients;
     roles.can_lose_members = true;
     JudgedRun run{.is_settled = true,
-                  .hides_migrated_key = hides_migrated_key(*end),
                   .search = judge_states(scenario_, roles, states_),
                   .monitor = judge_end_state(*end).violations,
                   .damage = kDamageNames.at(static_cast<std::size_t>(verdict.damage))};
@@ -194,6 +206,14 @@ class Runner {
     std::erase_if(run.monitor,
                   [](auto& each) { return each.severity == sim::Severity::transient; });
     run.do_judges_agree = has_same_damage(run.search, outcome, verdict);
+    std::vector<Violation> stricter = run.search;
+    for (Violation& each : stricter) {
+      if (is_migrated_write(each.excuse, roles, states_)) each.set_rating({});
+    }
+    run.misses_migrated_write =
+        !run.do_judges_agree &&
+        contains(run.monitor, Violation::Kind::wrong_read, &Violation::kind) &&
+        has_same_damage(stricter, outcome, verdict);
     return run;
   }
 

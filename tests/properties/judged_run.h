@@ -30,15 +30,16 @@ std::ostream& operator<<(std::ostream& out, const History& history);
 
 struct JudgedRun {
   bool is_settled = false;  // If not, the other members are empty.
-  // A key has left a slot that is still migrating, and the cluster is down. The monitor cannot
-  // follow the redirection, and so does not rate the key.
-  bool hides_migrated_key = false;
   // The lasting violations that each judge finds.
   std::vector<properties::Violation> search = {}, monitor = {};
   // The result of add_verdict(), as the name of a frequency::Damage.
   std::string damage = {};
   // Whether the worst severities are equal, and the search has that damage too.
   bool do_judges_agree = false;
+  // Whether they would agree, but for one fact. A master has migrated a write that its replica
+  // lacks, and the promoted replica serves the older value. The monitor reads that master only when
+  // it fails or is replaced, does not find the write, and so rates the loss as permanent.
+  bool misses_migrated_write = false;
 };
 std::ostream& operator<<(std::ostream& out, const JudgedRun& run);
 

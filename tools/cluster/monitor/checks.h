@@ -38,7 +38,7 @@ std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& memb
 std::optional<Violation> check_read(const History& history, const std::string& key,
                                     const protocol::Reply& reply,
                                     const std::set<std::string>& lost_nodes = {});
-// Returns a violation if `key` must exist, but no member stores it.
+// Returns a violation if `key` must exist, but no member stores it, or only an old value.
 std::optional<Violation> check_stored(const Evidence& evidence, const std::string& key);
 // Checks a reply to PTTL for a key that should never expire.
 std::optional<Violation> check_ttl(const History& history, const std::string& key,

@@ -35,6 +35,10 @@ std::vector<LossFacts> Failovers::record_promotion(const std::string& successor)
   for (const auto& [name, node] : observer_.nodes()) {
     if (name == successor || !node.view || is_stale(name)) continue;
     const protocol::SlotRanges taken = intersect_ranges(node.view->myself().slots, slots);
+    // The replica of another master has inherited the slots from that one.
+    const auto* line = node.view->find_node(observer_.node(successor).view->myself().id);
+    const auto* own = line ? node.view->find_node(line->master_id) : nullptr;
+    if (own && own->master && !own->myself && subtract_ranges(own->slots, slots).empty()) continue;
     if (taken.empty()) continue;
     const Failover failover{name, successor, /*follows_fault=*/nodes_with_faults_.contains(name)};
     if (const auto loss = add_failover(failover, taken.front().first)) losses.push_back(*loss);

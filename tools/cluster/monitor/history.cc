@@ -81,6 +81,8 @@ void History::on_fault(const sim::Fault& fault) {
   recheck_risks();
   failovers_.record_fault(node);
   if (!fault.peer.empty()) failovers_.record_fault(fault.peer);
+  for (const auto& [name, peer] : observer_.nodes())
+    if (!peer.is_master) observer_.refresh(name, keys());  // to know what has been replicated
   if (!is_process_fault(fault.kind)) return;
 
   // The node is about to crash or pause, so this is the last chance to read its keys and settings.
@@ -127,11 +129,13 @@ void History::on_event(const NodeEvent& event) {
 }
 
 void History::on_promotion(const std::string& node) {
+  const ObservedNode replica = observer_.node(node);
   failovers_.forget_replacement(node);  // it may itself have been replaced earlier
   observer_.forget_view(node);          // which is that of a replica
   observe_all();
   if (!observer_.node(node).view) return;  // it does not reply
-  for (const LossFacts& loss : failovers_.record_promotion(node)) risks_.add_unreplicated(loss);
+  for (const LossFacts& loss : failovers_.record_promotion(node))
+    risks_.add_unreplicated(loss, replica);
   risks_.dismiss_survivors(node, keys());  // what it has replicated has survived its master's crash
 }
 
@@ -226,12 +230,23 @@ Rating History::rate_loss(const std::string& key, const KeyContent& content,
   return {sim::Severity::permanent};
 }
 
+bool History::is_write_destroyed(const std::string& key, const KeyContents& expected) const {
+  bool has_copy = false;
+  for (const auto& [name, node] : observer_.nodes()) {
+    for (const KeyContent& value : expected)
+      if (node.unreadable.contains(key) || node.holds(key, value) || risks_.find(key, value))
+        return false;
+    has_copy = has_copy || node.holds(key, kKeyExists);
+  }
+  return has_copy;
+}
+
 // Returns the rating of a loss that explains the last read of the key, if the loss has an excuse.
 std::optional<Rating> History::excuse_wrong_read(const std::string& key,
                                                  const KeyContents& expected,
                                                  const std::set<std::string>& lost_nodes) const {
   const Read* const read = find_or_null(last_reads_, key);
-  if (!read) return std::nullopt;
+  if (!read || is_write_destroyed(key, expected)) return std::nullopt;
   for (const KeyContent& value : expected) {
     // A nil reply is excused only if the key itself was at risk, and not just its latest value.
     const Rating rating = rate_loss(key, read->is_nil ? KeyContent(kKeyExists) : value, lost_nodes);

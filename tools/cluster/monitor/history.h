@@ -63,6 +63,8 @@ class History final : private ClusterListener {
   // kKeyExists (the key itself) or kKeyAbsent (its deletion). `lost_nodes` are down forever.
   Rating rate_loss(const std::string& key, const KeyContent& content,
                    const std::set<std::string>& lost_nodes) const;
+  // Whether even the crashed nodes have only other values of the key, and no fault explains that.
+  bool is_write_destroyed(const std::string& key, const KeyContents& expected) const;
   // Rates the last read of `key`, which has returned a value other than those `expected`.
   Rating rate_wrong_read(const std::string& key, const KeyContents& expected,
                          const std::set<std::string>& lost_nodes) const;

@@ -9,15 +9,20 @@
 namespace slotlab::cluster {
 namespace {
 
-// Whether the state of this slot explains why its keys cannot be read: it has no running owner, the
+// Whether the state of its slot explains why a key cannot be read: it has no running owner, the
 // cluster is down, or it is open and a repair may still follow.
-bool is_slot_unserved(const Evidence& evidence, protocol::Slot slot) {
-  bool has_running_owner = false;
+bool is_slot_unserved(const Evidence& evidence, std::string_view check, const std::string& key) {
+  const protocol::Slot slot = protocol::key_slot(key);
+  bool has_running_owner = false, is_cluster_down = false, is_redirected = false;
   for (const NodeSnapshot& node : evidence.members.nodes) {
     if (node.status != sim::Status::up || !node.view) continue;
-    if (!node.view->state_ok) return true;
+    if (!node.view->state_ok) is_cluster_down = true;
     if (node.view->claims(slot)) has_running_owner = true;
+    if (node.view->claims(slot) && contains_slot(node.view->myself().migrating, slot))
+      is_redirected = has_copy(key, {{node}}) == false && has_copy(key, evidence.members) == true;
   }
+  // The final GET follows ASK even in a cluster that is down, so its failure has another cause.
+  if (is_cluster_down && !(is_redirected && check == properties::kNoLostWrites)) return true;
   const auto open =
       properties::evaluate_property(properties::kNoOpenSlots, evidence.members, {{slot, slot}});
   return !has_running_owner || (evidence.history.is_tool_test() && is_violated(open));
@@ -28,7 +33,7 @@ bool is_slot_unserved(const Evidence& evidence, protocol::Slot slot) {
 Judgement judge_failed_read(const Evidence& evidence, const char* check, const std::string& key) {
   if (evidence.history.values.has_denied_access())
     return {.unchecked = {Unchecked{check, "a node denies access to a key"}}};
-  if (is_slot_unserved(evidence, protocol::key_slot(key)))
+  if (is_slot_unserved(evidence, check, key))
     return {.unchecked = {Unchecked{check, "no node serves a key", key}}};
   Violation violation{.property = check, .kind = Violation::Kind::unreadable_key, .key = key};
   violation.set_rating(evidence.history.rate_loss(key, kKeyExists, evidence.lost_nodes));
@@ -70,8 +75,11 @@ std::optional<Violation> check_read(const History& history, const std::string& k
 
 std::optional<Violation> check_stored(const Evidence& evidence, const std::string& key) {
   const History& history = evidence.history;
-  const bool must_exist = !history.values.registers.at(key).possible_values().contains(kKeyAbsent);
-  if (!must_exist || has_copy(key, evidence.members).value_or(true)) return std::nullopt;
+  const KeyContents valid = history.values.registers.at(key).possible_values();
+  if (!evidence.lost_nodes.empty() && history.is_write_destroyed(key, valid))
+    return {{.property = properties::kNoLostWrites, .kind = Violation::Kind::lost_key, .key = key}};
+  if (valid.contains(kKeyAbsent) || has_copy(key, evidence.members).value_or(true))
+    return std::nullopt;
   Violation violation{
       .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
   violation.set_rating(history.rate_loss(key, kKeyExists, evidence.lost_nodes));

@@ -18,12 +18,16 @@ void Risks::add_unsaved(const std::string& name, const Keyspace& saved) {
   }
 }
 
-void Risks::add_unreplicated(const LossFacts& failover) {
+void Risks::add_unreplicated(const LossFacts& failover, const ObservedNode& replica) {
   const ObservedNode& successor = observer_.node(failover.successor);
   for (const std::string& key : observer_.keys()) {
     if (successor.unreadable.contains(key)) continue;  // an unknown fact excuses nothing
     for (const KeyContent& content : observer_.node(failover.holder).list_losable_contents(key)) {
-      if (!successor.holds(key, content)) add(key, content, failover);
+      // At its promotion, a replica may itself delete the keys of a slot that its shard has lost.
+      const bool is_dropped = !successor.owns_or_imports(key) && successor.holds(key, kKeyAbsent);
+      const bool was_discarded = is_dropped && content != kKeyAbsent && replica.holds(key, content);
+      if (!was_discarded && !successor.holds(key, content)) add(key, content, failover);
+      if (was_discarded && find(key, content)) risks_.at(key).erase(content);
     }
   }
 }

@@ -14,8 +14,8 @@ class Risks {
 
   // Adds what a crashing master has, except for what it has `saved` and will load again.
   void add_unsaved(const std::string& name, const Keyspace& saved);
-  // Adds what the old master (`failover.holder`) has, and its successor lacks.
-  void add_unreplicated(const LossFacts& failover);
+  // Adds what `failover.holder` has, and its successor, last seen as `replica`, has not received.
+  void add_unreplicated(const LossFacts& failover, const ObservedNode& replica);
   // If the node is a replaced master, these add a write that it has just acknowledged, and whatever
   // it has gained since `before`.
   void add_stale_write(const std::string& name, const std::string& key, const KeyContent& content);

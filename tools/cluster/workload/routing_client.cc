@@ -14,10 +14,12 @@ constexpr sim::Duration kClientTimeout = sim::seconds(15);
 
 // Returns what the node would reply if it did not consider the cluster down, if that is known.
 std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const std::string& node,
-                                                      const protocol::Args& args) {
-  if (const auto refusal = cluster.query(node, args)) {
-    if (refusal->text != "CLUSTERDOWN The cluster is down") return std::nullopt;
+                                                      const protocol::Args& args, bool is_asking) {
+  if (is_asking) cluster.query(node, {"ASKING"});
+  if (const auto first = cluster.query(node, args)) {
+    if (first->text != "CLUSTERDOWN The cluster is down") return is_asking ? first : std::nullopt;
     cluster.query(node, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
+    if (is_asking) cluster.query(node, {"ASKING"});
     const auto reply = cluster.query(node, args);
     cluster.query(node, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
     return reply;
@@ -26,11 +28,24 @@ std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const st
   const protocol::Slot slot = protocol::key_slot(args[1]);
   const auto view = cluster.snapshot_node(node).view;
   const auto stored = cluster.read_stored_keys(node, {args[1]});
-  if (args[0] != "GET" || !stored || !view || view->state_ok || !view->claims(slot)) return {};
-  if (stored->empty() && !contains_slot(view->myself().migrating, slot))
-    return protocol::Reply::nil();
-  if (stored->empty() || !stored->at(args[1]).value) return std::nullopt;
-  return protocol::Reply::bulk(*stored->at(args[1]).value);
+  if (args[0] != "GET" || !stored || !view) return {};
+  const protocol::NodeLine& myself = view->myself();
+  if (!view->claims(slot) && !(is_asking && contains_slot(myself.importing, slot))) return {};
+  if (const StoredKey* key = find_or_null(*stored, args[1]))
+    return key->value ? std::optional(protocol::Reply::bulk(*key->value)) : std::nullopt;
+  if (contains_slot(myself.migrating, slot)) return {};
+  return protocol::Reply::nil();
+}
+
+// Returns the node to which the owner `node` redirects a client with ASK, or "".
+std::string find_ask_target(Cluster& cluster, const std::string& node, const std::string& key) {
+  const protocol::Slot slot = protocol::key_slot(key);
+  const auto view = cluster.snapshot_node(node).view;
+  if (!view || !view->claims(slot)) return "";
+  const auto* open = find_by(view->myself().migrating, &protocol::OpenSlot::slot, slot);
+  const protocol::NodeLine* target = open ? view->find_node(open->id) : nullptr;
+  const auto stored = target ? cluster.read_stored_keys(node, {key}) : std::nullopt;
+  return stored && stored->empty() ? cluster.find_name(target->address()) : "";
 }
 
 }  // namespace
@@ -99,7 +114,9 @@ std::optional<protocol::Reply> RoutingClient::read_even_if_down(const protocol::
   Cluster& cluster = loop_.cluster();
   for (const Endpoint& node : cluster.endpoints()) {
     if (loop_.foreign_nodes.contains(node.name)) continue;
-    const Exchange exchange{node.name, args, read_from_down_cluster(cluster, node.name, args)};
+    const std::string target = find_ask_target(cluster, node.name, args[1]);
+    Exchange exchange{target.empty() ? node.name : target, args, {}};
+    exchange.reply = read_from_down_cluster(cluster, exchange.node, args, !target.empty());
     if (!exchange.succeeded()) continue;
     if (observer_) observer_(exchange);
     return exchange.reply;

@@ -233,9 +233,8 @@ Rating History::rate_loss(const std::string& key, const KeyContent& content,
 bool History::is_write_destroyed(const std::string& key, const KeyContents& expected) const {
   bool has_copy = false;
   for (const auto& [name, node] : observer_.nodes()) {
-    for (const KeyContent& value : expected)
-      if (node.unreadable.contains(key) || node.holds(key, value) || risks_.find(key, value))
-        return false;
+    for (const KeyContent& v : expected)
+      if (node.unreadable.contains(key) || node.holds(key, v) || risks_.find(key, v)) return false;
     has_copy = has_copy || node.holds(key, kKeyExists);
   }
   return has_copy;

@@ -65,13 +65,14 @@ std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const 
     const protocol::NodeLine& line = node.view->myself();
     const SlotRanges taken =
         intersect_ranges(line.slots, list_reassigned_slots(node, members, history));
-    const SlotRanges left = subtract_ranges(line.slots, taken);
+    SlotRanges left = subtract_ranges(line.slots, taken);
+    for (const NodeSnapshot& peer : members.nodes)  // What a live node claims is only disputed.
+      if (peer.view && !is_down(peer)) left = subtract_ranges(left, peer.view->myself().slots);
     // An operator who reassigns some of its slots by hand is to blame for leaving out the rest.
     const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
       return peer.view && !is_down(peer) && peer.view->find_node(line.id) == nullptr;
     });
-    const bool has_operator_intervened = is_forgotten || history.was_down_at_repair(node.name);
-    if (has_operator_intervened && !taken.empty()) continue;
+    if ((is_forgotten || history.was_down_at_repair(node.name)) && !taken.empty()) continue;
     const bool has_replica = has_surviving_replica(node, members);
     const Rating rating = properties::classify({.holder = node.name,
                                                 .holder_was_master = line.master,

@@ -231,3 +231,27 @@ def test_bans_of_forget_do_not_renew_each_other_forever(slotlab, write_file):
     steps = [*map(forget.format, ["A", "B", "C", "B1", "C1"]), "to: A1, send: CLUSTER RESET SOFT"]
     path = write_file(operator(*steps, cluster="title: t\ncluster: {masters: 3, replicas: 1}\n"))
     slotlab.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)
+
+
+WORKLOAD = 'workload: [string, set], tags: "b", for: 300ms'
+IMPORT = "to: B, send: CLUSTER SETSLOT 3300 IMPORTING A"
+COPY = [f"to: A, send: 'MIGRATE <B.host> <B.port> {key} 0 5000 COPY'" for key in ("b", "{b}x")]
+
+
+@pytest.mark.parametrize(
+    "first, write",
+    [
+        ("sleep: 1ms", WORKLOAD),
+        ("to: A, send: 'SET {b}x 1'", "to: A, send: 'DEL {b}x'"),
+        ("crash: A1", "to: A, send: SET b new"),
+    ],
+)
+def test_crash_does_not_excuse_a_write_that_was_destroyed_before(answer, first, write):
+    """B takes the slot with an old copy of its keys, and then crashes."""
+    cluster = CLUSTER + "  A1: {replica-of: A}\n"
+    take = "to: B, send: CLUSTER SETSLOT 3300 NODE B"
+    end = ["sleep: 8s", "crash: B", "sleep: 8s"]
+    broken = script("sleep: 2s", first, IMPORT, *COPY, write, take, *end, cluster=cluster)
+    assert answer(broken, 1).startswith("FAIL")
+    sound = script("sleep: 2s", first, write, "migrate: 3300, to: B", *end, cluster=cluster)
+    assert answer(sound, 0).startswith("DOCUMENTED LOSS")

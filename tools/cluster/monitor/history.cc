@@ -233,8 +233,12 @@ Rating History::rate_loss(const std::string& key, const KeyContent& content,
 bool History::is_write_destroyed(const std::string& key, const KeyContents& expected) const {
   bool has_copy = false;
   for (const auto& [name, node] : observer_.nodes()) {
-    for (const KeyContent& v : expected)
-      if (node.unreadable.contains(key) || node.holds(key, v) || risks_.find(key, v)) return false;
+    if (node.is_master && node.unreadable.contains(key)) return false;
+    for (const KeyContent& value : expected) {
+      // Most nodes lack the key. Only one that serves its slot can be said to hold its deletion.
+      const bool can_hold = value != kKeyAbsent || node.owns_or_imports(key);
+      if ((can_hold && node.holds(key, value)) || risks_.find(key, value)) return false;
+    }
     has_copy = has_copy || node.holds(key, kKeyExists);
   }
   return has_copy;

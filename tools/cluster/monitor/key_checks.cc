@@ -11,7 +11,7 @@ namespace {
 
 // Whether the state of its slot explains why a key cannot be read: it has no running owner, the
 // cluster is down, or it is open and a repair may still follow.
-bool is_slot_unserved(const Evidence& evidence, std::string_view check, const std::string& key) {
+bool is_slot_unserved(const Evidence& evidence, const std::string& key) {
   const protocol::Slot slot = protocol::key_slot(key);
   bool has_running_owner = false, is_cluster_down = false, is_redirected = false;
   for (const NodeSnapshot& node : evidence.members.nodes) {
@@ -21,8 +21,8 @@ bool is_slot_unserved(const Evidence& evidence, std::string_view check, const st
     if (node.view->claims(slot) && contains_slot(node.view->myself().migrating, slot))
       is_redirected = has_copy(key, {{node}}) == false && has_copy(key, evidence.members) == true;
   }
-  // The final GET follows ASK even in a cluster that is down, so its failure has another cause.
-  if (is_cluster_down && !(is_redirected && check == properties::kNoLostWrites)) return true;
+  // The final read follows ASK even in a cluster that is down, so its failure has another cause.
+  if (is_cluster_down && !is_redirected) return true;
   const auto open =
       properties::evaluate_property(properties::kNoOpenSlots, evidence.members, {{slot, slot}});
   return !has_running_owner || (evidence.history.is_tool_test() && is_violated(open));
@@ -33,11 +33,36 @@ bool is_slot_unserved(const Evidence& evidence, std::string_view check, const st
 Judgement judge_failed_read(const Evidence& evidence, const char* check, const std::string& key) {
   if (evidence.history.values.has_denied_access())
     return {.unchecked = {Unchecked{check, "a node denies access to a key"}}};
-  if (is_slot_unserved(evidence, check, key))
+  if (is_slot_unserved(evidence, key))
     return {.unchecked = {Unchecked{check, "no node serves a key", key}}};
   Violation violation{.property = check, .kind = Violation::Kind::unreadable_key, .key = key};
   violation.set_rating(evidence.history.rate_loss(key, kKeyExists, evidence.lost_nodes));
   return {.violations = {violation}};
+}
+
+// Reports a loss if no node stores `key` with one of the `valid` contents.
+std::optional<Violation> find_missing(const Evidence& evidence, const std::string& key,
+                                      const KeyContents& valid) {
+  if (!evidence.lost_nodes.empty() && evidence.history.is_write_destroyed(key, valid))
+    return {{.property = properties::kNoLostWrites, .kind = Violation::Kind::lost_key, .key = key}};
+  if (valid.contains(kKeyAbsent) || has_copy(key, evidence.members).value_or(true))
+    return std::nullopt;
+  Violation violation{
+      .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
+  violation.set_rating(evidence.history.rate_loss(key, kKeyExists, evidence.lost_nodes));
+  return violation;
+}
+
+// No node serves the key. It still counts as lost if find_missing() has found a `loss`. As in the
+// model, a loss that a fault excuses is not reported while some node is not running, because that
+// node may still have the key.
+Judgement judge_unserved(const Evidence& evidence, const char* check, const std::string& key,
+                         std::optional<Violation> loss) {
+  const auto is_up = [](const NodeSnapshot& node) { return node.status == sim::Status::up; };
+  if (!loss || (!loss->excuse.empty() && !std::ranges::all_of(evidence.members.nodes, is_up)))
+    return judge_failed_read(evidence, check, key);
+  loss->property = check;
+  return {.violations = {*loss}};
 }
 
 }  // namespace
@@ -75,15 +100,7 @@ std::optional<Violation> check_read(const History& history, const std::string& k
 
 std::optional<Violation> check_stored(const Evidence& evidence, const std::string& key) {
   const History& history = evidence.history;
-  const KeyContents valid = history.values.registers.at(key).possible_values();
-  if (!evidence.lost_nodes.empty() && history.is_write_destroyed(key, valid))
-    return {{.property = properties::kNoLostWrites, .kind = Violation::Kind::lost_key, .key = key}};
-  if (valid.contains(kKeyAbsent) || has_copy(key, evidence.members).value_or(true))
-    return std::nullopt;
-  Violation violation{
-      .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
-  violation.set_rating(history.rate_loss(key, kKeyExists, evidence.lost_nodes));
-  return violation;
+  return find_missing(evidence, key, history.values.registers.at(key).possible_values());
 }
 
 std::optional<Violation> check_ttl(const History& history, const std::string& key,
@@ -104,16 +121,8 @@ Judgement check_final_value(const Evidence& evidence, const std::string& key) {
     result.add(check_read(evidence.history, key, *reply, evidence.lost_nodes));
     return result;
   }
-  // No node serves the key. It still counts as lost if it must exist and no node stores it. As in
-  // the model, a loss that a fault excuses is not reported while some node is not running, because
-  // that node may still have the key.
-  const std::optional<Violation> loss = check_stored(evidence, key);
-  const auto is_up = [](const NodeSnapshot& node) { return node.status == sim::Status::up; };
-  if (loss && (loss->excuse.empty() || std::ranges::all_of(evidence.members.nodes, is_up))) {
-    result.add(loss);
-  } else {
-    result.merge(judge_failed_read(evidence, properties::kNoLostWrites, key));
-  }
+  result.merge(
+      judge_unserved(evidence, properties::kNoLostWrites, key, check_stored(evidence, key)));
   return result;
 }
 
@@ -137,10 +146,13 @@ Judgement check_workload(const Evidence& evidence, const ValueCheck& workload) {
   const History& history = evidence.history;
   const Unchecked changed{properties::kWorkloadValues, "the script may have changed a key"};
   Judgement result;
-  for (const std::string& key : workload.unreadable_keys) {
+  for (const auto& [key, acknowledged] : workload.unreadable_keys) {
+    std::optional<Violation> loss;
+    for (const std::string& element : acknowledged)
+      if (!loss || !loss->excuse.empty()) loss = find_missing(evidence, key, {element});
     result.merge(history.values.is_unchecked(key)
                      ? Judgement{.unchecked = {changed}}
-                     : judge_failed_read(evidence, properties::kWorkloadValues, key));
+                     : judge_unserved(evidence, properties::kWorkloadValues, key, loss));
   }
   for (Violation anomaly : workload.anomalies) {
     if (history.values.is_unchecked(anomaly.key)) {

@@ -107,7 +107,11 @@ Evidence Monitor::observe() {
 
 Evidence Monitor::observe_end() {
   Evidence end{.history = history_, .lost_nodes = list_lost_nodes()};
-  ClusterSnapshot snapshot = take_snapshot(history_.values.list_slots());
+  const std::vector<protocol::Slot> checked = history_.values.list_slots();
+  std::set<protocol::Slot> slots(checked.begin(), checked.end());
+  for (const std::string& key : history_.keys())
+    slots.insert(protocol::key_slot(key));  // workloads
+  ClusterSnapshot snapshot = take_snapshot({slots.begin(), slots.end()});
   for (NodeSnapshot& node : snapshot.nodes) {
     if (end.lost_nodes.contains(node.name)) node.status = sim::Status::permanently_down;
   }

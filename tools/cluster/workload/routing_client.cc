@@ -4,6 +4,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/slot_ranges.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::cluster {
 namespace {

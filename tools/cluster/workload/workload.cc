@@ -136,7 +136,13 @@ void Workload::write_element(const std::string& tag, DataType type) {
 void Workload::check_key(const std::string& key, const KeyHistory& history, ValueCheck& result) {
   const auto value = client_.read_even_if_down(make_commands(history.type, key).read);
   const auto ttl = value ? client_.read_even_if_down({"PTTL", key}) : std::nullopt;
-  if (!ttl) return result.unreadable_keys.push_back(key);
+  std::vector<std::string> acknowledged;
+  for (const auto& [element, written] : history.elements)
+    if (!written.presence.possible_values().contains(std::nullopt)) acknowledged.push_back(element);
+  if (!ttl) {
+    result.unreadable_keys[key] = acknowledged;
+    return;
+  }
   const std::multiset<std::string> elements = extract_elements(*value);
   using enum properties::Violation::Kind;
   const auto add = [&](properties::Violation violation) {
@@ -144,10 +150,9 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
     violation.key = key;
     result.anomalies.push_back(std::move(violation));
   };
-  for (const auto& [element, written] : history.elements) {
-    if (elements.contains(element) || written.presence.possible_values().contains(std::nullopt))
-      continue;  // The element is present, or its write need not have taken effect.
-    add({.kind = lost_element, .nodes = {written.node}, .values = {element}});
+  for (const std::string& element : acknowledged) {
+    if (elements.contains(element)) continue;
+    add({.kind = lost_element, .nodes = {history.elements.at(element).node}, .values = {element}});
   }
   for (const std::string& element : std::set(elements.begin(), elements.end())) {
     const auto written = history.elements.find(element);

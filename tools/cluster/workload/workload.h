@@ -23,7 +23,7 @@ void record_write(client::Register& history, const client::RegisterValue& value,
 
 struct ValueCheck {
   std::vector<properties::Violation> anomalies;
-  std::vector<std::string> unreadable_keys;
+  std::map<std::string, std::vector<std::string>> unreadable_keys;  // with acknowledged elements
 };
 
 // A parsed write of a Workload. parse_element_write() returns nullopt for any other command.

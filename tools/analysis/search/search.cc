@@ -108,9 +108,6 @@ SearchResult make_stopped_result(const CheckTarget& target, sim::ExploreResult f
   return result;
 }
 
-// Lists the limits within which the verdicts of a check are valid. A bystander is a node that no
-// step or fault involves. The search leaves out ("prunes") most of them.
-
 // Whether the search has shown that the verdicts do not depend on `assumption`: it has tried all
 // orders of the epochs or IDs, or no run has reached a limit such as "at most 2 elections".
 bool is_needless_assumption(const scenario::Assumption& assumption, const SearchResult& result) {

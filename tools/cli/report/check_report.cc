@@ -1,4 +1,3 @@
-// Each result becomes a CaseReport when its search ends. All suite reports are built from those.
 #include "tools/cli/report/check_report.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,5 @@
-// The results of `slotlab check`, and its report on several. A case is one scenario in one dialect.
+// Formats the answer of `slotlab check`, for one case or several. A case is a scenario in a
+// dialect.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@ namespace slotlab::cli {
 // The formatted result of one case. The `text` of a pass has only its assumptions. The `note` has
 // the extent of a delay-bounded search, and expected violations.
 struct CaseReport : TestReportCase {
-  std::string statistics = {};           // State count and time; empty if no search ran.
-  std::optional<Report> result = {};     // Unset if no search ran. Its text is for a single case.
-  BriefAnswer brief = {};                // For a list of dialects.
-  std::string frequency = {};            // Likewise; empty without timed runs.
-  std::optional<sim::Trace> trace = {};  // Of the run that is shown.
+  std::string statistics = {};                   // State count and time; empty if no search ran.
+  std::optional<Report> result = {};             // Unset if the case has no answer.
+  BriefAnswer brief = {};                        // For a list of dialects.
+  std::string frequency = {};                    // Likewise; empty without timed runs.
+  std::optional<sim::Trace> trace = {};          // Of the run that is shown.
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 

@@ -56,9 +56,6 @@ scenario::Scenario remove_random_faults(scenario::Scenario scenario);
 // Whether gossip leaves the initial state alone: no special view, replica migration or epoch clash.
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster);
 
-// Selects what a run samples, and which of its violations it reports. These are pure functions of
-// its history.
-
 // Returns the `sometimes` properties that have not held yet, and the checks "P leads to Q".
 std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history);
 std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History& history,

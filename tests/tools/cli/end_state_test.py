@@ -248,7 +248,7 @@ COPY = [f"to: A, send: 'MIGRATE <B.host> <B.port> {key} 0 5000 COPY'" for key in
 )
 def test_crash_does_not_excuse_a_write_that_was_destroyed_before(answer, first, write):
     """B takes the slot with an old copy of its keys, and then crashes."""
-    cluster = CLUSTER + "  A1: {replica-of: A}\n"
+    cluster = CLUSTER + ("  A1: {replica-of: A}\n" if "A1" in first else "")
     take = "to: B, send: CLUSTER SETSLOT 3300 NODE B"
     end = ["sleep: 8s", "crash: B", "sleep: 8s"]
     broken = script("sleep: 2s", first, IMPORT, *COPY, write, take, *end, cluster=cluster)

@@ -5,6 +5,7 @@
 
 import json
 import random
+import re
 import sys
 
 import pytest
@@ -332,8 +333,11 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
         (result,) = report_of(slotlab, "check", path, *server)["properties"]  # confirmed, or 3
         model = ORDER.index(result["severity"])
         is_likely = model > 1 and not result["delays"]
+        # The search may leave out the crash, but every random run has it.
+        no_fault = write_file(re.sub("faults: .*", "", text), "no-fault.yaml")
         for runs in (8, 64, 512):
-            binary = ORDER.index(worst(on_server(path, runs=runs), name))
+            found = on_server(path, runs=runs) + on_server(no_fault, runs=runs)
+            binary = ORDER.index(worst(found, name))
             if binary >= model or not is_likely:
                 break
         assert binary <= model, text

@@ -110,10 +110,24 @@ def test_consumer_finds_the_package(tmp_path, programs):
     assert call(programs / "lost_update") == shown
 
 
+def find_cell(slotlab, args, bounds):
+    """Returns the first cell of `crash-points` in a question's window, or None for other faults."""
+    rows = {"--crash": "crashes", "--restart": "restarts"}
+    if "--between" not in args or args[-4] not in rows:
+        return None
+    *size, fault, node, _, window = args
+    table = slotlab.run("crash-points", *size, *bounds, "--process", node, "--json").stdout
+    row = [each for each in json.loads(table)["cells"] if each["failure"] == rows[fault]]
+    return next(each for each in row if each["between"].split(",")[0] == window.split(",")[0])
+
+
 def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAULT_BUDGET_STATES):
     """Asserts that the text, the JSON, the API and a cell agree. Returns the JSON."""
     slotlab, runs = Slotlab(slotlab.path, makes_timed_runs=True), 10
     bounds = ("--dialect", dialect, "--delays", delays, "--runs", runs, "--max-states", states)
+    cell = find_cell(slotlab, args, bounds)
+    if cell:  # On four masters, the table splits the window "6,end", as step 6 has two commands.
+        args = [*args[:-1], cell["between"]]
     text = slotlab.run("check", *args, *bounds, "--out", path)
     report = slotlab.json("check", *args, *bounds, status=text.returncode)
     assert text.stdout.split("  ")[0] == report["answer"], args
@@ -122,13 +136,8 @@ def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAU
     damaged = timed["damage"].get("permanent", {"runs": 0})["runs"]
     api = call(programs / "answer", path, dialect, delays, runs, states, status=text.returncode)
     assert api == f"{report['answer']}\n{timed['runs']}\n{damaged}\n", args
-    rows = {"--crash": "crashes", "--restart": "restarts"}
-    if "--between" in args and args[-4] in rows:  # The table has no other faults.
-        *size, fault, node, _, window = args
-        table = slotlab.run("crash-points", *size, *bounds, "--process", node, "--json").stdout
-        cells = {(each["failure"], each["between"]): each for each in json.loads(table)["cells"]}
-        for key in ("answer", "status", "timed_runs"):
-            assert cells[rows[fault], window][key] == report[key], args
+    for key in ("answer", "status", "timed_runs") if cell else ():
+        assert cell[key] == report[key], args
     return report
 
 

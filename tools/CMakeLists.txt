@@ -5,7 +5,7 @@
 set(servers cluster/process/*.cc cluster/serve/*.cc)
 set(check analysis/search/*.cc analysis/cause/*.cc analysis/frequency/*.cc analysis/check/*.cc
           analysis/show/*.cc)
-slotlab_library(slotlab_cluster OPTIMIZE -O1
+slotlab_library(slotlab_cluster OPTIMIZE -O2
   SOURCES cluster/*.cc EXCLUDE ${servers}
   LINKS slotlab_scenario)
 slotlab_library(slotlab_check OPTIMIZE -Og SOURCES ${check} LINKS slotlab_cluster)

@@ -23,6 +23,12 @@ class Register {
   static constexpr std::size_t kMaxMappings = 64;
 
   explicit Register(const RegisterValue& value = {}) : mappings_{ReadMapping({value})} {}
+  // Returns a register that may hold any of `values`, as one does after writes without a reply.
+  static Register make_ambiguous(const std::set<RegisterValue>& values) {
+    Register result;
+    result.mappings_ = {ReadMapping(values)};
+    return result;
+  }
 
   // Records an invocation. The operation is pending until it completes or is rejected.
   OpId begin(Op op);

@@ -15,7 +15,7 @@ namespace slotlab::oper {
 // The progress that another operator must make before a step starts.
 struct Dependency {
   sim::ActorId actor = sim::kNoActor;
-  std::uint16_t finished = 0;  // required number of finished steps; 0: ended with any outcome
+  std::uint32_t finished = 0;  // required number of finished steps; 0: ended with any outcome
   std::string description;     // such as "second has ended"
 };
 

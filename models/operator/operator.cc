@@ -31,7 +31,10 @@ void check_step(const Step& step, const Binding& binding) {
     require(step.move->batch >= 1 && step.move->batch <= 1000, "keys per MIGRATE must be 1..1000");
     binding.find_node(step.move->to.value);  // throws if the node is unknown
   } else {
-    require(!binding.resolve(step.send->args).empty(), "the command is empty");
+    require(!step.send->args.empty(), "the command is empty");
+    for (const CommandArg& arg : step.send->args) {
+      if (arg.is_node()) binding.find_node(arg.text);
+    }
   }
 }
 
@@ -42,14 +45,7 @@ const StepResult kSuccess{.status = StepResult::Status::ok, .text = {}};
 
 Operator::Operator(Plan plan, OperatorConfig config)
     : config_(std::make_shared<const OperatorConfig>(std::move(config))) {
-  if (plan.size() > 20000) throw std::invalid_argument("more than 20000 steps");
-  std::set<std::string> labels;
-  for (const Step& step : plan) {
-    check_step(step, config_->binding);
-    if (!labels.insert(step.label.value).second) {
-      throw std::invalid_argument("duplicate step label " + step.label.value);
-    }
-  }
+  for (const Step& step : plan) check_step(step, config_->binding);
   set_plan(std::move(plan));
   if (config_->tool) probe_plan_ = plan_;
   while (state_.finished < plan_->steps.size() && current_step().only_if) ++state_.finished;
@@ -58,17 +54,22 @@ Operator::Operator(Plan plan, OperatorConfig config)
 
 void Operator::set_plan(Plan plan) {
   BoundPlan bound;
-  for (std::size_t i = 0; i < plan.size(); ++i) {
+  std::map<std::string_view, std::uint32_t> indices;  // by label
+  for (std::uint32_t i = 0; i < plan.size(); ++i) {
+    if (!indices.emplace(plan[i].label.value, i).second)
+      throw std::invalid_argument("duplicate step label " + plan[i].label.value);
+  }
+  for (std::uint32_t i = 0; i < plan.size(); ++i) {
     const Step& step = plan[i];
     bound.targets.push_back(config_->binding.find_node(step.to.value).actor);
     bound.records_epochs |=
         contains(list_conditions(step), Condition::Test::knows_epoch, &Condition::test);
     if (!step.only_if) continue;
-    const auto earlier = find_index(plan, step.only_if->step, &Step::label);
-    if (!earlier) {
+    const std::uint32_t* const earlier = find_or_null(indices, step.only_if->step.value);
+    if (earlier == nullptr) {
       throw std::invalid_argument("step " + step.label.value + " depends on an unknown step");
     }
-    bound.dependents.emplace(static_cast<std::uint16_t>(*earlier), static_cast<std::uint16_t>(i));
+    bound.dependents.emplace(*earlier, i);
   }
   bound.steps = std::move(plan);
   plan_ = std::make_shared<const BoundPlan>(std::move(bound));
@@ -141,7 +142,7 @@ void Operator::send(sim::Effects& effects) {
 void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                        sim::Effects& effects) {
   if (const auto* query = dynamic_cast<const protocol::Command*>(&message)) {
-    const auto steps = read_number<std::uint16_t>(query->args.at(1));
+    const auto steps = read_number<std::uint32_t>(query->args.at(1));
     const bool satisfied = *steps == 0 ? !is_running() : state_.finished >= *steps;
     auto response = std::make_shared<ReplyMessage>();
     response->reply = satisfied ? Reply::ok() : Reply::nil();
@@ -308,7 +309,7 @@ bool Operator::consume_retry() {
 void Operator::record_result(const StepResult& result) {
   const auto [first, last] = plan_->dependents.equal_range(state_.finished);
   for (auto pos = first; pos != last; ++pos) {
-    const std::uint16_t later = pos->second;
+    const std::uint32_t later = pos->second;
     if (later > state_.finished &&
         matches(result, plan_->steps[later].only_if->condition, state_.epochs)) {
       state_.enabled_conditionals.insert(later);

@@ -32,12 +32,12 @@ enum class Progress : std::uint8_t {
 };
 
 struct OperatorState {
-  std::uint16_t finished = 0;  // steps finished or skipped
+  std::uint32_t finished = 0;  // steps finished or skipped
   Progress progress = Progress::running;
   bool waiting = false;              // a command was sent and its reply is outstanding
   std::uint8_t failed_attempts = 0;  // failed attempts at the current step
   std::uint8_t connection = 0;       // incremented on a timeout, so that a late reply is ignored
-  std::set<std::uint16_t> enabled_conditionals;  // later steps whose `only_if` condition is met
+  std::set<std::uint32_t> enabled_conditionals;  // later steps whose `only_if` condition is met
   std::vector<std::string> keys;                 // returned by GETKEYSINSLOT, to be migrated next
   ReportedEpochs epochs;  // recorded only if the plan has a knows_epoch condition
   std::string error;      // the error that ended the plan, as received ("ERR ..."), if any
@@ -45,7 +45,7 @@ struct OperatorState {
   bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
   // The last executed step, if it has OnError::proceed and has succeeded.
-  std::optional<std::uint16_t> succeeded_step;
+  std::optional<std::uint32_t> succeeded_step;
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
@@ -136,7 +136,7 @@ class Operator final : public sim::Actor {
     Plan steps;
     std::vector<sim::ActorId> targets;  // indexed by step
     // Step indices: from a step to the steps whose `only_if` refers to it.
-    std::multimap<std::uint16_t, std::uint16_t> dependents;
+    std::multimap<std::uint32_t, std::uint32_t> dependents;
     bool records_epochs = false;
   };
   void set_plan(Plan plan);

@@ -47,7 +47,9 @@ Step make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ra
   for (const protocol::SlotRange& range : ranges)
     args.insert(args.end(), {slot_arg(range.first), slot_arg(range.last)});
   if (!is_redis) args.insert(args.end(), {"NODE", id_arg(to)});
-  return make_command_step(is_redis ? to : from, std::move(args));
+  Step step = make_command_step(is_redis ? to : from, std::move(args));
+  step.send->slots = ranges;
+  return step;
 }
 
 std::vector<Condition> list_conditions(const Step& step) {

@@ -114,6 +114,9 @@ struct Step {
   std::vector<Condition> expect = {};
   // The step that this one repeats for another slot or node: "4" for the label "4 (slot 99)".
   std::optional<std::string> repeats = {};
+  // If set, the step stands for one step per slot, and itself names the first. Only a scenario has
+  // such steps; see models/scenario/ranges.h.
+  std::optional<protocol::SlotRange> range = {};
 
   const std::string& base_label() const { return repeats ? *repeats : label.value; }
   bool operator==(const Step&) const = default;

@@ -45,6 +45,8 @@ struct LossFacts {
   bool is_unfinished = false;    // completing the operator's task would repair the damage
   bool was_interrupted = false;  // a fault stopped the operator or undid its work
   bool predates_task = false;    // the damage was there before the operator's first change
+
+  bool operator==(const LossFacts&) const = default;
 };
 
 // The fact that makes a loss `documented`.

@@ -1,6 +1,8 @@
 #include "models/protocol/key_slot.h"
 
+#include <algorithm>
 #include <boost/crc.hpp>
+#include <vector>
 
 namespace slotlab::protocol {
 
@@ -23,9 +25,17 @@ Slot key_slot(std::string_view key) {
 }
 
 std::string find_hash_tag(SlotRange slots) {
-  unsigned tag = 0;
-  while (!slots.contains(key_slot(std::to_string(tag)))) ++tag;
-  return std::to_string(tag);
+  static const std::vector<std::uint32_t> kSmallestTags = [] {  // by slot
+    std::vector<std::uint32_t> tags(kSlots, UINT32_MAX);
+    for (std::uint32_t tag = 0, missing = kSlots; missing > 0; ++tag) {
+      std::uint32_t& smallest = tags[key_slot(std::to_string(tag))];
+      if (smallest == UINT32_MAX) --missing;
+      smallest = std::min(smallest, tag);
+    }
+    return tags;
+  }();
+  return std::to_string(*std::min_element(kSmallestTags.begin() + slots.first,
+                                          kSmallestTags.begin() + slots.last + 1));
 }
 
 }  // namespace slotlab::protocol

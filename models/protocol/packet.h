@@ -100,12 +100,6 @@ struct Packet final : sim::Message {
   bool uses_capacity() const override {
     return header.type == PacketType::heartbeat || header.type == PacketType::ping;
   }
-  // A server accepts commands before it hears from its peers: it connects to them in its first
-  // tick, after 1 ms, which takes another round trip. SOURCE: Redis 8.8.0, initServer in
-  // src/server.c.
-  sim::Duration send_delay() const override {
-    return sim::microseconds(header.first_after_start ? 1300 : 0);
-  }
 };
 
 // Formats a packet on one line with node names: "PING currentEpoch 4 configEpoch 3 slots {7}".

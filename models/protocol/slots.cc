@@ -9,8 +9,6 @@
 namespace slotlab::protocol {
 namespace {
 
-constexpr std::uint16_t kNotCovered = 0xffff;
-
 // Returns the maximal runs of covered slots, in ascending order.
 std::vector<SlotRange> merge_covered(const std::optional<std::vector<SlotRange>>& covered) {
   std::vector<SlotRange> ranges = covered.value_or(std::vector<SlotRange>{{0, kSlots - 1}}), merged;
@@ -65,11 +63,6 @@ SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
         adjacent ? classes.gap_after_[c + 1] : static_cast<std::uint16_t>(c + 1);
   }
   return classes;
-}
-
-std::optional<SlotClass> SlotClasses::find_class(Slot slot) const {
-  if (slot >= class_of_.size() || class_of_[slot] == kNotCovered) return std::nullopt;
-  return class_of_[slot];
 }
 
 void SlotSet::add(SlotClass c) {

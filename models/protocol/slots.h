@@ -22,6 +22,7 @@ using SlotClass = std::uint16_t;
 struct SlotRange {
   Slot first = 0;
   Slot last = 0;  // inclusive
+  std::uint32_t size() const { return 1u + last - first; }
   bool contains(Slot slot) const { return first <= slot && slot <= last; }
   bool contains(SlotRange other) const { return first <= other.first && other.last <= last; }
   bool overlaps(SlotRange other) const { return first <= other.last && other.first <= last; }
@@ -41,8 +42,11 @@ class SlotClasses {
                                const std::optional<std::vector<SlotRange>>& covered = {});
   std::size_t count() const { return ranges_.size(); }
   SlotRange range(SlotClass c) const { return ranges_[c]; }
-  std::uint32_t size(SlotClass c) const { return 1u + ranges_[c].last - ranges_[c].first; }
-  std::optional<SlotClass> find_class(Slot slot) const;  // nullopt if the slot is not covered
+  std::uint32_t size(SlotClass c) const { return ranges_[c].size(); }
+  std::optional<SlotClass> find_class(Slot slot) const {  // nullopt if the slot is not covered
+    if (slot >= class_of_.size() || class_of_[slot] == kNotCovered) return std::nullopt;
+    return class_of_[slot];
+  }
   // Returns the first class after `c` that is not adjacent to its predecessor, or count().
   std::size_t gap_after(std::size_t c) const { return gap_after_[c]; }
 
@@ -50,9 +54,11 @@ class SlotClasses {
   std::vector<SlotClass> anchors;
 
  private:
+  static constexpr std::uint16_t kNotCovered = 0xffff;
+
   std::vector<SlotRange> ranges_;         // ascending, disjoint
   std::vector<std::uint16_t> gap_after_;  // indexed by class
-  std::vector<std::uint16_t> class_of_;   // indexed by slot; 0xffff if not covered
+  std::vector<std::uint16_t> class_of_;   // indexed by slot
 };
 
 // A bitset of slot classes. Equality does not depend on the reserved capacity.

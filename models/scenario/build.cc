@@ -15,6 +15,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -60,7 +61,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
   const std::uint16_t migrate_limit =
       std::max(network.link_capacity(), max_migrate_messages(scenario));
   // A second MIGRATE may start while the messages of a timed-out one are still in flight.
-  const auto data_capacity = static_cast<std::uint16_t>(2 * migrate_limit);
+  const std::uint32_t data_capacity = retransmits ? UINT32_MAX : 2u * migrate_limit;
+  const std::uint32_t capacity = retransmits ? UINT32_MAX : network.link_capacity();
   for (std::size_t from = 0; from < scenario.nodes.size(); ++from) {
     for (std::size_t to = 0; to < scenario.nodes.size(); ++to) {
       for (const std::uint8_t stream : streams) {
@@ -77,7 +79,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
              .to = id(to),
              .stream = stream,
              .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
-             .capacity = is_data ? data_capacity : network.link_capacity(),
+             .capacity = is_data ? data_capacity : capacity,
              .coalesce = !is_data && !is_live,
              .survives_partition = retransmits || is_data || stream == protocol::kReplication,
              .survives_sender_crash = is_migration});
@@ -144,7 +146,7 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
     const sim::ActorId actor = layout.actors.at(op.name.value);
     if (op.name == wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
     if (const auto step = find_index(op.steps, wait_for, &oper::Step::label)) {
-      return oper::Dependency{actor, static_cast<std::uint16_t>(*step + 1),
+      return oper::Dependency{actor, static_cast<std::uint32_t>(*step + 1),
                               fmt::format("step {} is done", wait_for.value)};
     }
   }
@@ -161,12 +163,36 @@ bool cancels_migration(const oper::Step& step) {
   return sends_word(step, "CANCEL") || sends_word(step, "CANCELSLOTMIGRATIONS");
 }
 
-// Returns the shards that may have `slot` after the steps of `op`, or none if they do not concern
-// it. Adds their destinations to `passed`, the shards that may have had it.
-std::set<std::string> list_final_shards(const Scenario& scenario, const OperatorSpec& op,
+// By operator, the steps that may change the owner of one slot.
+using OwnerSteps = std::map<std::string_view, std::vector<const oper::Step*>>;
+
+// Returns one element for each slot class.
+std::vector<OwnerSteps> list_owner_steps(const Scenario& scenario,
+                                         const protocol::SlotClasses& slots) {
+  const protocol::SlotRanges all = protocol::kEverySlot;
+  std::vector<OwnerSteps> steps(slots.count());
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      const bool cancels = cancels_migration(step);
+      if (!cancels && !sends_word(step, "NODE") && !sends_word(step, "IMPORT")) continue;
+      for (const protocol::SlotRange range : cancels ? all : step.send->slots) {
+        for (std::size_t i = slots.find_class(range.first).value_or(0);
+             i < slots.count() && slots.range(protocol::SlotClass(i)).first <= range.last; ++i)
+          steps[i][op.name.value].push_back(&step);
+      }
+    }
+  }
+  return steps;
+}
+
+// Returns the shards that may have `slot` after `steps`, or none if these do not concern it. Adds
+// their destinations to `passed`, the shards that may have had it.
+std::set<std::string> list_final_shards(const Scenario& scenario,
+                                        const std::vector<const oper::Step*>& steps,
                                         protocol::Slot slot, std::set<std::string>& passed) {
   std::set<std::string> last;
-  for (const oper::Step& step : op.steps) {
+  for (const oper::Step* const each : steps) {
+    const oper::Step& step = *each;
     const std::string receiver = find_initial_shard(scenario, step.to.value);
     if (cancels_migration(step) && passed.contains(receiver)) last = passed;
     const bool names_owner = sends_word(step, "NODE");
@@ -188,32 +214,36 @@ std::set<std::string> list_final_shards(const Scenario& scenario, const Operator
 // Returns the shards that have `slot` at the start or on the way, but should not have it once the
 // operators are done.
 std::set<std::string> list_left_shards(const Scenario& scenario, protocol::Slot slot,
-                                       const std::string& owner) {
+                                       const std::string& owner, const OwnerSteps& steps) {
+  if (steps.empty()) return {};
   std::set<std::string> passed = {owner};
+  const auto list_after = [&](const OperatorSpec& op) {
+    return list_final_shards(scenario, find_or_default(steps, op.name.value), slot, passed);
+  };
   for (const OperatorSpec& op : scenario.operators) {
     // A tool reports its own failure, and may move the slot anywhere.
     if (op.tool && (op.tool->selects_slots() || op.tool->slot.value == slot)) return {};
-    list_final_shards(scenario, op, slot, passed);
+    list_after(op);
   }
   if (passed.size() == 1) return {};
   std::set<std::string> left = passed;
   for (const OperatorSpec& op : scenario.operators) {
     const auto supersedes = [&](const OperatorSpec& other) {
-      return other.wait_for == op.name && !list_final_shards(scenario, other, slot, passed).empty();
+      return other.wait_for == op.name && !list_after(other).empty();
     };
     if (std::ranges::any_of(scenario.operators, supersedes)) continue;
-    for (const std::string& shard : list_final_shards(scenario, op, slot, passed))
-      left.erase(shard);
+    for (const std::string& shard : list_after(op)) left.erase(shard);
   }
   return left;
 }
 
 void add_requested_moves(const Scenario& scenario, properties::ActorRoles& roles) {
+  const std::vector<OwnerSteps> steps = list_owner_steps(scenario, roles.slots);
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
     if (roles.initial_owner[slot] == protocol::kNoNode) continue;
     const protocol::SlotRange range = roles.slots.range(slot);
     const std::string& owner = roles.directory[roles.initial_owner[slot]].name;
-    const std::set<std::string> left = list_left_shards(scenario, range.first, owner);
+    const std::set<std::string> left = list_left_shards(scenario, range.first, owner, steps[slot]);
     if (left.empty()) continue;
     const auto is_source = [&](const auto& name) {
       return left.contains(find_initial_shard(scenario, name));
@@ -239,13 +269,16 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   roles.slots = layout.slots;
   roles.directory = layout.directory;
   roles.initial_owner = states.front().config.owner;
-  std::set<std::pair<protocol::SlotClass, std::string>> keys;
-  for (const node::NodeState& state : states) {
-    for (protocol::SlotClass slot = 0; slot < state.keys.size(); ++slot) {
-      for (const auto& [key, value] : state.keys[slot]) keys.emplace(slot, key);
+  for (protocol::SlotClass slot = 0; slot < layout.slots.count(); ++slot) {
+    std::vector<std::string_view> keys;
+    for (const node::NodeState& state : states) {
+      const auto known = std::ssize(keys);
+      append_range(keys, std::views::keys(state.keys[slot]));
+      std::ranges::inplace_merge(keys, keys.begin() + known);
     }
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    for (const std::string_view key : keys) roles.initial_keys.emplace_back(slot, key);
   }
-  roles.initial_keys.assign(keys.begin(), keys.end());
   // A node's own claim takes precedence over the views of other nodes, and that of a member over
   // that of another cluster.
   for (const bool joined : {false, true}) {
@@ -379,6 +412,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
         scenario.file, {},
         "a 'script' runs only on server binaries; use slotlab check FILE --server PATH");
   }
+  SIM_ASSERT(!has_ranges(scenario));
   CompiledScenario compiled;
   compiled.dialect = options.dialect.empty() ? scenario.dialects.front().value : options.dialect;
   const LiveOptions* const live = options.live ? &*options.live : nullptr;
@@ -390,11 +424,11 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));
   const std::vector<node::Settings> by_node = assign_node_settings(layout, compiled.node_settings);
-  const std::vector<node::NodeState> states = make_node_states(layout, by_node);
+  std::vector<node::NodeState> states = make_node_states(layout, by_node);
   compiled.roles = make_roles(layout, states);
   for (std::size_t i = 0; i < states.size(); ++i) {
     spec.names.push_back(scenario.nodes[i].name.value);
-    spec.actors.push_back(std::make_shared<const node::Node>(by_node[i], states[i]));
+    spec.actors.push_back(std::make_shared<const node::Node>(by_node[i], std::move(states[i])));
   }
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);

@@ -30,7 +30,8 @@ struct LiveOptions {
   // Additional named actors, numbered after all others.
   std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> extra_actors = {};
   std::shared_ptr<const node::ServedSettings> served = {};
-  bool retransmits = false;  // Packets of the cluster bus arrive when a partition heals.
+  // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
+  bool retransmits = false;
 };
 
 struct BuildOptions {
@@ -55,6 +56,7 @@ struct CompiledScenario {
 };
 
 // Actors are numbered in this order: nodes (in file order), operators, clients, extra actors.
+// REQUIRES: the scenario has no ranges; see ranges.h.
 // ERRORS: throws InputError if `options.dialect` is unknown.
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {});
 

@@ -40,7 +40,12 @@ constexpr std::string_view kWritersOfAnyOperand =
     "MSETNX RENAME RENAMENX RPOPLPUSH SMOVE SORT XGROUP XREADGROUP ZMPOP";
 
 bool has_word(std::string_view list, std::string_view name) {
-  return contains(split(list, ' '), name);
+  for (auto at = list.find(name); at != list.npos && !name.empty(); at = list.find(name, at + 1)) {
+    const std::size_t end = at + name.size();
+    if ((at == 0 || list[at - 1] == ' ') && (end == list.size() || list[end] == ' '))
+      return !contains(name, ' ');
+  }
+  return false;
 }
 
 // Assumes a connection in database 0, outside a transaction.

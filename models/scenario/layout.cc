@@ -173,6 +173,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
   for (const NodeSpec& node : scenario.nodes) {
     for (const auto& range : node.slots) named.push_back(range.value);
     for (const KeysInSlot& keys : node.keys) named.push_back({keys.slot.value, keys.slot.value});
+    for (const KeysInRange& keys : node.key_ranges) named.push_back(keys.slots.value);
   }
   for (const ViewSpec& view : scenario.views) {
     for (const auto* entries : {&view.owners, &view.migrating, &view.importing}) {
@@ -180,7 +181,9 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
     }
   }
   for (const OperatorSpec& op : scenario.operators) {
+    if (op.slots) named.push_back(op.slots->value);
     for (const oper::Step& step : op.steps) {
+      if (step.range) named.push_back(*step.range);
       if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
       if (step.send) append_range(named, step.send->slots);
     }
@@ -250,6 +253,7 @@ bool uses_replication(const Scenario& scenario) {
 }
 
 std::vector<std::pair<std::string, Slot>> anchor_slots(const Scenario& scenario) {
+  if (std::ranges::none_of(scenario.nodes, &NodeSpec::anchor)) return {};
   const std::vector<SlotRange> named = named_slots(scenario);
   std::vector<std::pair<std::string, Slot>> anchors;
   int slot = protocol::kSlots - 1;

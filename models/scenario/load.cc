@@ -8,7 +8,7 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
-#include "models/scenario/repetitions.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/script.h"
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
@@ -41,6 +41,13 @@ void add_value_checks(Scenario& scenario) {
   if (!client_keys.empty()) add_check(scenario, sim::Modality::always, properties::kLinearizable);
 }
 
+// The error is at the section that has made the scenario so large.
+void check_size(const MapReader& top, const Scenario& scenario) {
+  const std::string excess = describe_excess(scenario);
+  if (excess.empty()) return;
+  top.require(scenario.timing.keys ? "timed-runs" : "cluster").fail(excess);
+}
+
 Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,
                        bool needs_checks) {
   const Tree tree = parse_tree(text, name);
@@ -57,7 +64,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
-  if (!top.find("dialect") && expand_sized_cluster(top, top.require("cluster"))) {
+  if (!top.find("dialect") && expand_sized_cluster(top.require("cluster"))) {
     scenario.dialects.front().value = protocol::kDefaultDialect;
   }
   if (top.find("script") && !top.find("views")) assign_replica_epochs(scenario.nodes);
@@ -70,11 +77,12 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.servers = read_servers(top, scenario);
   scenario.timing = read_timing(top);
   scenario.operators = read_operators(top, scenario);
+  add_default_keys(top, scenario);
+  check_size(top, scenario);
   scenario.clients = read_clients(top, scenario);
-  if (needs_checks) remove_represented_slots(top, scenario);
   scenario.faults = read_faults(top, scenario);
-  if (has_slot_ranges(top)) repeat_fault_windows(scenario);
   top.read_number("max-delays", 0, sim::kMaxDelays, scenario.max_delays);
+  if (top.find("script") || !needs_checks) scenario = expand_ranges(scenario);  // Nothing searches.
   scenario.script = read_script(top, scenario);
   scenario.skipped_checks = read_skipped_checks(top);
   if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {

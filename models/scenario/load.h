@@ -19,6 +19,7 @@ Scenario load_file(const std::string& path);
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema = nullptr);
 
 // Like load_text(), but 'check' and 'expect' are optional, because `serve` and `test` ignore them.
+// The result has no ranges, and neither has any scenario with a script; see ranges.h.
 Scenario load_for_serving(std::string_view text, const std::string& name);
 
 // Checks that each replica follows a master and that slots and ids are unique. Public for callers

@@ -8,6 +8,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/nodes_text.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
@@ -45,7 +46,7 @@ void read_slots(const Value& value, NodeSpec& node) {
 void read_key_names(const Value& value, KeysInSlot& keys) {
   if (!value.is_list()) {
     // name_keys() fills in the names.
-    keys.names.assign(value.number(0, 1000), {.value = "", .at = value.at()});
+    keys.names.assign(value.number(0, kMaxKeys), {.value = "", .at = value.at()});
     return;
   }
   std::set<std::string> seen;
@@ -61,13 +62,24 @@ void read_key_names(const Value& value, KeysInSlot& keys) {
   }
 }
 
+// A search has each key of a KeysInSlot, so a greater number is a range of one slot.
 void read_keys(const Value& value, NodeSpec& node) {
+  constexpr std::uint64_t kMaxSearchedKeys = 1000;
   const MapReader map = value.open_map();
   for (std::size_t i = 0; i < map.size(); ++i) {
-    KeysInSlot& keys = node.keys.emplace_back();
     const Value item = map.item(i);
-    keys.slot = {.value = parse_slot(item, map.key(i).text), .at = map.key(i).at};
-    read_key_names(item, keys);
+    const Key& key = map.key(i);
+    const SlotRange range = read_range(item, key.text);
+    if (!contains(key.text, '-') &&
+        (item.is_list() || item.number(0, kMaxKeys) <= kMaxSearchedKeys)) {
+      read_key_names(item, node.keys.emplace_back(KeysInSlot{{range.first, key.at}, {}}));
+      continue;
+    }
+    const auto count = static_cast<std::uint32_t>(item.number(0, kMaxKeys));
+    node.key_ranges.push_back({{range, key.at}, count});
+    const auto owned = map_to_vector(node.slots, &Sourced<SlotRange>::value);
+    if (protocol::subtract_ranges({range}, owned).empty()) continue;
+    map.fail_at_key(i, fmt::format("{} does not own all of {}", node.name.value, key.text));
   }
 }
 
@@ -308,7 +320,7 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
 
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
   Value value = top.require("cluster");
-  const std::optional<Tree> sized = expand_sized_cluster(top, value);
+  const std::optional<Tree> sized = expand_sized_cluster(value);
   if (sized) value = Value(*sized, value.at(), value.file(), value.label());
   const MapReader map = value.open_map();
   if (map.size() == 0)

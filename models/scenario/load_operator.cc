@@ -9,6 +9,7 @@
 #include "models/scenario/build.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/short_forms.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -29,7 +30,9 @@ void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
 
 std::string read_label(const Value& value) {
   const std::string label = value.text("a number or a short name");
-  if (std::ranges::count(label, false, is_utf8_continuation) > 24) {
+  const std::string name = label.substr(0, label.rfind(" ("));  // Repeating a step adds a suffix.
+  if (std::ranges::count(name, false, is_utf8_continuation) > 24 ||
+      label.size() > name.size() + 64) {
     value.expected("a number or a name of at most 24 characters");
   }
   return label;
@@ -54,7 +57,7 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   move.batch = batch;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
-  slot.text();  // For the schema: expand_step() also accepts a range.
+  slot.text();  // For the schema: read_ranged_step() also accepts a range.
   move.from = read_reference(map.require("from"), nodes, "node");
   move.to = read_reference(map.require("to"), nodes, "node");
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
@@ -172,6 +175,18 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   return step;
 }
 
+// Also accepts a range of slots in 'migrate-keys' and in CLUSTER SETSLOT.
+oper::Step read_ranged_step(const Value& value, const std::vector<std::string>& nodes,
+                            const StepDefaults& defaults, const oper::Plan& earlier) {
+  const std::optional<RangedStep> ranged = find_step_range(value.tree());
+  if (!ranged) return read_step(value, nodes, defaults, earlier);
+  oper::Step step = read_step(Value(ranged->first, value.at(), value.file(), value.label()), nodes,
+                              defaults, earlier);
+  step.range = ranged->slots;
+  if (step.send) step.send->command_text.value = ranged->text;
+  return step;
+}
+
 // Reads a tool and its version, such as "reshard 7.0".
 void read_tool_name(const Value& value, ToolSpec& tool) {
   std::vector<std::string> names;
@@ -274,7 +289,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
 }
 
 OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario,
-                           const NamedSlots& named, const MapReader& top) {
+                           const MapReader& top) {
   const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
@@ -312,13 +327,13 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
     return out;
   }
   reject_keys(map,
-              {"slot", "slots", "replace", "with-unreachable-masters", "search-multiple-owners",
-               "weights", "threshold", "use-empty-masters"},
+              {"slot", "replace", "with-unreachable-masters", "search-multiple-owners", "weights",
+               "threshold", "use-empty-masters"},
               "requires 'tool'");
   read_error_policy(map, defaults.error_policy);
   if (map.find("migrate")) {
-    reject_keys(map, {"steps"}, "not allowed; 'migrate' runs the documented steps");
-    out.steps = read_migration(map, scenario, named);
+    reject_keys(map, {"steps", "slots"}, "not allowed; 'migrate' runs the documented steps");
+    std::tie(out.steps, out.slots) = read_migration(map, scenario);
     for (oper::Step& step : out.steps) {
       step.error_policy = defaults.error_policy;
       if (step.move) step.move->batch = defaults.batch;
@@ -329,15 +344,29 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   const Value steps = map.require("steps");
   for (const Value& item : steps.list("a step")) {
     if (out.steps.size() >= kMaxSteps) item.fail(fmt::format("more than {} steps", kMaxSteps));
-    const std::vector<Tree> per_slot = expand_step(item, named);
-    if (per_slot.empty()) out.steps.push_back(read_step(item, nodes, defaults, out.steps));
-    for (const Tree& step : per_slot) {
-      const Value expanded(step, item.at(), item.file(), item.label());
-      out.steps.push_back(read_step(expanded, nodes, defaults, out.steps));
-    }
+    out.steps.push_back(read_ranged_step(item, nodes, defaults, out.steps));
   }
   if (out.steps.empty()) steps.expected("at least one step");
-  return out;
+  const auto slots = map.find("slots");
+  if (!slots) return out;
+  const protocol::SlotRange range = read_range(*slots, slots->text("a range such as 0-99"));
+  const std::string obstacle = describe_obstacle_to_repeating(scenario, out.steps, range);
+  if (!obstacle.empty()) slots->fail("'slots': " + obstacle);
+  return repeat_for_slots(scenario, std::move(out), {range, slots->at()});
+}
+
+// The labels of 'migrate' are not the user's choice. If they are taken, they become "4 (NAME)".
+void qualify_migration_labels(const MapReader& map, std::vector<OperatorSpec>& operators) {
+  for (std::size_t i = operators.size(); i-- > 0;) {
+    const auto is_taken = [&](const oper::Step& step) {
+      return std::ranges::any_of(operators, [&](const OperatorSpec& other) {
+        return &other != &operators[i] && contains(other.steps, step.label, &oper::Step::label);
+      });
+    };
+    const bool is_migration = contains(map.item(i).tree().keys, "migrate", &Key::text);
+    if (!is_migration || std::ranges::none_of(operators[i].steps, is_taken)) continue;
+    for (oper::Step& step : operators[i].steps) qualify_label(step, operators[i].name.value);
+  }
 }
 
 // Faults refer to steps by label only, so labels must be unique across operators.
@@ -389,8 +418,8 @@ void check_setslots(const Scenario& scenario, const oper::Plan& all_steps) {
   }
   for (const oper::Step& step : all_steps) {
     if (!is_cluster_command(step, "SETSLOT")) continue;
-    for (const protocol::SlotRange& slot : step.send->slots) {
-      if (contains_slot(declared, slot.first)) continue;
+    const protocol::SlotRanges named = step.range ? std::vector{*step.range} : step.send->slots;
+    for (const protocol::SlotRange& slot : protocol::subtract_ranges(named, declared)) {
       throw InputError(
           scenario.file, step.send->command_text.at,
           fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
@@ -421,16 +450,16 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
   const auto several = top.find("operators");
   if (one && several) several->fail("give either 'operator' or 'operators', not both");
   std::vector<OperatorSpec> operators;
-  const NamedSlots named = find_named_slots(top, scenario);
   if (one) {
-    operators.push_back(read_operator(*one, {"operator", one->at()}, scenario, named, top));
+    operators.push_back(read_operator(*one, {"operator", one->at()}, scenario, top));
   } else if (several) {
     const MapReader map = several->open_map();
     if (map.size() == 0) several->expected("at least one operator");
     if (map.size() > 8) several->fail("more than 8 operators");
     for (std::size_t i = 0; i < map.size(); ++i) {
-      operators.push_back(read_operator(map.item(i), read_name(map, i), scenario, named, top));
+      operators.push_back(read_operator(map.item(i), read_name(map, i), scenario, top));
     }
+    qualify_migration_labels(map, operators);
   }
   for (const OperatorSpec& op : operators) {
     if (scenario.node(op.name.value) != nullptr) {

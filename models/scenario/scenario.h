@@ -40,6 +40,13 @@ struct KeysInSlot {
   bool operator==(const KeysInSlot&) const = default;
 };
 
+// Each of these slots of a master has at least `count` keys. Those that are missing get names.
+struct KeysInRange {
+  Sourced<protocol::SlotRange> slots;
+  std::uint32_t count = 0;
+  bool operator==(const KeysInRange&) const = default;
+};
+
 // A redis.conf directive for real server binaries.
 struct ServerOption {
   Sourced<std::string> name;
@@ -55,6 +62,7 @@ struct NodeSpec {
   std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
   bool anchor = false;                              // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
+  std::vector<KeysInRange> key_ranges = {};  // see ranges.h
   bool no_failover = false;   // cluster-replica-no-failover in the configuration file
   bool joined = true;         // false: a new master that knows no other node, and that none knows
   std::string ip = {};        // an IPv4 loopback address; empty: 127.0.0.1
@@ -105,6 +113,8 @@ struct OperatorSpec {
   std::optional<Sourced<std::string>> wait_for;  // applies to the first step
   oper::Plan steps;                              // empty exactly if there is a tool
   std::optional<ToolSpec> tool;
+  // If set, the steps name the first of these slots, and are repeated for each; see ranges.h.
+  std::optional<Sourced<protocol::SlotRange>> slots = {};
   bool selects_slots() const { return tool && tool->selects_slots(); }
   bool operator==(const OperatorSpec&) const = default;
 };

@@ -16,6 +16,9 @@ constexpr std::array<TimeRange, kDelayNames.size()> kDefaultDelays = {{
     {sim::microseconds(30), sim::microseconds(30)},
     {sim::microseconds(10), sim::microseconds(10)},
     {sim::milliseconds(1), sim::milliseconds(2)},
+    {sim::microseconds(10), sim::microseconds(20)},
+    {sim::microseconds(1300), sim::microseconds(1300)},
+    {sim::microseconds(2), sim::microseconds(2)},
     {sim::milliseconds(100), sim::seconds(30)},
     {sim::seconds(1), sim::seconds(30)},
     {sim::seconds(1), sim::seconds(30)},
@@ -46,10 +49,11 @@ TimingSpec read_timing(const MapReader& top) {
   TimingSpec timing;
   const auto value = top.find("timed-runs");
   if (!value) return timing;
-  std::vector<std::string> keys = {"keys", "batch"};
+  std::vector<std::string> keys = {"keys", "batch", "traffic"};
   keys.insert(keys.end(), kDelayNames.begin(), kDelayNames.end());
   const MapReader map = value->map(keys);
-  map.read_number("keys", 1, kMaxKeysPerSlot, timing.keys);
+  map.read_number("keys", 1, kMaxKeys, timing.keys);
+  map.read_number("traffic", 0, kMaxTraffic, timing.traffic);
   map.read_number("batch", 1, 1000, timing.batch);
   for (std::size_t i = 0; i < kDelayNames.size(); ++i) {
     if (const auto range = map.find(kDelayNames[i]))

@@ -13,7 +13,9 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::uint16_t kMaxKeysPerSlot = 1000;
+inline constexpr std::uint32_t kMaxKeys = 1'000'000;  // in a scenario, without those of replicas
+inline constexpr std::uint32_t kDefaultTraffic = 1000,
+                               kMaxTraffic = 100'000;  // commands per second
 
 // A time that is uniformly distributed in [min, max].
 struct TimeRange {
@@ -27,19 +29,26 @@ enum class Delay : std::uint8_t {
   command,          // the execution of any command
   key,              // additionally, for each key of a MIGRATE
   config_write,     // additionally, for a command that writes nodes.conf
+  socket_write,     // for each packet of the cluster bus; a node writes them after its replies
+  reconnect,        // from a restart until the node's first packets leave
+  snapshot_key,     // for each key in the snapshot of an atomic migration
   restart,          // from a crash until the node starts again
   pause,            // the length of a pause
   partition,        // the length of a partition, or of added latency
   after_last_step,  // until a fault's window closes, if it is open at the end
 };
-inline constexpr std::array kDelayNames = {"latency", "command", "key",       "config-write",
-                                           "restart", "pause",   "partition", "after-last-step"};
+inline constexpr std::array kDelayNames = {
+    "latency",      "command", "key",   "config-write", "socket-write",   "reconnect",
+    "snapshot-key", "restart", "pause", "partition",    "after-last-step"};
 
 struct TimingSpec {
-  // The keys in each slot that moves, 1..kMaxKeysPerSlot. Unset: those of the cluster.
-  std::optional<std::uint16_t> keys = {};
+  // The keys in each slot that moves, 1..kMaxKeys. Unset: those of the cluster.
+  std::optional<std::uint32_t> keys = {};
   // The keys per MIGRATE, 1..1000. Unset: oper::kDefaultBatch with `keys`, else that of each step.
   std::optional<std::uint16_t> batch = {};
+  // The commands per second of the application, 0..kMaxTraffic. Unset: kDefaultTraffic with the
+  // default properties, and otherwise 0.
+  std::optional<std::uint32_t> traffic = {};
   std::map<Delay, TimeRange> stated = {};
 
   TimeRange get(Delay delay) const;  // the stated range, or else the default

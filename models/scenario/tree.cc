@@ -165,8 +165,8 @@ class TreeBuilder final : public YAML::EventHandler {
     if (key.kind != Tree::Kind::scalar)
       fail(mark, "a key must be a scalar, not a list or a map (check for an unclosed bracket)");
     if (key.text == "<<") fail(mark, "merge keys ('<<') are not allowed");
-    if (parent.keys.size() >= kMaxKeys)
-      fail(mark, fmt::format("more than {} keys in a map", kMaxKeys));
+    if (parent.keys.size() >= kMaxMapKeys)
+      fail(mark, fmt::format("more than {} keys in a map", kMaxMapKeys));
     if (const Key* other = find_by(parent.keys, &Key::text, key.text)) {
       fail(mark, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
                              other->at.line));

@@ -15,7 +15,7 @@ namespace slotlab::scenario {
 inline constexpr std::size_t kMaxFileBytes = 1u << 20;  // 1 MiB
 inline constexpr std::size_t kMaxNesting = 16;          // depth of lists and maps
 inline constexpr std::size_t kMaxValues = 100000;       // scalars, lists and maps of one file
-inline constexpr std::size_t kMaxKeys = 1000;           // keys of one map
+inline constexpr std::size_t kMaxMapKeys = 1000;        // keys of one map
 
 struct Key {
   std::string text;

@@ -96,6 +96,8 @@ std::string format_node(const NodeSpec& node) {
   if (node.anchor) slots.emplace_back("anchor");
   map.add_list("slots", slots);
   for (const KeysInSlot& each : node.keys) keys.add(each.slot.value, format_name_list(each.names));
+  for (const auto& [range, count] : node.key_ranges)
+    keys.add(fmt::format("{}-{}", range.value.first, range.value.last), count);
   map.add_map("keys", keys);
   if (!node.dialect.value.empty()) map.add("dialect", node.dialect.value);
   map.add_flag("upgrade", node.upgrade);
@@ -151,7 +153,8 @@ std::string format_step(const oper::Step& step) {
   MapWriter map;
   map.add_text("step", step.label.value);
   if (const auto& move = step.move) {
-    map.add("migrate-keys", move->slot.value);
+    const protocol::SlotRange slot{move->slot.value, move->slot.value};
+    map.add("migrate-keys", protocol::format_slot_range(step.range.value_or(slot)));
     map.add_text("from", move->from.value);
     map.add_text("to", move->to.value);
     map.add_flag("replace", move->replace);
@@ -210,6 +213,7 @@ std::string format_operators(const Scenario& scenario, const YamlComments& comme
     if (op.fair != (has_default_checks(scenario) && !scenario.script)) map.add("fair", op.fair);
     if (op.wait_for) map.add_text("wait-for", op.wait_for->value);
     if (op.tool) add_tool(*op.tool, map);
+    if (op.slots) map.add("slots", protocol::format_slot_range(op.slots->value));
     out += indent + op.name.value + ":\n" + map.format_block(indent + "  ");
     if (!op.steps.empty()) out += indent + "  steps:\n";
     for (const oper::Step& step : op.steps) out += indent + "    - " + format_step(step) + "\n";
@@ -365,6 +369,7 @@ std::string format_timing(const TimingSpec& timing) {
   MapWriter map;
   if (timing.keys) map.add("keys", *timing.keys);
   if (timing.batch) map.add("batch", *timing.batch);
+  if (timing.traffic) map.add("traffic", *timing.traffic);
   for (const auto& [delay, range] : timing.stated)
     map.add(kDelayNames.at(static_cast<std::size_t>(delay)), format_time_range(range));
   return "timed-runs: " + map.format_flow() + "\n";

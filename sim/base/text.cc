@@ -51,7 +51,8 @@ std::string to_upper(std::string_view text) {
 }
 
 bool equals_ignore_case(std::string_view a, std::string_view b) {
-  return to_lower(a) == to_lower(b);
+  const auto fold = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return std::ranges::equal(a, b, {}, fold, fold);
 }
 
 std::vector<std::string_view> split(std::string_view text, char separator) {

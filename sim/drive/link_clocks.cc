@@ -1,6 +1,6 @@
 #include "sim/drive/link_clocks.h"
 
-#include "sim/base/assert.h"
+#include <algorithm>
 
 namespace slotlab::sim {
 
@@ -10,26 +10,41 @@ LinkClocks::LinkClocks(const World& world, const TimedOptions& options, Random r
       options_(options),
       random_(random),
       schedule_(event_schedule),
-      clocks_(world.system().link_count()) {}
+      clocks_(world.system().link_count()),
+      last_writes_(world.system().actor_count()) {}
+
+Instant LinkClocks::sample_departure(ActorId sender, const Message& message, Instant now) {
+  if (!options_.send_time) return now;
+  const auto [write, wait] = options_.send_time(message, random_);
+  if (write.us == 0) return saturating_add(now, wait);
+  Instant& last_write = last_writes_[index(sender)];
+  last_write = saturating_add(std::max(now, last_write), write);
+  return saturating_add(last_write, wait);
+}
 
 void LinkClocks::sync(LinkId id, Instant now) {
   Clock& clock = clocks_[id];
-  const std::size_t waiting = world_.link(id).size();
-  if (clock.arrivals.size() > waiting) {
-    // A fault dropped messages. Faults always empty the whole link.
-    clock.arrivals.clear();
+  const std::span<const MessagePtr> waiting = world_.link(id);
+  if (clock.transits.size() > waiting.size()) {  // The newest messages were dropped, or all.
+    clock.transits.keep_first(waiting.size());
     schedule_.cancel(clock.due);
   }
-  while (clock.arrivals.size() < waiting) {
-    const Instant sent = saturating_add(now, world_.link(id)[clock.arrivals.size()]->send_delay());
-    clock.arrivals.push_back(
-        saturating_add(sent, random_duration(random_, options_.latency_min, options_.latency_max)));
+  for (const MessagePtr& message : waiting.subspan(clock.transits.size())) {
+    const Instant sent = sample_departure(world_.system().spec().links[id].from, *message, now);
+    const Duration latency = random_duration(random_, options_.latency_min, options_.latency_max);
+    clock.transits.push({sent, saturating_add(sent, latency)});
   }
-  if (clock.arrivals.empty() || schedule_.contains(clock.due)) return;
+  if (clock.transits.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.
-  clock.due = schedule(schedule_, std::max(now, clock.arrivals.front()),
+  clock.due = schedule(schedule_, std::max(now, clock.transits.items().front().arrival),
                        {.kind = ScheduledEvent::Kind::delivery, .target = id});
+}
+
+std::size_t LinkClocks::count_sent(LinkId id, Instant now) const {
+  const std::span<const Transit> transits = clocks_[id].transits.items();
+  const auto is_unsent = [&](const Transit& each) { return each.departure > now; };
+  return static_cast<std::size_t>(std::ranges::find_if(transits, is_unsent) - transits.begin());
 }
 
 void LinkClocks::sync_all(Instant now) {
@@ -38,8 +53,7 @@ void LinkClocks::sync_all(Instant now) {
 
 void LinkClocks::take_head(LinkId id) {
   Clock& clock = clocks_[id];
-  SIM_ASSERT(!clock.arrivals.empty());
-  clock.arrivals.erase(clock.arrivals.begin());
+  clock.transits.pop();
   schedule_.cancel(clock.due);
 }
 

@@ -22,17 +22,25 @@ class LinkClocks {
 
   // Removes the head's arrival time. Call this just before delivering it.
   void take_head(LinkId id);
+  // Returns how many of the link's oldest messages have left their sender.
+  std::size_t count_sent(LinkId id, Instant now) const;
 
  private:
+  struct Transit {
+    Instant departure, arrival;  // Both ignore the FIFO order.
+  };
   struct Clock {
-    std::vector<Instant> arrivals;  // Send time plus latency, ignoring FIFO order.
+    Fifo<Transit> transits;
     TimerHandle due = {};
   };
+  Instant sample_departure(ActorId sender, const Message& message, Instant now);
+
   const World& world_;
   const TimedOptions& options_;
   Random random_;
   EventSchedule& schedule_;
-  std::vector<Clock> clocks_;  // Indexed by link.
+  std::vector<Clock> clocks_;         // Indexed by link.
+  std::vector<Instant> last_writes_;  // When each actor ends its last write.
 };
 
 }  // namespace slotlab::sim

@@ -70,8 +70,16 @@ class TimedDriver::Impl {
     return event;
   }
 
-  World::Event call(ActorId from, ActorId to, MessagePtr message) {
-    World::Event event = world_.call(from, to, std::move(message));
+  void discard_unsent(ActorId sender) {
+    for (LinkId id = 0; id < world_.system().link_count(); ++id) {
+      if (world_.system().spec().links[id].from != sender) continue;
+      world_.truncate_link(id, links_.count_sent(id, now_));
+      links_.sync(id, now_);
+    }
+  }
+
+  World::Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
+    World::Event event = world_.call(from, to, std::move(message), level);
     update_timers(make_step_action(from, 0), event, /*consumed_budget=*/false);
     return event;
   }
@@ -248,9 +256,11 @@ RunResult TimedDriver::run(Duration length, const RecordOptions& record) {
 
 World::Event TimedDriver::take(Action action) { return impl_->execute(action, TraceLevel::notes); }
 
-World::Event TimedDriver::call(ActorId from, ActorId to, MessagePtr message) {
-  return impl_->call(from, to, std::move(message));
+World::Event TimedDriver::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
+  return impl_->call(from, to, std::move(message), level);
 }
+
+void TimedDriver::discard_unsent(ActorId sender) { impl_->discard_unsent(sender); }
 
 Instant TimedDriver::now() const { return impl_->now(); }
 

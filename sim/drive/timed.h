@@ -17,12 +17,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <variant>
 #include <vector>
 
 #include "sim/drive/run.h"
+#include "sim/random/random.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
@@ -40,10 +42,17 @@ struct RecordOptions {
   StepObserver observer;   // Optional.
 };
 
+// The time from a handler's send until the message leaves its sender.
+struct SendTime {
+  Duration write = {};  // An actor makes such writes one after the other.
+  Duration wait = {};   // It follows the write, and delays no message on another link.
+};
+
 struct TimedOptions {
   std::uint64_t seed = 1;
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
+  std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.
   Duration horizon = seconds(60);  // Virtual time limit, inclusive.
   std::uint64_t max_events = 10'000'000;
   // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An
@@ -87,7 +96,9 @@ class TimedDriver {
   // REQUIRES: the action is enabled.
   World::Event take(Action action);
   // Executes World::call() at the current time.
-  World::Event call(ActorId from, ActorId to, MessagePtr message);
+  World::Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level);
+  // Drops the messages that have not left `sender` yet; see TimedOptions::send_time.
+  void discard_unsent(ActorId sender);
   Instant now() const;
   std::optional<Instant> next_due() const;  // nullopt if nothing is scheduled.
 

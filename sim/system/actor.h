@@ -38,8 +38,6 @@ class Message {
   virtual bool uses_capacity() const { return true; }
   // Returns true if the message is a reply that timelines omit, such as an acknowledgement.
   virtual bool is_routine_reply() const { return false; }
-  // Returns the time until the message leaves its sender. Only the timed driver uses it.
-  virtual Duration send_delay() const { return {}; }
 };
 // Returns the message's encoding prefixed with its type name, which distinguishes messages of
 // different types with equal encodings.

@@ -274,7 +274,8 @@ std::vector<Bound> System::bounds() const {
   for (const StepBudget& budget : spec_.step_budgets) add_budget(budget.max_count, budget.name);
   if (!spec_.links.empty()) {
     // Report the minimum over all links.
-    std::uint16_t max_in_flight = UINT16_MAX, capacity = UINT16_MAX;
+    std::uint16_t max_in_flight = UINT16_MAX;
+    std::uint32_t capacity = UINT32_MAX;
     for (const LinkSpec& link : spec_.links) {
       max_in_flight = std::min(max_in_flight, link.max_in_flight);
       capacity = std::min(capacity, link.capacity);

@@ -32,7 +32,7 @@ struct LinkSpec {
   // Steps with Guard::can_send or Guard::can_connect are enabled only while fewer messages than
   // this are queued, counting those with Message::uses_capacity(). 0 disables such steps.
   std::uint16_t max_in_flight = 1;
-  std::uint16_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
+  std::uint32_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
   bool coalesce = false;       // skip a message that equals the last one in the queue
   // TCP-like delivery across faults.
   bool survives_partition = false;     // messages are delivered after the partition heals

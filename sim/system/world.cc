@@ -31,7 +31,7 @@ World::World(std::shared_ptr<const System> system, Environment environment,
     : World(std::move(system)) {
   SIM_ASSERT(links.size() == links_.size());
   environment_ = std::move(environment);
-  links_ = std::move(links);
+  for (LinkId id = 0; id < links.size(); ++id) links_[id] = Fifo(std::move(links[id]));
 }
 
 World::World(const World& other)
@@ -117,7 +117,7 @@ bool World::has_capacity(ActorId id, const EnabledStep& enabled) const {
   if (!needs_capacity(enabled.guard)) return true;
   const LinkId link = system_->link(id, enabled.peer, enabled.stream);
   if (link == kNoLink || links_[link].size() >= system_->spec().links[link].capacity) return false;
-  const auto in_flight = std::ranges::count_if(links_[link], &Message::uses_capacity);
+  const auto in_flight = std::ranges::count_if(links_[link].items(), &Message::uses_capacity);
   return in_flight < system_->spec().links[link].max_in_flight;
 }
 
@@ -165,14 +165,15 @@ bool World::is_enabled(Action action) const {
 EventId World::identify(Action action) const {
   if (action.kind() != ActionKind::deliver) return describe(action).id;
   const ActorId receiver = system_->spec().links[action.a()].to;
-  return system_->identify_delivery(action.a(), process(receiver), *links_[action.a()].front());
+  return system_->identify_delivery(action.a(), process(receiver), *links_[action.a()].items()[0]);
 }
 
 EventLabel World::describe(Action action) const {
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system_->spec().links[action.a()];
-      return system_->describe_delivery(action.a(), process(link.to), *links_[action.a()].front());
+      return system_->describe_delivery(action.a(), process(link.to),
+                                        *links_[action.a()].items()[0]);
     }
     case ActionKind::step:
     case ActionKind::drop_reply:
@@ -188,7 +189,7 @@ std::string World::encode_state() const {
   for (std::uint8_t a = 0; a < system_->actor_count(); ++a) actor(ActorId{a}).encode(out);
   for (const auto& link : links_) {
     out.number(static_cast<std::uint32_t>(link.size()));
-    for (const MessagePtr& message : link) encode(out, encode_message(*message));
+    for (const MessagePtr& message : link.items()) encode(out, encode_message(*message));
   }
   return out.str();
 }
@@ -229,15 +230,15 @@ class World::Host {
       record_loss(id);
       return true;
     }
-    std::vector<MessagePtr>& link = world_.links_[id];
+    Fifo<MessagePtr>& link = world_.links_[id];
     if (spec.coalesce && !link.empty() &&
-        encode_message(*link.back()) == encode_message(*output.message))
+        encode_message(*link.items().back()) == encode_message(*output.message))
       return true;
     if (link.size() >= spec.capacity) {
       world_.capacity_hit_ = true;
       return true;
     }
-    link.push_back(output.message);
+    link.push(output.message);
     event_.sent_on.push_back(id);
     return true;
   }
@@ -272,7 +273,7 @@ void World::execute_fault(Action action, Event& event, Host& host) {
   const System::FaultEffect effect = system_->apply_fault(environment_, action);
   for (const LinkId id : effect.cleared_links) {
     if (!links_[id].empty()) host.record_loss(id);
-    links_[id].clear();
+    links_[id].keep_first(0);
   }
   if (effect.crashed != kNoActor) {
     Effects effects = host.effects();
@@ -306,9 +307,7 @@ World::Event World::take(Action action, TraceLevel level) {
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system_->spec().links[action.a()];
-      std::vector<MessagePtr>& queue = links_[action.a()];
-      const MessagePtr message = std::move(queue.front());
-      queue.erase(queue.begin());
+      const MessagePtr message = links_[action.a()].pop();
       mutable_process(link.to).receive(link.from, link.stream, *message, effects);
       host.apply_effects(link.to, effects, loss);
       break;
@@ -332,12 +331,12 @@ World::Event World::take(Action action, TraceLevel level) {
   return event;
 }
 
-World::Event World::call(ActorId from, ActorId to, MessagePtr message) {
+World::Event World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
   Event event;
   Effects effects;
   effects.call(to, std::move(message));
   Host::Loss no_loss;
-  Host(*this, event, TraceLevel::notes).apply_effects(from, effects, no_loss);
+  Host(*this, event, level).apply_effects(from, effects, no_loss);
   return event;
 }
 

@@ -5,9 +5,11 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "sim/base/fifo.h"
 #include "sim/property/property.h"
 #include "sim/system/system.h"
 
@@ -61,7 +63,10 @@ class World : public SystemView {
 
   // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that
   // proxy external clients. No driver chooses this event, so it has no action or label.
-  Event call(ActorId from, ActorId to, MessagePtr message);
+  Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level = TraceLevel::notes);
+  // Drops all but the oldest `count` messages of a link, for a driver that knows that the others
+  // have not left their sender. REQUIRES: the link has that many.
+  void truncate_link(LinkId id, std::size_t count) { links_[id].keep_first(count); }
 
   EventId identify(Action action) const;     // REQUIRES: is_enabled(action)
   EventLabel describe(Action action) const;  // REQUIRES: is_enabled(action)
@@ -72,7 +77,7 @@ class World : public SystemView {
   // ERRORS: throws std::invalid_argument if the process is not an Actor, as do encode_state() and
   // the copy operations.
   const Actor& actor(ActorId id) const override;
-  const std::vector<MessagePtr>& link(LinkId id) const { return links_[id]; }
+  std::span<const MessagePtr> link(LinkId id) const { return links_[id].items(); }
   // Returns Process::enabled_steps(), cached until a handler of the actor runs.
   const std::vector<EnabledStep>& enabled_steps(ActorId id) const;
   // Returns a counter, starting at 1, that increases when a change in enabled_steps() is observed.
@@ -109,7 +114,7 @@ class World : public SystemView {
   std::vector<std::unique_ptr<Process>> processes_;
   std::vector<const Actor*> actors_;                 // the same objects; null if not an Actor
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
-  std::vector<std::vector<MessagePtr>> links_;       // FIFO; usually at most one message each
+  std::vector<Fifo<MessagePtr>> links_;              // usually at most one message each
   bool capacity_hit_ = false;
   // Scratch buffers, reused to avoid allocation.
   mutable std::vector<std::uint64_t> scratch_key_;

@@ -231,7 +231,7 @@ def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     page.wait(lambda: len(page.find_all("#crashes td button")) == 34)
     assert page.evaluate(CLIPPED) == []
     cell = '[data-key="crash B crashes before step 5"]'
-    assert page.text(cell).split() == ["LOST", "rare"]
+    assert page.text(cell).split()[::2] == ["LOST", "%"]
     page.click(cell)
     page.click("#skip")
     assert page.text("#title") == "B crashes before step 5"

@@ -364,7 +364,7 @@ TEST(Excuses, OfTheVerdictOfATimedRun) {
       {{kNoFailover + "crash A"}, "unavailable"},
       {{kNoFailover + "A: DEL b; crash A"}, "keys"},
       {{kNoFailover + kDropSlotsOfC + "crash A"}, "lost"},
-      {{"start", kFinished}, "other"},
+      {{"start", kFinished}, "open"},
       // A key cannot be read, because a documented loss has stopped the cluster.
       {{"crash C"}, "documented_loss"},
       {{"start; crash C", kAborted}, "documented_loss"},

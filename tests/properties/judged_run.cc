@@ -20,8 +20,8 @@ namespace {
 using properties::Violation;
 using run::Execution, run::RunContext, run::RunOutcome;
 
-constexpr std::array kDamageNames = {"none", "documented_loss", "unavailable", "other",
-                                     "keys", "writes",          "split",       "lost"};
+constexpr std::array kDamageNames = {
+    "none", "documented_loss", "unavailable", "other", "open", "split", "keys", "writes", "lost"};
 
 std::vector<std::string> list_words(const std::string& text) {
   std::istringstream in(text);
@@ -159,9 +159,7 @@ class Runner {
                 .slots = scenario::named_slots(scenario_),
                 .settle = false,
                 .observer = [this](const auto&, const auto& step) { record(step.event.touched); },
-                .latency = scenario_.timing.get(scenario::Delay::latency),
-                .delivers_sent_data = true,
-                .keeps_time = true}),
+                .timing = scenario_.timing}),
         context_(scenario_, compiled_, nodes_, make_request(scenario_, history.seed)) {
     context_.set_fault_handler([] {});
     record(nodes_.nodes());

@@ -205,7 +205,8 @@ void require_distinct_files(const CLI::App& command) {
 }
 
 void add_fault_options(CLI::App& command, Variation& variation) {
-  add_repeatable(command, "--crash", "NODE", variation.crash, "The node crashes and stays down");
+  add_repeatable(command, "--crash", "NODE", variation.crash,
+                 "The node crashes and stays down; --crash none asks without a fault");
   add_repeatable(command, "--restart", "NODE", variation.restart,
                  "The node crashes and restarts at any later time");
   add_repeatable(command, "--pause", "NODE", variation.pause, "The node stalls for a while");
@@ -227,21 +228,26 @@ void add_scenario_options(CLI::App& command, Variation& variation,
   add_count(command, "--replicas", variation.replicas, {.min = 0, .max = 3},
             "Replicas per master (default: 1)");
   add_value(command, "--slots", "RANGE", variation.slots,
-            "The slots to move, such as 0-99 (default: 7)");
+            "The slots to move, such as 0-99 (default: 7); repeats the steps of a file for each");
   command.add_flag("--atomic", variation.atomic,
                    "Use atomic migration: step 1 starts it, and step 2 waits for its end");
-  add_count(command, "--keys", variation.keys, {.min = 1, .max = scenario::kMaxKeysPerSlot},
+  add_count(command, "--keys", variation.keys, {.min = 1, .max = scenario::kMaxKeys},
             "Keys per slot, of which the search uses a few (default: 3)");
+  add_count(command, "--traffic", variation.traffic, {.max = scenario::kMaxTraffic},
+            "Commands per second that clients send to the moving slots in the timed runs (default: "
+            "1000, or 0 for a file with 'check')")
+      ->type_name("RATE");
   add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
   move_to_group(command, "Cluster and procedure",
-                {"--order", "--masters", "--replicas", "--slots", "--keys", "--atomic", "--out"});
+                {"--order", "--masters", "--replicas", "--slots", "--keys", "--traffic", "--atomic",
+                 "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,
                    std::optional<std::uint32_t> max_delays) {
   if (!out) return;
   if (!target.scenario) throw InputError("--out: a textbook model has no scenario");
-  scenario::Scenario saved = *target.scenario;
+  scenario::Scenario saved = target.whole();
   if (max_delays) saved.max_delays = max_delays;
   write_file("--out", *out, kScenarioFile, format_commented_scenario(saved));
 }

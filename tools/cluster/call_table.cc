@@ -16,12 +16,14 @@ void CallTable::complete_oldest(const ConnectionKey& connection, protocol::Reply
   if (pending.empty()) return;
   calls_.at(*pending.begin()).result = {.complete = true, .reply = std::move(reply)};
   pending.erase(pending.begin());
+  ++completed_;
 }
 
 void CallTable::complete_all(const ConnectionKey& connection,
                              const std::optional<protocol::Reply>& reply) {
   std::set<CallId>& pending = connections_[connection].pending;
   for (const CallId call : pending) calls_.at(call).result = {.complete = true, .reply = reply};
+  completed_ += pending.size();
   pending.clear();
 }
 

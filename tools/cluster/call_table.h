@@ -23,6 +23,7 @@ class CallTable {
 
   // REQUIRES: the result has not been freed.
   CallResult poll(CallId call);
+  std::uint64_t count_completed() const { return completed_; }
 
  private:
   struct Call {
@@ -37,6 +38,7 @@ class CallTable {
   std::map<CallId, Call> calls_;
   std::map<ConnectionKey, ConnectionIndex> connections_;
   CallId next_ = 1;
+  std::uint64_t completed_ = 0;
 };
 
 }  // namespace slotlab::cluster

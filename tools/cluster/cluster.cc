@@ -75,9 +75,13 @@ const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_vi
 }
 
 bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
-  const std::vector<std::string_view> words = split(name, ' ');
-  return args.size() >= words.size() + min_operands &&
-         std::equal(words.begin(), words.end(), args.begin(), equals_ignore_case);
+  for (std::size_t i = 0; i + min_operands < args.size(); ++i) {
+    const std::size_t end = name.find(' ');
+    if (!equals_ignore_case(name.substr(0, end), args[i])) return false;
+    if (end == std::string_view::npos) return true;
+    name.remove_prefix(end + 1);
+  }
+  return false;
 }
 
 std::string format_status(sim::Status status) {

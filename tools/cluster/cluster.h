@@ -125,6 +125,8 @@ class Cluster {
   // Returns the state of a call without waiting. May be used in the predicate of advance(). A
   // result is discarded only after poll() has returned it and the connection has been used again.
   virtual CallResult poll(CallId call) = 0;
+  // Returns how many calls have completed so far. It is cheaper than polling each pending one.
+  virtual std::uint64_t count_completed_calls() = 0;
   // Closes a connection, if it is open. A pending call completes without a reply.
   virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
 

@@ -106,12 +106,14 @@ Reply change_slot_ranges(Context& context, const Args& args) {
 
 // Returns the keys of `slot`. A multi-slot class stores its keys together, so they are filtered by
 // hash. In a single-slot class a scenario may use arbitrary key names.
-std::vector<std::string> keys_in_slot(const Context& context, std::int64_t slot) {
+std::vector<std::string> keys_in_slot(const Context& context, std::int64_t slot,
+                                      std::int64_t limit = INT64_MAX) {
   std::vector<std::string> names;
   const auto slot_class = context.settings.slots.find_class(static_cast<Slot>(slot));
   if (!slot_class || !can_access_keys(context.state, context.settings, *slot_class)) return names;
   const bool single_slot = context.settings.slots.size(*slot_class) == 1;
   for (const auto& [key, value] : context.state.keys[*slot_class]) {
+    if (std::ssize(names) == limit) break;
     if (single_slot || protocol::key_slot(key) == slot) names.push_back(key);
   }
   return names;
@@ -142,10 +144,8 @@ Reply get_keys_in_slot(Context& context, const Args& args) {
     return err("Invalid slot or number of keys");
   }
   std::vector<Reply> keys;
-  for (std::string& name : keys_in_slot(context, *slot)) {
-    if (static_cast<std::int64_t>(keys.size()) == *count) break;
+  for (std::string& name : keys_in_slot(context, *slot, *count))
     keys.push_back(Reply::bulk(std::move(name)));
-  }
   return Reply::array(std::move(keys));
 }
 

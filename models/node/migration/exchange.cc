@@ -244,6 +244,8 @@ bool postpone_if_paused(Context& context, Sender from, const JobMessage& message
 void on_job_message(Context& context, Sender from, const JobMessage& message) {
   if (postpone_if_paused(context, from, message)) return;
   if (message.job.initiator == kNoNode) return on_restarted_peer(context, from);
+  if (message.kind == (is_source_driven(context) ? Kind::snapshot : Kind::start))
+    forget_old_jobs(context, message.job);
   if (message.kind == Kind::start) return on_import_request(context, from, message);
   Job* const job = find_job(context, message.job);
   if (message.kind == Kind::snapshot && is_source_driven(context) && job == nullptr) {

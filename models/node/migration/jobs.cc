@@ -80,8 +80,19 @@ std::string format_ranges(const Context& context, const SlotSet& slots) {
   return text;
 }
 
+void forget_old_jobs(Context& context, const JobId& newest) {
+  constexpr std::uint8_t kMaxAge = 100;
+  if (context.state.jobs.list.size() < kMaxAge) return;
+  std::erase_if(context.state.jobs.list, [&](const Job& job) {
+    return is_finished(job.phase) && job.id.initiator == newest.initiator &&
+           static_cast<std::uint8_t>(newest.number - job.id.number - 1) >= kMaxAge;
+  });
+}
+
 JobId allocate_job_id(Context& context) {
-  return {.initiator = context.me(), .number = ++context.state.jobs.started_count};
+  const JobId id{.initiator = context.me(), .number = ++context.state.jobs.started_count};
+  forget_old_jobs(context, id);
+  return id;
 }
 
 Job* find_job(Context& context, const JobId& id) {

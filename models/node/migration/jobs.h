@@ -27,6 +27,9 @@ bool any_slot_open(const NodeState& state);  // in migrating or importing state
 SlotSet to_slot_classes(const Context& context, const std::vector<protocol::SlotRange>& ranges);
 std::string format_ranges(const Context& context, const SlotSet& slots);  // "0-10 200-200"
 
+// Removes the finished jobs that are far older than `newest`, since job numbers wrap around.
+// Servers limit their lists too. Invalidates references to jobs.
+void forget_old_jobs(Context& context, const JobId& newest);
 JobId allocate_job_id(Context& context);
 // Returns the job with this ID, preferring an unfinished one, or nullptr.
 Job* find_job(Context& context, const JobId& id);

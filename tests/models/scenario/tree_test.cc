@@ -80,7 +80,7 @@ TEST(Tree, RejectsTooManyValues) {
 
 TEST(Tree, RejectsTooManyKeysInOneMap) {
   std::string text;
-  for (std::size_t i = 0; i <= kMaxKeys; ++i) text += "k" + std::to_string(i) + ": 1\n";
+  for (std::size_t i = 0; i <= kMaxMapKeys; ++i) text += "k" + std::to_string(i) + ": 1\n";
   try {
     parse_tree(text, "many");
     FAIL();

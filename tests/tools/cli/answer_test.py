@@ -206,7 +206,7 @@ def test_options_vary_a_given_scenario(slotlab):
         (("--order", "1,1"), "given twice"),
         (("--slots", "0-16383"), "none can receive"),
         (("--slots", "x"), "--slots"),
-        (("demo/wrong-order", "--slots", "1"), "edit the file"),
+        (("demo/wrong-order", "--slots", "1"), "slot 1 has no owner"),
         (("demo", "--crash", "B"), "as they are"),
         (("manual/wrong-order", "--order", "1,2,3,4,5"), "needs the old order"),
     ],
@@ -387,8 +387,8 @@ def test_grid_agrees_with_check(slotlab):
 @pytest.mark.parametrize(
     "dialect, command",
     [
-        ("redis-8", "to: B, send: CLUSTER MIGRATION IMPORT 0 0 99 99"),
-        ("valkey-9", "to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 99 99 NODE B"),
+        ("redis-8", "to: B, send: CLUSTER MIGRATION IMPORT 0 99"),
+        ("valkey-9", "to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 0 99 NODE B"),
     ],
 )
 def test_atomic_migration_moves_the_slots(slotlab, tmp_path, dialect, command):

@@ -14,9 +14,20 @@ import pytest
 from harness import ROOT, SEED, Slotlab, mask_json
 
 RESHARD = "tests/data/frequency/reshard.yaml"
-# Each step takes 800 us until it executes, and 200 us more until its reply has arrived. The window
-# is three steps and 1 ms long, and an abort between the first two commands leaves the slot without
-# an owner. The probability of that is 1 ms / 4 ms.
+# Without the migrating state, A accepts writes of keys that have moved.
+NO_STEP_2 = """title: t
+cluster: {masters: 3, replicas: 1}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+"""
+ONE_SLOT = "title: t\ncluster: {masters: 3, replicas: 1}\noperator: {migrate: 7, from: A, to: B}\n"
+# Each step takes 1 ms, with its round trip. The window is three steps and 1 ms long, and an abort
+# between the first two commands leaves the slot without an owner. Its probability is 1 ms / 4 ms.
 QUARTER = """title: A slot is deleted and added again
 dialect: redis-8
 cluster: {A: {epoch: 1, slots: [5-20]}}
@@ -83,22 +94,29 @@ def test_a_window_selects_the_instants(slotlab, write_file):
     inside = estimate(slotlab, *args, "1,2")
     # SOURCE: Clopper and Pearson (1934). For n of n, the lower bound is 0.025 ** (1 / n).
     assert inside["damage"]["LOST"] == {"runs": 20, "low": round(0.025**0.05, 4), "high": 1}
-    assert inside["window_us"] == 800
+    assert inside["window_us"] == 1000
     assert count(estimate(slotlab, *args, "2,3", status=0), "permanent") == 0
 
 
-def test_a_rare_failure_gets_an_upper_bound(slotlab):
-    """The failure needs the loss of messages that B has sent, and a timed run delivers those."""
-    args = ("check", "--crash", "B", "--between", "4,5", "--runs")
-    text = slotlab.expect(1, "none of them, less than 4 %; it needs unusual timing", *args, 100)
+def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab):
+    # SOURCE: a real server lost the slot in 1 of 40 trials that killed it on that reply, and in 0
+    # of 140 with a random pause. The model does in 74 of 5,000 runs.
+    result = estimate(slotlab, "--crash", "B", "--between", "4,5", "--runs", 1500, "--traffic", 0)
+    assert_share(count(result, "LOST"), 1500, accepted=(0.0005, 0.05), true=(0.011, 0.019))
+
+
+def test_a_failure_that_no_run_has_gets_an_upper_bound(slotlab, write_file):
+    """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
+    path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
+    args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
+    text = slotlab.expect(1, "without an owner: none of them, less than 85 %", *args)
     assert text.startswith("FAIL  Slot 7 is left without an owner")
-    slotlab.expect(1, "less than 53 %; it may need unusual timing", *args, 5)
-    assert "Often:" not in slotlab.output(*args, 5, "--no-frequency", status=1)
+    assert "Often:" not in slotlab.output(*args, "--no-frequency", status=1)
 
 
 def test_the_window_names_the_fault(slotlab, write_file):
     args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2")
-    slotlab.expect(1, "abort of operator at a random instant within 0.8 ms; it does", *args)
+    slotlab.expect(1, "abort of operator at a random instant within 1.0 ms; it does", *args)
 
 
 def test_the_time_of_damage_needs_a_single_fault(slotlab):
@@ -106,10 +124,12 @@ def test_the_time_of_damage_needs_a_single_fault(slotlab):
     assert "permanent damage during" not in slotlab.expect(0, "each fault", *args)
 
 
-@pytest.mark.parametrize("method", [(), ("--atomic",)])
-def test_the_conditions_say_that_a_snapshot_takes_no_time(slotlab, method):
-    result = estimate(slotlab, *method, "--crash", "C", "--runs", 1, status=0)
-    assert ("snapshot" in result["conditions"]) == bool(method)
+@pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
+def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
+    args = ("--atomic", "--dialect", dialect, "--crash", "none", "--runs", 1, "--keys", 50_000)
+    result = estimate(slotlab, *args, status=0)
+    assert "a key of a snapshot 2us" in result["conditions"]
+    assert 100_000 < result["extent"]["duration_us"]["median"] < 150_000
 
 
 def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
@@ -169,21 +189,21 @@ def test_documented_losses_are_counted_separately(slotlab):
 
 
 def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
-    # A window is uniform from 1 to 2 ms. So `5 * one - several` has a mean of 1.5 and a variance of
-    # at most 29 / 12 / 40. False alarm, by the sub-Gaussian bound: 2 * exp(-18) < 1e-7.
+    # A window has a mean of 1.83 ms and a deviation of 0.3 ms, so the mean of 40 one of 0.05 ms.
+    # The bounds are ten such deviations away.
     args = ("--crash", "B", "--between", "3,4", "--runs", 40)
-    one, several = estimate(slotlab, *args), estimate(slotlab, *args, "--slots", "0-99")
-    assert (one["slots_in_a_row"], several["slots_in_a_row"]) == (1, 4)
-    assert 3 * one["window_us"] < several["window_us"] < 5 * one["window_us"]
+    one, several = estimate(slotlab, *args), estimate(slotlab, *args, "--slots", "0-9")
+    assert (one["slots_in_a_row"], several["slots_in_a_row"]) == (1, 10)
+    assert 7 * one["window_us"] < several["window_us"] < 14 * one["window_us"]
     assert count(several, "KEYS") == several["runs"] == 40
 
 
 def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     args = ("check", "--crash", "B", "--keys", 1000, "--delays", 0, "--runs", 2, "--out", path)
-    slotlab.expect(1, "1,000 keys per slot (the search has 3), 10 per MIGRATE", *args)
+    slotlab.expect(1, "1,000 keys per slot, 10 per MIGRATE", *args)
     assert estimate(slotlab, path, "--runs", 1)["keys_per_slot"] == 1000
-    slotlab.expect_error("--keys", "check", "--keys", 1001)
+    slotlab.expect_error("1,001,000 keys in all", "check", "--keys", 1001, "--slots", "0-999")
 
 
 @pytest.mark.parametrize("value", ["0us", "2ms-1ms", "1ms-2ms-3ms", "5", "3601s"])
@@ -205,7 +225,7 @@ def test_each_dialect_has_its_frequency(slotlab):
     assert "less than 31 %" in " ".join(text.split())
 
 
-# SOURCE: real servers in real time; see docs/internals/conformance.md, "Frequencies".
+# SOURCE: real servers in real time; see the comment in RESHARD.
 # They lose keys in 42 to 68 % and in 0 to 6 % of the trials; the model in 108 and 0 of 200 runs.
 @pytest.mark.parametrize(
     "dialect, accepted, true",
@@ -226,21 +246,9 @@ def test_the_frequency_on_a_binary_is_its_own(slotlab):
     assert result["server"].startswith("redis") and count(result, "KEYS") == 5
 
 
-def test_failure_that_needs_a_client_is_not_called_rare(slotlab, write_file):
-    """Without the migrating state, A accepts a new key, and then deletes it with the slot."""
-    path = write_file("""title: t
-cluster: {masters: 3}
-operator:
-  steps:
-    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, migrate-keys: 7, from: A, to: B}
-    - {step: stable, to: A, send: CLUSTER SETSLOT 7 STABLE}
-    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-""")
-    text = slotlab.expect(1, "needs a client", "check", path, "--delays", 0, "--runs", 5)
-    assert "unusual timing" not in text
+def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(slotlab, write_file):
+    args = ("check", write_file(NO_STEP_2), "--delays", 0, "--runs", 5, "--traffic", 0)
+    slotlab.expect(1, "needs a client", *args)
 
 
 def test_documented_loss_in_a_timed_run_violates_a_named_property(slotlab, write_file):
@@ -286,19 +294,20 @@ operators:
 
 # The source blocks in MIGRATE and is replaced, or a restarted master executes step 4 before it has
 # heard that it is replaced. SOURCE: 200 runs of the same questions with --server, on Redis 8.8.0.
-# The model has this damage in 576 and in 366 of 2,000 runs.
+# The model has this damage in 585 and in 355 of 2,000 runs.
 @pytest.mark.parametrize(
     "question, kind, on_server, true",
     [
-        ("--partition B --keys 50", "KEYS", 50 / 200, (0.268, 0.309)),
-        ("--restart B --between 3,4", "WRITES", 31 / 200, (0.166, 0.201)),
+        ("--partition B --keys 50", "KEYS", 50 / 200, (0.272, 0.314)),
+        ("--restart B --between 3,4", "WRITES", 31 / 200, (0.160, 0.195)),
     ],
 )
 def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_server, true):
-    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *question.split(), "--runs", 1100)
+    args = (*question.split(), "--traffic", 0, "--runs", 1400)
+    result = estimate(slotlab, write_file(SHORT_TIMEOUT), *args)
     # Three standard deviations of the difference between two samples of the server's size.
     tolerance = 3 * math.sqrt(2 * on_server * (1 - on_server) / 200)
-    assert_share(count(result, kind), 1100, (on_server - tolerance, on_server + tolerance), true)
+    assert_share(count(result, kind), 1400, (on_server - tolerance, on_server + tolerance), true)
 
 
 def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
@@ -364,3 +373,156 @@ def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_pa
     seed, time, unit = re.search(r"--seed (\d+) \(permanent crash of A, (\d+)(.)", report).groups()
     events = slotlab.json("show", path, "--seed", seed, status=1)["events"]
     assert {"at_us": int(time) * (1 if unit == "u" else 1000), "text": "crash A"} in events
+
+
+# Whole operations.
+
+
+def test_every_slot_and_key_moves(slotlab, write_file):
+    """The procedure leaves out MIGRATE, so it loses each key that the runs have."""
+    path = write_file(NO_STEP_2.replace("    - {step: 3, migrate-keys: 7, from: A, to: B}\n", ""))
+    args = (path, "--slots", "100-399", "--keys", 7, "--traffic", 0, "--runs", 2)
+    result = estimate(slotlab, *args, "--order", "1,4")
+    assert (result["slots"], result["keys"], result["traffic"]) == (300, 2100, 0)
+    assert result["extent"]["keys_lost"] == {"median": 2100, "worst": 2100, "runs": 2}
+
+
+def test_the_duration_is_that_of_all_steps(slotlab, write_file):
+    text = QUARTER.replace("DELSLOTS 5", "SETSLOT 5-20 STABLE").replace("ADDSLOTS 5", "MYID")
+    result = estimate(slotlab, write_file(text), "--crash", "none", "--runs", 1, status=0)
+    assert result["extent"]["duration_us"]["median"] == 16 * 1000 + 300 + 1000
+
+
+def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
+    # SOURCE: tests/bench/real_reshards.json has damage in 15 of 30 trials, with faster steps.
+    args = (write_file(NO_STEP_2), "--slots", "0-99", "--runs", 60)
+    result = estimate(slotlab, *args)
+    assert_share(count(result, "permanent"), 60, accepted=(0.1, 1), true=(0.45, 0.6))  # 105 of 200
+    assert result["extent"]["writes_lost"]["runs"] > 0
+    assert count(estimate(slotlab, *args, "--traffic", 0), "permanent") == 0
+
+
+@pytest.mark.parametrize(
+    "question",
+    [
+        "--crash none",
+        "--crash C",
+        "--restart A1",
+        "--crash B --between 1,2",
+        "--crash A --dialect valkey-9 --atomic",
+        "--crash A --dialect handover",
+    ],
+)
+def test_the_errors_of_the_traffic_are_no_damage(slotlab, question):
+    args = (*question.split(), "--slots", "0-29", "--runs", 10)
+    result = estimate(slotlab, *args, status=0)
+    assert result["extent"]["commands"]["runs"] == 10 and count(result, "permanent", "loss") == 0
+
+
+def test_a_write_without_a_reply_need_not_be_readable(slotlab):
+    """The slot stays open towards the crashed B, so no new key can be written."""
+    result = estimate(slotlab, "--crash", "B", "--between", "1,2", "--runs", 5, status=0)
+    assert result["extent"]["unavailable_us"]["median"] == "forever"
+
+
+def test_the_commands_of_an_outage_count_as_failed(slotlab, write_file):
+    """A is down for 5 s, which is less than the node timeout."""
+    path = write_file(ONE_SLOT + "timed-runs: {restart: 5s, traffic: 2000}\n")
+    args = (path, "--restart", "A", "--between", "start,1", "--max-depth", 1, "--runs", 3)
+    extent = estimate(slotlab, *args, status=3)["extent"]
+    assert 9_400 < extent["failed_connection"]["median"] < 10_600  # The samples are 250 ms apart.
+    # SOURCE: CLUSTER_WRITABLE_DELAY in src/cluster_legacy.c keeps a restarted master down for 2 s.
+    assert 6.9e6 < extent["unavailable_us"]["median"] < 7.5e6
+    assert extent["keys_lost"]["worst"] == extent["writes_lost"]["worst"] == 0
+
+
+def test_a_file_with_its_own_properties_gets_traffic_on_request(slotlab):
+    args = ("manual/wrong-order", "--runs", 1)
+    assert estimate(slotlab, *args, status=0)["traffic"] == 0
+    assert estimate(slotlab, *args, "--traffic", 50, status=0)["traffic"] == 50
+
+
+def test_concurrent_reshards_leave_slots_without_an_owner(slotlab, write_file):
+    # SOURCE: tests/bench/real_reshards.json, with 1,000 slots each: 30 of 30 trials.
+    path = write_file("""title: t
+cluster: {masters: 3}
+operators:
+  first: {migrate: 0-299, from: A, to: B}
+  second: {migrate: 11000-11299, from: C, to: A}
+""")
+    result = estimate(slotlab, path, "--max-depth", 1, "--runs", 10, "--traffic", 0)
+    assert result["slots"] == 600 and count(result, "LOST") > 0
+
+
+def test_a_procedure_that_usually_stops_is_inconclusive(slotlab, write_file):
+    # SOURCE: on Redis 8.8.0, a source that lost its last slot gave that error in 5 of 5 drains.
+    path = write_file("""title: t
+dialect: redis-8
+cluster: {A: {slots: [0-9]}, B: {slots: [10]}, C: {slots: [11]}}
+operator: {migrate: 0-9, from: A, to: B}
+""")
+    args = ("check", path, "--runs", 5)
+    report = slotlab.expect(3, "at step 5 (slot 9): ERR Please use SETSLOT only with", *args)
+    assert report.startswith("INCONCLUSIVE  The procedure stops in 5 of 5 timed runs")
+
+
+def test_a_rebalance_moves_its_share_of_all_slots(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3}
+operator: {tool: rebalance 7.0, weights: {A: 20, B: 20, C: 21}}
+""")
+    result = estimate(slotlab, path, "--runs", 1, status=0)
+    assert result["slots"] == pytest.approx(16384 * 21 / 61 - 5461, abs=2)
+    assert result["unfinished_runs"] == 0
+    slotlab.expect_error("cannot count", "check", path, "--goal", "slots(C) >= 5600")
+
+
+@pytest.mark.parametrize(
+    "slots, message", [("5400-5500", "slot 5461 already belongs to B"), ("9-", "neither a slot")]
+)
+def test_steps_are_repeated_only_for_slots_that_can_move(slotlab, write_file, slots, message):
+    slotlab.expect_error(message, "check", write_file(NO_STEP_2), "--slots", slots)
+
+
+def test_a_paused_node_answers_late(slotlab, write_file):
+    path = write_file(ONE_SLOT + "timed-runs: {pause: 1s}\n")
+    args = (path, "--pause", "A", "--between", "start,1", "--runs", 2)
+    extent = estimate(slotlab, *args, status=0)["extent"]
+    assert extent["failed_connection"]["worst"] == extent["failed_timeout"]["worst"] == 0
+    assert 0.99e6 < extent["unavailable_us"]["median"] < 1.01e6
+
+
+def test_the_duration_of_a_tool_includes_its_plan(slotlab, write_file):
+    text = "title: t\ncluster: {masters: 3}\ntimed-runs: {keys: 1000}\n"
+    path = write_file(text + "operator: {tool: reshard 8.10, slots: 10, from: A, to: B}\n")
+    result = estimate(slotlab, path, "--runs", 1, status=0)
+    assert result["extent"]["duration_us"]["median"] > 2 * result["keys"] == 20_000
+
+
+@pytest.mark.parametrize(
+    "dialect, start",
+    [
+        ("redis-8", "to: B, send: CLUSTER MIGRATION IMPORT 7 7"),
+        ("valkey-9", "to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B"),
+    ],
+)
+def test_there_can_be_more_atomic_migrations_than_job_numbers(slotlab, write_file, dialect, start):
+    path = write_file(f"""title: t
+cluster: {{masters: 3, replicas: 1}}
+operator:
+  steps:
+    - {{step: 1, {start}}}
+    - {{step: 2, to: A, send: CLUSTER NODES, until: owner 7 B, retries: unlimited}}
+""")
+    args = (path, "--dialect", dialect, "--slots", "0-599", "--runs", 1)
+    assert estimate(slotlab, *args, status=0)["unfinished_runs"] == 0
+
+
+def test_an_operator_can_move_what_an_earlier_one_has_moved(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3}
+operators:
+  first: {migrate: 0-9, from: A, to: B}
+  second: {migrate: 0-9, from: B, to: C, wait-for: first}
+""")
+    assert estimate(slotlab, path, "--runs", 5, status=0)["unfinished_runs"] == 0

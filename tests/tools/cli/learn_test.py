@@ -271,16 +271,16 @@ def test_a_hint_addresses_the_counterexample(server):
 
 
 @pytest.mark.no_sanitize
-@pytest.mark.parametrize("step, label", [(3, "KEYS 100 %"), (4, "LOST rare")])  # the level's goal
+@pytest.mark.parametrize("step, label", [(3, "KEYS 100 %"), (4, "LOST")])  # the level's goal
 def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file, step, label):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
     cell = server.call("crashes", level=LEVELS[8], text=text, process="B", cell=step)
-    assert (cell["kind"], cell["answer"], cell["label"]) == ("crashes", "FAIL", label)
+    assert (cell["kind"], cell["answer"]) == ("crashes", "FAIL") and cell["label"].startswith(label)
     slotlab.output("check", write_file(cell["scenario"]), "--delays", 1, "--quiet", status=1)
     (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
     assert sum(line.startswith("take step operator") for line in cell["lines"][:crash]) == step
     end = replay(server, cell["scenario"], cell["lines"])
-    assert (list_claims({"cluster": end}, 749) == []) == (label == "LOST rare")
+    assert (list_claims({"cluster": end}, 749) == []) == (label == "LOST")
     assert [probe["hops"][-1]["reply"]["text"] for probe in end["probes"]] != ['"v0"'] * 2
 
 

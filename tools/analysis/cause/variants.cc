@@ -8,6 +8,7 @@
 #include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/ranges.h"
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/search/brief_answer.h"
@@ -162,6 +163,8 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResul
   const std::size_t property = *reported;
   const sim::PropertyResult& violated = result.search.properties[property];
   const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
+  // A change is then made for only one of the slots.
+  const bool repeats_steps = target.unreduced && scenario::has_ranges(*target.unreduced);
   std::vector<std::string> fixes;
   for (ViolationSummary::Change change : result.violations[property]->changes) {
     if (options.budget.exhausted()) break;
@@ -171,9 +174,10 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const SearchResul
     const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
     const SearchResult found = check_variant(change.scenario, target, delays, options);
     const std::string advice = make_sentence(change.advice);
-    if (std::ranges::any_of(found.search.properties, is_as_severe)) {
+    const bool still_fails = std::ranges::any_of(found.search.properties, is_as_severe);
+    if (still_fails && !repeats_steps) {
       fixes.push_back(advice + " That prevents this run, but not every failure.");
-    } else if (is_fully_searched(found)) {
+    } else if (!still_fails && is_fully_searched(found)) {
       // One complete fix makes the partial ones irrelevant.
       return {fmt::format("{} No such failure is then found {}.", advice,
                           sim::format_delay_bound(*found.bounded))};

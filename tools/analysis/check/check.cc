@@ -54,7 +54,7 @@ bool needs_timed_runs(const Question& question) {
   if (!question.target || !question.target->scenario || question.goal) return false;
   if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
   return has_default_checks(*question.target) || (question.runs && !question.servers) ||
-         question.target->scenario->timing != scenario::TimingSpec();
+         question.target->whole().timing != scenario::TimingSpec();
 }
 
 frequency::Backend select_backend(const Question& question) {
@@ -73,6 +73,9 @@ BriefAnswer judge_timed_runs(BriefAnswer verdict, const frequency::Estimate& est
   const frequency::OrdinaryRun& worst = estimate.worst();
   if (is_failed_run(worst, estimate.scenario, fail_on))
     return {Answer::fail, Status::failed, worst.violation};
+  const std::string stop = estimate.describe_usual_stop();
+  if (!stop.empty() && verdict.status == Status::passed && estimate.scenario.expects.empty())
+    return {.answer = Answer::inconclusive, .status = Status::inconclusive, .unchecked = stop};
   if (worst.violation && !verdict.violation && verdict.status != Status::failed) {
     verdict.answer = Answer::documented_loss;
     verdict.violation = worst.violation;
@@ -91,7 +94,7 @@ std::optional<frequency::RecordedRun> find_example(const CheckResult& result) {
   }
   const auto stop = sim::finish_within(result.question.search.budget, [&] {
     example = record_ordinary(frequency::TimedScenario(result.target()),
-                              select_backend(result.question), example.seed);
+                              select_backend(result.question), estimate.pilot, example);
   });
   if (stop) example.cause = fmt::format("The run was not recorded ({}).", format_stop_cause(*stop));
   return example;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/scenario/load.h"
+#include "models/scenario/slot_reduction.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/shrink.h"
@@ -246,7 +247,8 @@ ServerEvidence run_randomly(const scenario::Scenario& scenario, const ServerChec
   if (options.campaign.breakpoint && options.campaign.runs != 1)
     throw InputError("--stop-at: select a random run with --runs 1");
   CampaignOptions campaign = options.campaign;
-  campaign.scenario = scenario;
+  campaign.scenario =  // These runs look for rare failures, as a search does.
+      scenario.script ? scenario : scenario::reduce_slots(scenario).value_or(scenario);
   return {.runs = fuzz_servers(campaign, context)};
 }
 

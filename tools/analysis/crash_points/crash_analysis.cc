@@ -69,8 +69,8 @@ CellLabel label_damage(frequency::Damage damage) {
 }
 
 CellLabel label_failure(const properties::Violation& violation) {
-  const std::string& name = violation.detected_by();  // The property that has found the damage.
-  if (name == properties::kNoOpenSlots) return {"OPEN", "a slot stays open"};
+  if (frequency::identify_damage(violation) == frequency::Damage::open)
+    return label_damage(frequency::Damage::open);
   if (violation.severity != sim::Severity::permanent) {
     return {"FAIL", "a checked property is violated, but only for a while or in a documented way"};
   }
@@ -93,10 +93,11 @@ constexpr Method kMethods[] = {
     {"six steps", "handover"},
 };
 
-CheckTarget make_method_target(const Method& method, const char* crashed, std::uint16_t keys) {
-  const Variation variation{.crash = {crashed}, .atomic = method.is_atomic, .keys = keys};
+CheckTarget make_method_target(const Method& method, const char* crashed, Variation variation) {
+  variation.crash = {crashed};
+  variation.atomic = method.is_atomic;
   if (!method.scenario) return load_varied_target({}, variation, method.dialect, {});
-  scenario::Scenario scenario = *load_target(method.scenario, method.dialect, {}).scenario;
+  scenario::Scenario scenario = load_target(method.scenario, method.dialect, {}).whole();
   scenario.dialects = {{method.dialect, {}}};
   scenario.checks.clear();  // All methods are judged by the default properties.
   drop_expectations(scenario);
@@ -109,7 +110,9 @@ auto rank_method(const MethodRow& row) {
     if (answer.status != Status::passed) ++failures;
     if (estimate.runs == 0) continue;
     const auto to_time = [&e = estimate](std::uint64_t n) { return e.scale_window(e.share(n)).us; };
-    permanent += to_time(estimate.count_permanent());
+    const frequency::Interval share =
+        frequency::compute_interval(estimate.count_permanent(), estimate.runs);
+    if (answer.status != Status::passed) permanent += estimate.scale_window(share.high).us;
     unavailable += to_time(estimate.count(frequency::Damage::unavailable));
     documented += to_time(estimate.count(frequency::Damage::documented_loss));
   }
@@ -179,7 +182,7 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
 
 std::string CellLabel::text() const {
   if (!share) return word;
-  return fmt::format("{} {}", word, *share == 0 ? "rare" : frequency::format_percentage(*share));
+  return fmt::format("{} {}", word, frequency::format_percentage(*share));
 }
 
 CellLabel label_answer(const BriefAnswer& brief) {
@@ -212,14 +215,14 @@ std::vector<CellLabel> label_cell(const Cell& cell) {
   return labels;
 }
 
-std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& search,
+std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
                                        std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context) {
   std::vector<MethodRow> rows;
   for (const Method& method : kMethods) {
     MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
-      CheckTarget target = make_method_target(method, i == 0 ? "A" : "B", keys);
+      CheckTarget target = make_method_target(method, i == 0 ? "A" : "B", load);
       row.cells[i] =
           make_cell(answer_question(make_cell_question(std::move(target), search, runs), context));
     }

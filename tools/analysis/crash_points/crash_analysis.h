@@ -102,10 +102,10 @@ struct MethodRow {
 };
 
 // Returns the rows with the safest first. They are ranked by the time per slot during which a crash
-// does permanent damage, because a slow method dilutes its frequency. Ties are broken by the time
-// for unavailability, by whether a search finds a failure, and by the time for documented losses.
-// `keys` is the number per slot.
-std::vector<MethodRow> compare_methods(std::uint16_t keys, const SearchOptions& search,
+// may do permanent damage: the upper end of its interval, or 0 if no failure is found. Ties are
+// broken by the time for unavailability, the failures, and the time for documented losses.
+// `load` has the keys per slot and the traffic.
+std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
                                        std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context);
 

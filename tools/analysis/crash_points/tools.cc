@@ -10,6 +10,8 @@
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "models/scenario/ranges.h"
+#include "models/scenario/slot_reduction.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
 #include "tools/analysis/search/variation.h"
@@ -43,7 +45,8 @@ operator: {tool: rebalance 7.0, fair: true})"}};
 
 void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string& dialect) {
   scenario::OperatorSpec& spec = scenario.operators.front();
-  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+  const scenario::CompiledScenario compiled =
+      scenario::build(scenario::reduce_slots(scenario).value_or(scenario), {.dialect = dialect});
   const sim::ActorId operator_id = compiled.roles->operators.front();
   sim::World world(compiled.system);
   const auto tool = [&]() -> const oper::Operator& {
@@ -94,7 +97,11 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
 }
 
 scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
-  scenario::Scenario scenario = *target.scenario;
+  // The table has a column for each step that a tool plans, so a few of its slots must do.
+  const auto& operators = target.scenario->operators;
+  const bool selects_slots = !operators.empty() && operators.front().selects_slots();
+  scenario::Scenario scenario = selects_slots ? *target.scenario : target.whole();
+  scenario.timing = target.whole().timing;
   if (scenario.operators.empty()) {
     throw InputError(scenario.file, {1, 1},
                      "the scenario has no operator; add one with 'steps' or a 'tool'");
@@ -110,13 +117,14 @@ void add_repair(RepairKind kind, scenario::Scenario& scenario) {
   for (oper::Step& step : scenario.operators.front().steps) {
     oper::OnNoReply& on_no_reply = step.error_policy.on_no_reply;
     if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
-    if (step.move) slots.insert(step.move->slot.value);  // a MIGRATE loop; `send` is a command
-    if (!step.send) continue;
-    for (const auto& [first, last] : step.send->slots) {
-      if (last - first >= 8)  // Each slot needs an operator, which the search must interleave.
-        throw InputError(scenario.file, step.label.at, "--repair allows ranges of up to 8 slots");
-      for (protocol::Slot slot = first; slot <= last; ++slot) slots.insert(slot);
-    }
+  }
+  protocol::SlotRanges ranges;
+  append_range(ranges, scenario::list_step_slots(scenario.operators.front().steps));
+  if (const auto& repeated = scenario.operators.front().slots) ranges.push_back(repeated->value);
+  for (const protocol::SlotRange range : ranges) {
+    if (range.size() > 8)  // Each slot needs an operator, which the search must interleave.
+      throw InputError("--repair allows ranges of up to 8 slots");
+    for (protocol::Slot slot = range.first; slot <= range.last; ++slot) slots.insert(slot);
   }
   if (slots.empty()) throw InputError("--repair: no step of the procedure names a slot");
   Sourced<std::string> previous = scenario.operators.front().name;

@@ -8,6 +8,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
+#include "sim/os/stopwatch.h"
 #include "sim/parallel/batch.h"
 #include "sim/parallel/budget.h"
 #include "tools/cluster/run/run_request.h"
@@ -23,17 +24,39 @@ struct RunResult {
   auto members() { return std::tie(run, stopped_by, error); }
 };
 
-// The work of a run grows with the links between the nodes, and with the keys.
-std::uint64_t select_run_count(const scenario::Scenario& scenario, const Backend& backend) {
-  constexpr std::uint64_t kFullSampleWork = 500, kMinRuns = 20;
-  std::uint64_t work = scenario.nodes.size() * scenario.nodes.size();
-  for (const scenario::NodeSpec& node : scenario.nodes) work += node.key_names().size();
-  const std::uint64_t runs = backend.server.empty() ? 200 : 20;
-  return std::clamp(runs * kFullSampleWork / work, kMinRuns, runs);
+// Returns a measure of the time that a run takes. A small one has about 50.
+std::uint64_t estimate_work(const TimedScenario& timed) {
+  const scenario::Scenario& scenario = timed.scenario();
+  const OperationSize& size = timed.size();
+  const std::uint64_t steps = 6 * size.slots + size.keys / 5;
+  const std::uint64_t commands = steps * size.traffic / 1000;  // A step takes about 1 ms.
+  return scenario.nodes.size() * scenario.nodes.size() + (steps + size.keys / 5 + commands) / 8;
+}
+
+std::uint64_t select_run_count(std::uint64_t work, const Backend& backend) {
+  constexpr std::uint64_t kFullSampleWork = 500;
+  const auto [fewest, most] = backend.server.empty() ? std::pair(20u, 200u) : std::pair(5u, 20u);
+  return std::clamp<std::uint64_t>(most * kFullSampleWork / work, fewest, most);
+}
+
+// Each thread holds a cluster, of about 1 KB per key.
+unsigned limit_threads(unsigned threads, const OperationSize& size) {
+  constexpr std::uint64_t kMaxKeysInMemory = 4 * scenario::kMaxKeys;
+  return static_cast<unsigned>(
+      std::min<std::uint64_t>(threads, kMaxKeysInMemory / (size.keys + 1)));
+}
+
+std::string describe_progress(std::uint64_t done, std::uint64_t runs, double seconds) {
+  const std::string count = format_number(done) + " of " + format_count(runs, "timed run");
+  if (done == 0) return count;
+  const double left = seconds * static_cast<double>(runs - done) / static_cast<double>(done);
+  return fmt::format("{}, about {} left", count, format_seconds(std::ceil(left)));
 }
 
 void add_run(const OrdinaryRun& run, Estimate& estimate) {
   estimate.first_runs.try_emplace(run.damage, run);
+  if (run.unchecked.empty() && !run.stop.empty() && estimate.stopped_runs++ == 0)
+    estimate.stop = run.stop;
   if (!run.unchecked.empty()) {
     if (estimate.unchecked.empty())
       estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
@@ -43,6 +66,10 @@ void add_run(const OrdinaryRun& run, Estimate& estimate) {
     ++estimate.runs;
     if (!run.is_finished) ++estimate.unfinished_runs;
     ++estimate.counts[run.damage];
+    if (run.damage == Damage::documented_loss)
+      ++estimate.documented_counts[identify_damage(*run.violation)];
+    for (std::size_t i = 0; i < kMeasureCount; ++i)
+      ++estimate.extent[i].runs_by_value[run.extent[i]];
     estimate.window = estimate.window + run.window;
     auto& lengths = estimate.step_lengths;
     lengths.resize(std::max(lengths.size(), run.step_lengths.size()));
@@ -52,6 +79,28 @@ void add_run(const OrdinaryRun& run, Estimate& estimate) {
 }
 
 }  // namespace
+
+std::uint64_t Distribution::median() const {
+  std::uint64_t total = 0, seen = 0;
+  for (const auto& [value, runs] : runs_by_value) total += runs;
+  for (const auto& [value, runs] : runs_by_value) {
+    if (seen += runs; 2 * seen > total) return value;
+  }
+  return 0;
+}
+
+std::uint64_t Distribution::count_above_zero() const {
+  std::uint64_t total = 0;
+  for (const auto& [value, runs] : runs_by_value) total += value > 0 ? runs : 0;
+  return total;
+}
+
+std::string Estimate::describe_usual_stop() const {
+  const std::uint64_t total = runs + runs_without_fault;
+  if (2 * stopped_runs <= total) return {};
+  return fmt::format("the procedure stops in {} of {} without a fault, {}",
+                     format_number(stopped_runs), format_count(total, "timed run"), stop);
+}
 
 std::uint64_t Estimate::count_permanent() const {
   std::uint64_t total = 0;
@@ -72,25 +121,28 @@ double Estimate::share(std::uint64_t count) const {
 }
 
 sim::Duration Estimate::scale_window(double probability) const {
-  const double per_slot = static_cast<double>(window.us) / static_cast<double>(slots_in_a_row);
+  const double per_slot = static_cast<double>(window.us) / static_cast<double>(size.slots_in_a_row);
   return {static_cast<std::uint64_t>(std::llround(probability * per_slot))};
 }
 
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context) {
   const TimedScenario timed(target);
-  Estimate estimate{timed.scenario(), options.backend.server, timed.slots_in_a_row(),
-                    count_keys_per_slot(*target.scenario)};
-  const std::uint64_t runs =
-      options.runs.value_or(select_run_count(timed.scenario(), options.backend));
+  Estimate estimate{timed.with_ranges(), options.backend.server, timed.size()};
+  const std::uint64_t work = estimate_work(timed);
+  const std::uint64_t runs = options.runs.value_or(select_run_count(work, options.backend));
   SIM_ASSERT(runs <= kMaxRuns);
-  const sim::Workers workers{search.threads, context.communicator,
+  context.on_progress(describe_progress(0, runs, 0));
+  const std::optional<sim::StopCause> pilot_stop =
+      sim::run_within(search.budget, [&] { estimate.pilot = make_pilot(timed, options.backend); });
+  const sim::Workers workers{limit_threads(search.threads, timed.size()), context.communicator,
                              /*is_pinned=*/!options.backend.server.empty()};
   const auto run_one = [&](std::uint64_t number) -> RunResult {
-    RunResult result;
+    RunResult result{.stopped_by = pilot_stop};
+    if (pilot_stop) return result;
     try {
       result.stopped_by = sim::run_within(search.budget, [&] {
-        result.run = run_ordinary(timed, options.backend, options.seed + number);
+        result.run = run_ordinary(timed, options.backend, estimate.pilot, options.seed + number);
       });
     } catch (const InputError& error) {
       result.error = error.what();
@@ -99,9 +151,11 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
   };
   // Only the calling thread reports progress, so the runs are made in batches.
   std::optional<sim::StopCause> stop;
+  const os::Stopwatch stopwatch;
+  const std::uint64_t max_batch = std::clamp<std::uint64_t>(8000 / work, 1, 32) * workers.count();
   for (std::uint64_t done = 0; done < runs && !stop;) {
-    context.on_progress(format_number(done) + " of " + format_count(runs, "timed run"));
-    const auto wanted = std::clamp<std::uint64_t>(done, 2 * workers.count(), 32 * workers.count());
+    context.on_progress(describe_progress(done, runs, stopwatch.seconds()));
+    const auto wanted = std::clamp<std::uint64_t>(done, workers.count(), max_batch);
     const auto count = static_cast<std::size_t>(std::min(wanted, runs - done));
     const auto task = [&](std::size_t i) { return run_one(done + i); };
     for (const RunResult& each : sim::run_batch(workers, count, task)) {
@@ -120,14 +174,15 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
 }
 
 DamageText describe_damage(Damage damage) {
-  static constexpr std::array<DamageText, 8> kTexts = {{
+  static constexpr std::array<DamageText, 9> kTexts = {{
       {"none", "no damage"},
       {"loss", "a documented loss, such as a key that no replica had yet"},
-      {"DOWN", "a shard is unavailable until a manual failover"},
-      {"OTHER", "other permanent damage, such as an open slot or a shard with two masters"},
+      {"DOWN", "a slot is left without an owner until a manual failover"},
+      {"OTHER", "other permanent damage, such as a shard with two masters"},
+      {"OPEN", "a slot stays open"},
+      {"SPLIT", "the nodes never agree on the owner"},
       {"KEYS", "keys are lost or unreadable"},
       {"WRITES", "a failover is undone, which loses acknowledged writes"},
-      {"SPLIT", "the nodes never agree on the owner"},
       {"LOST", "a slot is left without an owner"},
   }};
   return kTexts.at(static_cast<std::size_t>(damage));

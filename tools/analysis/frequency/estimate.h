@@ -16,26 +16,41 @@ namespace slotlab::frequency {
 inline constexpr std::uint64_t kMaxRuns = 1'000'000;
 
 struct EstimateOptions {
-  // 0..kMaxRuns. The default is 200 on the model (less for a large scenario), and 20 on binaries.
+  // 0..kMaxRuns. The default is 200 on the model and 20 on binaries. For a large operation, it is
+  // as few as 20 and 5.
   std::optional<std::uint64_t> runs = {};
   std::uint64_t seed = 1;  // of the first run
   Backend backend = make_model_backend();
 };
 
+// The values of one Measure in a sample of runs.
+struct Distribution {
+  std::map<std::uint64_t, std::uint64_t> runs_by_value = {};
+
+  // These return 0 for an empty sample. Of two middle values, the median is the greater.
+  std::uint64_t median() const;
+  std::uint64_t worst() const { return runs_by_value.empty() ? 0 : runs_by_value.rbegin()->first; }
+  std::uint64_t count_above_zero() const;
+};
+
 struct Estimate {
-  scenario::Scenario scenario = {};  // as it has run
+  scenario::Scenario scenario = {};  // see TimedScenario::with_ranges()
   std::string server = {};           // see Backend
-  std::size_t slots_in_a_row = 1;
-  std::size_t searched_keys = 0;  // per slot
+  OperationSize size = {};
+  Pilot pilot = {};
 
   std::uint64_t runs = 0;  // with a verdict and with all faults; the following are of these
   std::map<Damage, std::uint64_t> counts = {};
+  std::map<Damage, std::uint64_t> documented_counts = {};  // `documented_loss` by identify_damage()
+  std::array<Distribution, kMeasureCount> extent = {};
   sim::Duration window = {};                     // the mean; see OrdinaryRun
   std::vector<sim::Duration> step_lengths = {};  // likewise
 
   std::uint64_t unfinished_runs = 0;  // of `runs`: an operator has stopped, or waits forever
   std::uint64_t runs_without_fault = 0;
-  std::string unchecked = {};  // why a run has no verdict or was not made, as a clause, or ""
+  std::uint64_t stopped_runs = 0;  // of those and `runs`: they have an OrdinaryRun::stop
+  std::string stop = {};           // that of the first
+  std::string unchecked = {};      // why a run has no verdict or was not made, as a clause, or ""
   std::map<Damage, OrdinaryRun> first_runs = {{Damage::none, {}}};  // counted or not
 
   std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
@@ -44,8 +59,10 @@ struct Estimate {
   const OrdinaryRun& worst() const { return first_runs.rbegin()->second; }
   // Whether the search has added a client to find its failure, which these runs then cannot have.
   bool lacks_client_of(const BriefAnswer& searched) const {
-    return searched.has_client && scenario.clients.sessions.empty();
+    return searched.has_client && scenario.clients.sessions.empty() && size.traffic == 0;
   }
+  // Says that the procedure stops in most runs without a fault, as a clause, or returns "".
+  std::string describe_usual_stop() const;
   // Returns the share of `count` in the runs. REQUIRES: runs > 0.
   double share(std::uint64_t count) const;
   // Returns the time per slot during which the fault does a damage that has this probability.

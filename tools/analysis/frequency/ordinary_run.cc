@@ -7,6 +7,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
+#include "sim/base/printable.h"
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
@@ -35,18 +36,13 @@ sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_f
   return {end.us - std::min(end, times[open.window.first].start).us};
 }
 
-// Returns the windows of each fault. For a range of slots, a scenario lists a fault once for each
-// slot, but the question is about a single one.
+// Returns the windows of each fault, which has one for each slot that moves in turn.
 std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
   std::vector<std::vector<OpenWindow>> faults;
   for (const scenario::FaultSpec& rule : run::list_fault_rules(timed.scenario())) {
-    scenario::FaultSpec previous = faults.empty() ? rule : faults.back().back().rule;
-    const bool may_repeat = timed.slots_in_a_row() > 1 && previous.window != rule.window;
-    previous.window = rule.window;
-    if (!may_repeat || previous != rule) faults.emplace_back();
-    if (!rule.window) faults.back().push_back({rule});
+    faults.emplace_back();
     for (const sim::Window window :
-         rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>())
+         rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>(1))
       faults.back().push_back({rule, window});
   }
   return faults;
@@ -107,96 +103,161 @@ bool is_loss_of_data(const properties::Violation& violation) {
          (!violation.key.empty() && violation.kind != properties::Violation::Kind::unreadable_key);
 }
 
-struct StartedCluster {
-  scenario::Scenario scenario;          // with its epochs and IDs
-  scenario::CompiledScenario compiled;  // supplies the operators and clients
-  ClusterSource restore;
-  bool adds_latency = false;
-};
-
-const oper::Operator& get_operator(const run::Execution& execution, sim::ActorId id) {
-  return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
+// Only the operators and clients are needed. Unless there are clients, one key names its slot.
+scenario::CompiledScenario compile_actors(scenario::Scenario scenario) {
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    for (scenario::KeysInSlot& keys : node.keys) {
+      if (scenario.clients.sessions.empty() && keys.names.size() > 1) keys.names.resize(1);
+    }
+  }
+  return scenario::build(scenario::replace_dialects_with_binaries(std::move(scenario)));
 }
 
-// Operators that wait for no other can meet in any way. The one that takes longest on its own
-// starts at once, and each other at a random instant of that time. `prepare` returns the initial
-// cluster.
-std::map<std::string, sim::Duration> plan_starts(const StartedCluster& started,
-                                                 const std::function<cluster::Cluster&()>& prepare,
-                                                 run::RunRequest request) {
-  const std::vector<scenario::OperatorSpec>& operators = started.scenario.operators;
-  std::map<std::string, sim::Duration> starts, lengths;
-  for (const std::string& name : list_independent_operators(started.scenario))
-    starts[name] = scenario::kMaxScriptDuration;  // not within the runs below
-  if (starts.size() < 2) return {};
-  for (std::size_t i = 0; i < operators.size(); ++i) {
-    request.ordinary->starts = starts;
-    if (request.ordinary->starts.erase(operators[i].name.value) == 0) continue;
-    run::RunContext context(started.scenario, started.compiled, prepare(), request);
-    run::Execution execution(context, sim::World(started.compiled.system));
-    const oper::Operator& alone = get_operator(execution, started.compiled.roles->operators[i]);
-    execution.start();
-    context.advance(context.node_timeout(), [&] { return !alone.is_running(); });
-    lengths[operators[i].name.value] = context.elapsed();
+// All that the runs of one seed share.
+struct SeedSetup {
+  SeedSetup(const TimedScenario& timed, const Backend& backend, std::uint64_t seed)
+      : scenario(timed.shuffle(sim::Random(seed).stream("order"))),
+        compiled(compile_actors(scenario)),
+        restore(backend.start(scenario, seed)),
+        request{
+            .seed = seed,
+            .ordinary = {{.adds_latency = backend.server.empty(), .traffic = timed.traffic()}}} {}
+
+  cluster::Cluster& prepare_cluster() const {
+    cluster::Cluster& nodes = restore();
+    if (run::has_stable_start(scenario, nodes))
+      nodes.advance({sim::Random(request.seed).stream("age").below(kHeartbeatRound.us)});
+    return nodes;
   }
-  const auto [longest, length] =
-      *std::ranges::max_element(lengths, {}, [](const auto& each) { return each.second; });
-  starts.erase(longest);
-  sim::Random random = sim::Random(request.seed).stream("starts");
-  for (auto& [name, start] : starts) start = {random.between(0, length.us)};
+
+  const scenario::Scenario scenario;  // with its epochs and IDs
+  const scenario::CompiledScenario compiled;
+  const ClusterSource restore;
+  run::RunRequest request;
+};
+
+// A run from the initial cluster. It invalidates the previous one of `setup`.
+struct StartedRun {
+  explicit StartedRun(const SeedSetup& setup)
+      : context(setup.scenario, setup.compiled, setup.prepare_cluster(), setup.request),
+        execution(context, sim::World(setup.compiled.system)) {
+    execution.start();
+  }
+
+  const oper::Operator& get_operator(std::size_t index) const {
+    const sim::ActorId id = context.compiled.roles->operators[index];
+    return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
+  }
+
+  run::RunContext context;
+  run::Execution execution;
+};
+
+// Returns "" unless the run has a single operator, which has not finished.
+std::string describe_stop(const StartedRun& run) {
+  if (run.context.scenario.operators.size() != 1 || run.get_operator(0).is_done()) return {};
+  const oper::Operator& op = run.get_operator(0);
+  const std::string place = op.phase() < op.plan().size()
+                                ? "at step " + op.plan()[op.phase()].label.value
+                                : "before its first step";
+  if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
+  if (op.is_refused()) return place + ", after an unexpected reply";
+  return place + (op.is_running() ? ", where it waits forever" : ", where it gives up");
+}
+
+// Operators that wait for no other can meet in any way. The longest starts at once, and each other
+// so that its last slot begins to move within that time. The clients start within it too.
+std::map<std::string, sim::Duration> plan_starts(const TimedScenario& timed, const SeedSetup& setup,
+                                                 const Pilot& pilot) {
+  if (pilot.lengths.empty()) return {};
+  const auto [longest, total] =
+      *std::ranges::max_element(pilot.lengths, {}, [](const auto& each) { return each.second; });
+  sim::Random random = sim::Random(setup.request.seed).stream("starts");
+  std::map<std::string, sim::Duration> starts;
+  for (const auto& [name, length] : pilot.lengths) {
+    const std::uint64_t last_slot_us = length.us - length.us / timed.count_slots_in_a_row(name);
+    if (name != longest) starts[name] = {random.between(0, total.us - last_slot_us)};
+  }
+  if (const sim::ActorId clients = setup.compiled.roles->clients; clients != sim::kNoActor)
+    starts[setup.compiled.system->name(clients)] = {random.between(0, total.us)};
   return starts;
 }
 
-RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
-                     bool records) {
-  const sim::Random random(seed);
-  const scenario::Scenario scenario = timed.shuffle(random.stream("order"));
-  const StartedCluster started{scenario,
-                               scenario::build(scenario::replace_dialects_with_binaries(scenario)),
-                               backend.start(scenario, seed), backend.server.empty()};
-  const sim::World actors(started.compiled.system);
-  const auto prepare = [&]() -> cluster::Cluster& {
-    cluster::Cluster& nodes = started.restore();
-    if (run::has_stable_start(scenario, nodes))
-      nodes.advance({random.stream("age").below(kHeartbeatRound.us)});
-    return nodes;
+auto measure_extent(const RunOutcome& outcome, const run::Traffic& traffic,
+                    const std::optional<cluster::Evidence>& end) {
+  std::array<std::uint64_t, kMeasureCount> extent = {};
+  const auto at = [&](Measure measure) -> auto& {
+    return extent[static_cast<std::size_t>(measure)];
   };
-  run::RunRequest request{.seed = seed, .records = records, .ordinary = {{started.adds_latency}}};
-  request.ordinary->starts = plan_starts(started, prepare, request);
-  OrdinaryRun run{.seed = seed};
-  if (!run::list_fault_rules(scenario).empty()) {
-    run::RunContext context(scenario, started.compiled, prepare(), request);
-    run::Execution execution(context, actors);
-    execution.start();
-    execution.finish_work();
-    const RunOutcome without_faults = execution.summarize();
-    request.ordinary->faults = plan_faults(timed, without_faults, random.stream("instants"), run);
-    if (!scenario.operators.empty()) {
-      const auto& times = without_faults.step_times.at(scenario.operators.front().name.value);
-      for (std::size_t i = 1; i < times.size(); ++i)
-        run.step_lengths.push_back({times[i].start.us - times[i - 1].start.us});
-    }
+  for (const auto& [name, time] : outcome.last_steps)
+    at(Measure::duration) = std::max(at(Measure::duration), time.us);
+  const run::ClientReport& clients = traffic.report();
+  at(Measure::longest_wait) = clients.is_still_waiting ? kForever : clients.longest_wait.us;
+  at(Measure::commands) = clients.commands;
+  std::ranges::copy(clients.errors, &at(Measure::failed_commands));
+  if (!end) return extent;
+  protocol::SlotRanges unowned = end->task.slots;
+  for (const properties::NodeSnapshot& node : end->members.nodes) {
+    if (node.view && !cluster::is_down(node))
+      unowned = subtract_ranges(std::move(unowned), node.view->myself().slots);
   }
-  run::RunContext context(scenario, started.compiled, prepare(), request);
-  run::Execution execution(context, actors);
-  execution.start();
+  for (const protocol::SlotRange range : unowned) at(Measure::unowned_slots) += range.size();
+  at(Measure::lost_keys) = end->loss.lost_keys;
+  at(Measure::unreadable_keys) = end->loss.unreadable_keys;
+  if (end->loss.unreadable_keys > 0) at(Measure::longest_wait) = kForever;
+  for (const std::string& key : end->loss.lost_writes)
+    at(Measure::lost_writes) += traffic.weigh_write(key);
+  return extent;
+}
+
+RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
+                     std::uint64_t seed, bool records) {
+  SeedSetup setup(timed, backend, seed);
+  const std::vector<scenario::OperatorSpec>& operators = setup.scenario.operators;
+  run::OrdinaryTiming& timing = *setup.request.ordinary;
+  timing.starts = plan_starts(timed, setup, pilot);
+  OrdinaryRun run{.seed = seed};
+  const bool has_faults = !run::list_fault_rules(setup.scenario).empty();
+  if (has_faults) {
+    std::optional<RunOutcome> own_run;
+    if (!pilot.shared_run) {
+      StartedRun first(setup);
+      first.execution.finish_work();
+      own_run = first.execution.summarize();
+      run.stop = describe_stop(first);
+    }
+    const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
+    timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
+    if (!operators.empty())
+      run.step_lengths =
+          timed.sum_step_lengths(without_faults.step_times.at(operators[0].name.value));
+  }
+  setup.request.records = records;
+  StartedRun started(setup);
+  auto& [context, execution] = started;
   execution.finish_work();
   const std::optional<cluster::Evidence> end = execution.observe_end();
   const RunOutcome outcome = execution.judge(end);
-  for (const PlannedFault& fault : request.ordinary->faults) {
+  for (const PlannedFault& fault : timing.faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
   }
-  run.is_finished = std::ranges::all_of(started.compiled.roles->operators, [&](sim::ActorId id) {
-    return get_operator(execution, id).is_done();
-  });
+  run.is_finished = std::ranges::all_of(std::views::iota(std::size_t{0}, operators.size()),
+                                        [&](auto i) { return started.get_operator(i).is_done(); });
+  if (!has_faults) run.stop = describe_stop(started);
+  run.extent = measure_extent(outcome, execution.traffic(), end);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
-  if (records && result.violation)
+  if (!records) return result;
+  if (result.violation)
     context.trace({sim::EventKind::step, "monitor"},
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
-  for (const sim::TraceEvent& event : context.events())
-    result.events.emplace_back(event).at->us -= result.start.us;
+  result.events = context.events();
+  if (const auto* write =
+          execution.traffic().find_write(result.violation ? result.violation->key : ""))
+    result.events.insert(
+        std::ranges::upper_bound(result.events, write->at, {}, &sim::TraceEvent::at), *write);
+  for (sim::TraceEvent& event : result.events) event.at->us -= result.start.us;
   return result;
 }
 
@@ -207,9 +268,7 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
                                         .slots = scenario::named_slots(scenario),
                                         .settle = false,
                                         .observer = std::move(observer),
-                                        .latency = scenario.timing.get(scenario::Delay::latency),
-                                        .delivers_sent_data = true,
-                                        .keeps_time = true};
+                                        .timing = scenario.timing};
   scenario.clients = {};  // The run drives them from outside, as it does on binaries.
   scenario.checks.clear();
   scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
@@ -220,22 +279,27 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
 
 Backend make_model_backend() {
   return {[](const scenario::Scenario& scenario, std::uint64_t seed) -> ClusterSource {
-    return [scenario, seed,
+    return [&scenario, seed,
             nodes = std::shared_ptr<cluster::Cluster>()]() mutable -> cluster::Cluster& {
+      nodes.reset();  // first, since a large cluster takes much memory
       nodes = start_model_nodes(scenario, seed);
       return *nodes;
     };
   }};
 }
 
-Damage classify_damage(const properties::Violation& violation) {
-  if (violation.severity != sim::Severity::permanent)
-    return violation.is_documented_loss() ? Damage::documented_loss : Damage::none;
+Damage identify_damage(const properties::Violation& violation) {
   const std::string& name = violation.detected_by();
   if (name == properties::kSlotHasOwner) return Damage::lost;
   if (name == properties::kViewsAgree) return Damage::split;
   if (name == properties::kNoUndoneFailover) return Damage::writes;
+  if (name == properties::kNoOpenSlots) return Damage::open;
   return violation.key.empty() ? Damage::other : Damage::keys;
+}
+
+Damage classify_damage(const properties::Violation& violation) {
+  if (violation.severity == sim::Severity::permanent) return identify_damage(violation);
+  return violation.is_documented_loss() ? Damage::documented_loss : Damage::none;
 }
 
 // The monitor also makes checks that a scenario with its own properties has not asked for.
@@ -245,8 +309,11 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
     const bool is_asked =
         scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
         contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
-    if (!is_asked || classify_damage(violation) <= run.damage) return;
-    run.damage = classify_damage(violation);
+    const Damage damage = classify_damage(violation);
+    const bool is_worse_loss = damage == Damage::documented_loss && damage == run.damage &&
+                               identify_damage(violation) > identify_damage(*run.violation);
+    if (!is_asked || (damage <= run.damage && !is_worse_loss)) return;
+    run.damage = damage;
     run.violation = violation;
   };
   const auto& failures = context.cluster.failures();
@@ -264,34 +331,72 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
   return run;
 }
 
-OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed) {
-  return run_seed(timed, backend, seed, /*records=*/false);
+Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
+  constexpr std::size_t kLongRun = 100;  // steps; its length then varies by a few percent
+  const scenario::Scenario& scenario = timed.scenario();
+  const std::vector<std::string> names = list_independent_operators(scenario);
+  const std::vector<scenario::FaultSpec> faults = run::list_fault_rules(scenario);
+  const bool needs_lengths = names.size() > 1 || !scenario.clients.sessions.empty();
+  const bool is_long = timed.size().slots_in_a_row + timed.size().keys / 10 >= kLongRun;
+  const bool can_share = is_long && !needs_lengths && !faults.empty() &&
+                         std::ranges::none_of(faults, [](auto& f) { return f.window.has_value(); });
+  Pilot pilot;
+  const auto measure = [&] {
+    SeedSetup setup(timed, backend, /*seed=*/0);
+    for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
+      const std::string& name = scenario.operators[i].name.value;
+      auto& starts = setup.request.ordinary->starts;
+      for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
+      if (starts.erase(name) == 0) continue;
+      StartedRun alone(setup);
+      alone.execution.finish_work();
+      const RunOutcome outcome = alone.execution.summarize();
+      pilot.lengths[name] = outcome.last_steps.at(name);
+      if (can_share && alone.get_operator(i).is_done()) pilot.shared_run = outcome;
+    }
+  };
+  if (needs_lengths || can_share) backend.server.empty() ? measure() : sim::run_pinned(measure);
+  return pilot;
 }
 
-RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, std::uint64_t seed) {
+OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
+                         std::uint64_t seed) {
+  return run_seed(timed, backend, pilot, seed, /*records=*/false);
+}
+
+RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
+                            const OrdinaryRun& known) {
+  constexpr std::size_t kMaxChangesOfOtherKeys = 10'000;
+  const std::uint64_t seed = known.seed;
   RecordedRun run;
   if (!backend.server.empty()) {
-    sim::run_pinned([&] { run = run_seed(timed, backend, seed, /*records=*/true); });
+    sim::run_pinned([&] { run = run_seed(timed, backend, pilot, seed, /*records=*/true); });
     return run;
   }
   // These belong to the last start of the nodes, which is the run with the faults.
   std::unique_ptr<cluster::SimulatedCluster> nodes;
   std::optional<sim::World> initial;
   cause::History changes;
-  std::size_t events = 0;
+  std::size_t events = 0, other_keys = 0;
   const auto record = [&](const sim::World&, const sim::RunStep& step) {
-    for (const cause::RecordedReason& each : cause::list_event_reasons(step.event, ++events))
-      changes.emplace_back(each).time = step.at;
+    for (const cause::RecordedReason& each : cause::list_event_reasons(step.event, ++events)) {
+      const bool is_needed =
+          each.keys.empty() || (known.violation && contains(each.keys, known.violation->key));
+      if (is_needed || ++other_keys <= kMaxChangesOfOtherKeys)
+        changes.emplace_back(each).time = step.at;
+    }
   };
   backend.start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
-    return [&, scenario]() -> cluster::Cluster& {
+    return [&]() -> cluster::Cluster& {
+      nodes.reset();
       nodes = start_model_nodes(scenario, seed, record);
       initial = nodes->world();
       changes.clear();
+      other_keys = 0;
       return *nodes;
     };
   };
-  run = run_seed(timed, backend, seed, /*records=*/true);
+  run = run_seed(timed, backend, pilot, seed, /*records=*/true);
   if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
   std::vector<sim::TraceEvent> shown;
   for (const cause::RecordedReason& each : changes) {

@@ -1,18 +1,13 @@
 #include "tools/analysis/frequency/timed_scenario.h"
 
-#include <fmt/format.h>
-
-#include <set>
-
-#include "models/protocol/key_slot.h"
-#include "models/scenario/repetitions.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/ranges.h"
 #include "tools/analysis/search/initial_orders.h"
 #include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {
 namespace {
-
-constexpr std::size_t kSlotsInARow = 4;
 
 // Fisher-Yates, since std::shuffle differs between standard libraries.
 template <class T>
@@ -21,44 +16,31 @@ void shuffle_items(std::vector<T>& items, sim::Random& random) {
     std::swap(items[i - 1], items[static_cast<std::size_t>(random.below(i))]);
 }
 
-scenario::NodeSpec* find_initial_owner(scenario::Scenario& scenario, protocol::Slot slot) {
-  const scenario::NodeSpec* const owner = scenario.find_owner(slot);
-  return owner ? find_by(scenario.nodes, &scenario::NodeSpec::name, owner->name) : nullptr;
-}
-
-// REQUIRES: `step` is one of the documented steps, which refer to no other step and to one slot.
-oper::Step repeat_for_slot(oper::Step step, protocol::Slot slot) {
-  step.label.value += fmt::format(", then slot {}", slot);
-  if (step.move) step.move->slot.value = slot;
-  if (!step.send) return step;
-  for (oper::CommandArg& arg : step.send->args) {
-    if (arg.kind == oper::CommandArg::Kind::slot) arg = oper::slot_arg(slot);
-  }
-  step.send = oper::make_command_step(step.to.value, step.send->args).send;
-  return step;
-}
-
-std::set<protocol::Slot> list_operator_slots(const scenario::Scenario& scenario) {
-  std::set<protocol::Slot> slots;
-  for (const scenario::OperatorSpec& op : scenario.operators) {
-    if (op.tool && !op.selects_slots()) slots.insert(op.tool->slot.value);
-    for (const oper::Step& step : op.steps) {
-      if (step.move) slots.insert(step.move->slot.value);
-      if (step.send && !step.send->slots.empty()) slots.insert(step.send->slots.front().first);
+scenario::Scenario apply_keys_and_batch(scenario::Scenario scenario) {
+  std::optional<std::uint16_t>& batch = scenario.timing.batch;
+  if (scenario.timing.keys && !batch) batch = oper::kDefaultBatch;
+  for (scenario::OperatorSpec& op : scenario.operators) {
+    if (op.tool && batch) op.tool->batch = *batch;
+    for (oper::Step& step : op.steps) {
+      if (step.move && batch) step.move->batch = *batch;
     }
   }
-  return slots;
+  return scenario::add_timed_keys(std::move(scenario));
+}
+
+// Returns "t:", or a longer prefix if a key that the scenario names begins with that.
+std::string select_traffic_prefix(const scenario::Scenario& scenario) {
+  std::set<std::string> keys = scenario::list_client_keys(scenario);
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (std::string& key : node.key_names()) keys.insert(std::move(key));
+  }
+  std::string prefix = "t:";
+  const auto has_prefix = [&](const std::string& key) { return key.starts_with(prefix); };
+  while (std::ranges::any_of(keys, has_prefix)) prefix.insert(0, 1, 't');
+  return prefix;
 }
 
 }  // namespace
-
-std::size_t count_keys_per_slot(const scenario::Scenario& scenario) {
-  std::size_t count = 0;
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const scenario::KeysInSlot& keys : node.keys) count = std::max(count, keys.names.size());
-  }
-  return count;
-}
 
 std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario) {
   std::vector<std::string> names;
@@ -70,62 +52,40 @@ std::vector<std::string> list_independent_operators(const scenario::Scenario& sc
 }
 
 TimedScenario::TimedScenario(const CheckTarget& target)
-    : scenario_(*target.scenario),
-      id_chooser_(make_target(scenario_, target.dialect)),  // in which no node is a bystander
+    : with_ranges_(apply_keys_and_batch(target.whole())),
+      id_chooser_(make_target(*target.scenario, target.dialect)),  // where no node is a bystander
       varies_epochs_(InitialOrders(target).varies_epochs()) {
-  scenario_.dialects = {{target.dialect, {}}};
-  if (!scenario_.operators.empty()) add_slots_of_range();
-  if (scenario_.timing.keys || slots_in_a_row_ > 1) add_keys();
-  std::optional<std::uint16_t>& batch = scenario_.timing.batch;
-  if (scenario_.timing.keys && !batch) batch = oper::kDefaultBatch;
-  for (scenario::OperatorSpec& op : scenario_.operators) {
-    if (op.tool && batch) op.tool->batch = *batch;
-    for (oper::Step& step : op.steps) {
-      if (step.move && batch) step.move->batch = *batch;
-    }
+  with_ranges_.dialects = {{target.dialect, {}}};
+  scenario_ = scenario::expand_ranges(with_ranges_);
+  const protocol::SlotRanges moved =
+      protocol::intersect_ranges(protocol::kEverySlot, scenario::list_moved_slots(with_ranges_));
+  protocol::SlotRanges with_keys;
+  for (const protocol::SlotRange range : moved) size_.slots += range.size();
+  for (const auto& [slot, count] : scenario::count_keys(with_ranges_)) {
+    with_keys.push_back({slot, slot});
+    size_.keys += count;
+    size_.keys_per_slot = std::max<std::uint64_t>(size_.keys_per_slot, count);
   }
+  if (!scenario_.operators.empty())
+    size_.slots_in_a_row = count_slots_in_a_row(scenario_.operators.front().name.value);
+  add_traffic(moved.empty() ? with_keys : moved);
 }
 
-// The loader has kept the ends of a range, and removed the slots between them from the cluster.
-void TimedScenario::add_slots_of_range() {
-  oper::Plan& steps = scenario_.operators.front().steps;
-  const std::vector<oper::Plan> parts = scenario::split_repetitions(steps);
-  own_steps_ = static_cast<std::uint32_t>(steps.size());
-  steps_per_slot_ = static_cast<std::uint32_t>(parts.back().size());
-  slots_in_a_row_ = parts.size();
-  const auto* const move = find_first_if(parts.back(), [](auto& step) { return !!step.move; });
-  if (parts.size() == 1 || move == nullptr) return;
-  scenario::NodeSpec* const source = find_initial_owner(scenario_, move->move->slot.value);
-  for (protocol::Slot slot = move->move->slot.value; source && slots_in_a_row_ < kSlotsInARow;) {
-    if (slot == 0 || scenario_.find_owner(--slot) != nullptr) return;
-    source->slots.push_back({{slot, slot}, {}});
-    for (const oper::Step& step : parts.back()) steps.push_back(repeat_for_slot(step, slot));
-    ++slots_in_a_row_;
-  }
-}
-
-// Fills each slot that has keys, or that an operator names, on its owner.
-void TimedScenario::add_keys() {
-  const std::size_t count = scenario_.timing.keys.value_or(count_keys_per_slot(scenario_));
-  std::set<protocol::Slot> slots = list_operator_slots(scenario_);
-  std::map<protocol::Slot, std::set<std::string>> names;
-  for (const scenario::NodeSpec& node : scenario_.nodes) {
-    for (const scenario::KeysInSlot& keys : node.keys) {
-      slots.insert(keys.slot.value);
-      for (const auto& name : keys.names) names[keys.slot.value].insert(name.value);
+void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
+  const std::uint32_t rate = scenario_.timing.traffic.value_or(
+      scenario::has_default_checks(with_ranges_) ? scenario::kDefaultTraffic : 0);
+  const std::string prefix = select_traffic_prefix(with_ranges_);
+  std::vector<std::string> keys;
+  for (const protocol::SlotRange range : slots) {
+    for (protocol::Slot slot = range.first; rate > 0 && slot <= range.last; ++slot) {
+      const scenario::NodeSpec* const owner = scenario_.find_owner(slot);
+      if (owner && owner->joined) keys.push_back(run::name_traffic_key(prefix, slot));
     }
   }
-  for (const protocol::Slot slot : slots) {
-    scenario::NodeSpec* const owner = find_initial_owner(scenario_, slot);
-    if (owner == nullptr) continue;
-    auto* keys = find_by(owner->keys, &scenario::KeysInSlot::slot, Sourced<protocol::Slot>{slot});
-    if (keys == nullptr) keys = &owner->keys.emplace_back(scenario::KeysInSlot{{slot}, {}});
-    const std::string tag = protocol::find_hash_tag({slot, slot});
-    for (std::size_t number = 1; names[slot].size() < count; ++number) {
-      const std::string name = fmt::format("k{}{{{}}}", number, tag);
-      if (names[slot].insert(name).second) keys->names.push_back({name});
-    }
-  }
+  if (keys.empty()) return;
+  scenario::add_named_keys(scenario_, keys);
+  traffic_ = {rate, prefix};
+  size_.traffic = rate;
 }
 
 scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
@@ -151,16 +111,32 @@ scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
 }
 
 std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec) const {
-  std::vector<sim::Window> windows = {run::resolve_window(scenario_, spec)};
-  const scenario::OperatorSpec& op = scenario_.operators.front();
-  if (spec.operator_name != op.name.value || windows[0].first < own_steps_ - steps_per_slot_)
-    return windows;
-  windows[0].last = std::min(windows[0].last, own_steps_);
-  for (std::uint32_t shift = steps_per_slot_; own_steps_ + shift <= op.steps.size();
-       shift += steps_per_slot_) {
-    windows.push_back({.first = windows[0].first + shift, .last = windows[0].last + shift});
+  const sim::Window first = run::resolve_window(scenario_, spec);
+  const scenario::OperatorSpec& op = with_ranges_.get_operator(spec.operator_name);
+  if (!op.slots) return {first};
+  return scenario::repeat_window(first, static_cast<std::uint32_t>(op.steps.size()),
+                                 static_cast<std::uint32_t>(op.slots->value.size()));
+}
+
+std::uint64_t TimedScenario::count_slots_in_a_row(const std::string& operator_name) const {
+  const scenario::OperatorSpec& op = with_ranges_.get_operator(operator_name);
+  if (op.selects_slots())
+    return std::max<std::size_t>(1, scenario::list_planned_moves(with_ranges_, *op.tool).size());
+  return op.slots ? op.slots->value.size() : 1;
+}
+
+std::vector<sim::Duration> TimedScenario::sum_step_lengths(
+    const std::vector<run::StepTimes>& times) const {
+  const oper::Plan& steps = with_ranges_.operators.front().steps;
+  std::vector<sim::Duration> lengths(steps.size());
+  for (std::size_t i = 0, phase = 0; !steps.empty() && phase + 1 < times.size(); ++i) {
+    const std::optional<protocol::SlotRange>& range = steps[i % steps.size()].range;
+    const std::size_t next =
+        std::min<std::size_t>(phase + (range ? range->size() : 1), times.size() - 1);
+    lengths[i % steps.size()].us +=
+        times[next].start.us - times[std::exchange(phase, next)].start.us;
   }
-  return windows;
+  return lengths;
 }
 
 }  // namespace slotlab::frequency

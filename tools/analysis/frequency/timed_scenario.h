@@ -1,41 +1,53 @@
-// A scenario as the timed runs execute it. A search needs only a few keys and two slots of a range,
-// but how often a fault does damage depends on their real numbers.
+// A scenario as the timed runs execute it: with every slot and key, and with its traffic. A search
+// needs only a few of them, but how often damage occurs depends on their real numbers.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
+#include "models/protocol/slot_ranges.h"
 #include "sim/random/random.h"
 #include "tools/analysis/search/node_id_chooser.h"
+#include "tools/cluster/run/run_request.h"
 
 namespace slotlab::frequency {
+
+struct OperationSize {
+  std::uint64_t slots = 0;           // that the operators move
+  std::uint64_t slots_in_a_row = 1;  // that the first moves one after the other; at least 1
+  std::uint64_t keys = 0;            // without those of the traffic
+  std::uint64_t keys_per_slot = 0;   // the greatest number
+  std::uint64_t traffic = 0;         // commands per second
+};
 
 class TimedScenario {
  public:
   explicit TimedScenario(const CheckTarget& target);  // REQUIRES: `target` is a scenario.
 
+  const scenario::Scenario& with_ranges() const { return with_ranges_; }  // and without traffic
   const scenario::Scenario& scenario() const { return scenario_; }
   // Returns it with a random order of the config epochs and node IDs that it leaves open.
   scenario::Scenario shuffle(sim::Random random) const;
+  const OperationSize& size() const { return size_; }
+  const run::TrafficSpec& traffic() const { return traffic_; }
 
-  // The slots that the first operator moves one after the other; 1 if it has no range.
-  std::size_t slots_in_a_row() const { return slots_in_a_row_; }
-  // Returns the phases in which a window is open, also for the slots that were added to a range.
+  // Returns the phases in which a window of scenario() is open, for each slot that moves in turn.
   std::vector<sim::Window> resolve(const scenario::WindowSpec& spec) const;
+  // Returns how many slots an operator moves one after the other; at least 1.
+  std::uint64_t count_slots_in_a_row(const std::string& operator_name) const;
+  // Sums the times of the first operator's steps by step of with_ranges().
+  std::vector<sim::Duration> sum_step_lengths(const std::vector<run::StepTimes>& times) const;
 
  private:
-  void add_slots_of_range();
-  void add_keys();
+  void add_traffic(const protocol::SlotRanges& slots);
 
-  scenario::Scenario scenario_;
+  scenario::Scenario with_ranges_, scenario_;
+  OperationSize size_;
+  run::TrafficSpec traffic_;
   NodeIdChooser id_chooser_;
   bool varies_epochs_ = false;
-  std::size_t slots_in_a_row_ = 1;
-  // The first operator has `own_steps_`, followed by copies of the last `steps_per_slot_` of them.
-  std::uint32_t own_steps_ = 0, steps_per_slot_ = 0;
 };
 
-std::size_t count_keys_per_slot(const scenario::Scenario& scenario);  // the greatest number
 // Returns the names of the operators that never wait for another.
 std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario);
 

@@ -121,7 +121,7 @@ bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
 }
 
 std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) const {
-  const std::vector<sim::MessagePtr>& queue = world_.link(link);
+  const std::span<const sim::MessagePtr> queue = world_.link(link);
   if (queue.empty()) return std::nullopt;
   const sim::LinkSpec& spec = world_.system().spec().links[link];
   const node::Node& receiver = get_node(spec.to);

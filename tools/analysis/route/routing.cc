@@ -59,6 +59,7 @@ std::vector<QueryReply> simulate_query(scenario::Scenario setup, const std::stri
   setup.operators = {make_query_operator(setup, query)};
   for (scenario::NodeSpec& node : setup.nodes) {
     node.keys.clear();
+    node.key_ranges.clear();
     for (const std::string& key : query | std::views::take(stored_keys))
       node.keys.push_back({.slot = {protocol::key_slot(key), {}}, .names = {{key, {}}}});
   }

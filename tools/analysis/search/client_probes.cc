@@ -113,9 +113,10 @@ std::vector<Probe> plan_probes(const scenario::Scenario& scenario, std::uint32_t
   std::vector<Probe> probes;
   // Each command is searched without faults. Delays and other clients multiply the runs, so only a
   // sample of those is affordable.
+  const std::vector<client::Args> commands = list_probe_commands(scenario);
   for (std::uint32_t delays = 0; delays <= max_delays; ++delays) {
-    const std::uint64_t work = delays > 0 || has_clients ? kSampleWork : budget;
-    for (const client::Args& command : list_probe_commands(scenario)) {
+    for (const client::Args& command : commands) {
+      const std::uint64_t work = delays > 0 || has_clients ? kSampleWork : budget / commands.size();
       if (delays > 0 && command.front() == "DEL" && !can_migrate_time_out) continue;
       probes.push_back({command, /*max_faults=*/0, delays, work});
     }

@@ -9,6 +9,7 @@
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "models/scenario/slot_reduction.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
 #include "models/textbook/textbook.h"
@@ -82,10 +83,13 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
-CheckTarget compile_target(const scenario::Scenario& scenario,
+CheckTarget compile_target(const scenario::Scenario& whole,
                            const std::optional<std::string>& dialect,
                            std::optional<SearchKind> search) {
   CheckTarget target;
+  target.scenario = scenario::reduce_slots(whole);
+  (target.scenario ? target.unreduced : target.scenario) = whole;
+  const scenario::Scenario& scenario = *target.scenario;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
   if (!listed) require_dialect(*dialect);  // The loader has validated the listed ones.
   static_cast<scenario::CompiledScenario&>(target) =
@@ -104,7 +108,6 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
     }
   }
   target.assumptions = scenario::assumptions(scenario, target.dialect);
-  target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));
   reset_space(target);
@@ -183,6 +186,11 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target) 
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
   if (!target.scenario) throw InputError("--goal: a textbook model has no nodes; omit the option");
+  const bool has_all_slots =
+      std::ranges::equal(target.scenario->nodes, target.whole().nodes, {},
+                         &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
+  if (!has_all_slots && goal.find("slots(") != std::string::npos)
+    throw InputError("--goal: the search has only some of the slots, so it cannot count them");
   sim::Property reached{
       .name = goal,
       .modality = sim::Modality::sometimes,

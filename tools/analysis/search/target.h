@@ -25,9 +25,10 @@ struct CheckTarget : scenario::CompiledScenario {
   std::unique_ptr<sim::Space> full_space() const;  // Creates a space with all messages.
 
   // A textbook model leaves all members from here on empty.
-  std::optional<scenario::Scenario> scenario;
-  std::string scenario_text;             // The YAML to embed in traces.
-  bool has_replaced_properties = false;  // Whether set_properties() has been called.
+  std::optional<scenario::Scenario> scenario;   // As it is searched; see scenario::reduce_slots().
+  std::optional<scenario::Scenario> unreduced;  // As it was given, if that is larger.
+  std::string scenario_text;                    // Of whole(): the YAML to embed in traces.
+  bool has_replaced_properties = false;         // Whether set_properties() has been called.
   std::vector<scenario::Assumption> assumptions;
 
   // The scenario's `expect` section. The vectors have one element per property.
@@ -46,6 +47,7 @@ struct CheckTarget : scenario::CompiledScenario {
   std::string pruned_description;         // For example "D to T (represented by C)".
 
   bool is_textbook() const { return system == nullptr; }
+  const scenario::Scenario& whole() const { return unreduced ? *unreduced : scenario.value(); }
   const CheckTarget& after_pruning() const { return pruned ? *pruned : *this; }
 };
 

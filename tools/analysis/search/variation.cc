@@ -6,7 +6,6 @@
 
 #include <fmt/ranges.h>
 #include <algorithm>
-#include <map>
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
@@ -14,7 +13,7 @@
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
-#include "models/scenario/repetitions.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -23,16 +22,17 @@
 namespace slotlab {
 namespace {
 
+protocol::SlotRange parse_slots_option(const std::string& slots) {
+  if (const auto range = protocol::parse_slot_range(slots)) return *range;
+  throw InputError("--slots: " + quote_input(slots) +
+                   " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
+}
+
 // Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
 // that is "Slots 0-99 move from A to B, on 4 masters and 4 replicas", with a crash of any node.
-
 scenario::Scenario make_manual_migration(const Variation& variation) {
   const std::string slots = variation.slots.value_or("7");
-  const auto range = protocol::parse_slot_range(slots);
-  if (!range) {
-    throw InputError("--slots: " + quote_input(slots) +
-                     " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
-  }
+  const protocol::SlotRange range = parse_slots_option(slots);
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
   const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
@@ -42,13 +42,13 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
     if (node.replica_of) continue;
     const protocol::SlotRange owned = node.slots.front().value;
-    (owned.overlaps(*range) ? sources : others).push_back(node.name.value);
+    (owned.overlaps(range) ? sources : others).push_back(node.name.value);
   }
   if (others.empty()) {
     throw InputError("--slots: every master owns some of these slots, so none can receive them");
   }
   const std::string subject =
-      range->first == range->last ? "Slot " + slots + " moves" : "Slots " + slots + " move";
+      range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move";
   return scenario::load_text(
       fmt::format("title: {} from {} to {}, on {} and {}\n{}"
                   "operator: {{migrate: {}, to: {}}}\n"
@@ -68,17 +68,17 @@ void use_atomic_migration(scenario::Scenario& scenario) {
     throw InputError("--atomic: " + name +
                      " has no atomic migration; expected redis-8 or valkey-9");
   }
-  oper::Plan& steps = scenario.operators.front().steps;
-  std::map<std::pair<std::string, std::string>, protocol::SlotRanges> moves;  // by from, to
-  for (const oper::Step& step : steps) {
-    if (!step.move) continue;  // Only the MIGRATE steps are needed.
-    const protocol::Slot slot = step.move->slot.value;
-    moves[{step.move->from.value, step.move->to.value}].push_back({slot, slot});
-  }
-  steps.clear();
-  for (const auto& [nodes, slots] : moves) {
-    const auto& [from, to] = nodes;
-    steps.push_back(oper::make_atomic_start(is_redis, slots, from, to));
+  scenario::OperatorSpec& op = scenario.operators.front();
+  const protocol::SlotRanges moved = scenario::list_moved_slots(scenario);
+  const auto has_move = [](const oper::Step& step) { return step.move.has_value(); };
+  const std::string to = find_first_if(op.steps, has_move)->move->to.value;
+  oper::Plan& steps = op.steps = {};
+  op.slots.reset();
+  for (const scenario::NodeSpec& source : scenario.nodes) {
+    const protocol::SlotRanges slots = protocol::intersect_ranges(
+        map_to_vector(source.slots, &Sourced<protocol::SlotRange>::value), moved);
+    if (slots.empty()) continue;
+    steps.push_back(oper::make_atomic_start(is_redis, slots, source.name.value, to));
     oper::Step& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
     poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
     poll.error_policy.max_retries = 0;  // unlimited
@@ -191,29 +191,46 @@ scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& sc
   return scenario.operators.front();
 }
 
-// If the steps repeat for several slots, reorders each repetition.
+// Each slot gets as many keys as the one that the steps name.
+void repeat_steps_for_slots(const std::string& slots, scenario::Scenario& scenario) {
+  const protocol::SlotRange range = parse_slots_option(slots);
+  const auto has_tool = [](const auto& each) { return each.tool.has_value(); };
+  if (scenario.operators.size() > 1 || std::ranges::any_of(scenario.operators, has_tool))
+    reject_option("--slots",
+                  "the scenario has a tool or several operators; edit their slots there");
+  scenario::OperatorSpec& op = require_steps("--slots", scenario);
+  const std::string obstacle = scenario::describe_obstacle_to_repeating(scenario, op.steps, range);
+  if (!obstacle.empty()) reject_option("--slots", obstacle);
+  const protocol::Slot original = scenario::list_step_slots(op.steps).begin()->first;
+  const std::uint32_t count = find_or_default(scenario::count_keys(scenario), original);
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    if (!scenario.clients.sessions.empty()) break;  // They may use these keys.
+    std::erase_if(node.keys, [&](const auto& keys) { return keys.slot.value == original; });
+  }
+  op = scenario::repeat_for_slots(scenario, op, {range});
+  if (count > 0) scenario::add_keys(scenario, {{range}, count});
+  scenario.title += (range.size() == 1 ? ", for slot " : ", for slots ") + slots;
+}
+
 void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   oper::Plan& steps = require_steps("--order", scenario).steps;
-  const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
   std::vector<std::string> labels;
   for (const oper::Step& step : steps) append_if_absent(labels, step.base_label());
-  const std::vector<std::string> order = split_option("--order", list, labels, "step");
-  steps.clear();
-  for (const oper::Plan& repetition : repetitions) {
-    for (const std::string& label : order) {
-      const auto has_label = [&](const auto& step) { return step.base_label() == label; };
-      append_range(steps, filter_to_vector(repetition, has_label));
-    }
+  const oper::Plan original = std::exchange(steps, {});
+  for (const std::string& label : split_option("--order", list, labels, "step")) {
+    const auto has_label = [&](const auto& step) { return step.base_label() == label; };
+    append_range(steps, filter_to_vector(original, has_label));
   }
   scenario.title += ", in the order " + list;
 }
 
 // The search gets no more keys than the scenario has. If one MIGRATE moves all keys of the timed
 // runs, it does so in the search too.
-void set_keys_per_slot(std::uint16_t count, scenario::Scenario& scenario) {
+void set_keys_per_slot(std::uint32_t count, scenario::Scenario& scenario) {
   scenario.timing.keys = count;
   for (scenario::NodeSpec& node : scenario.nodes) {
     for (auto& keys : node.keys) keys.names.resize(std::min<std::size_t>(keys.names.size(), count));
+    for (auto& keys : node.key_ranges) keys.count = std::min(keys.count, count);
   }
   const std::uint16_t batch = scenario.timing.batch.value_or(oper::kDefaultBatch);
   for (scenario::OperatorSpec& op : scenario.operators) {
@@ -236,8 +253,9 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     }
     return fault;
   };
-  for (const auto& list : variation.crash)
-    add("--crash", list, sim::FaultKind::crash).recovers = false;
+  for (const auto& list : variation.crash) {
+    if (list != "none") add("--crash", list, sim::FaultKind::crash).recovers = false;
+  }
   for (const auto& list : variation.restart) add("--restart", list, sim::FaultKind::crash);
   for (const auto& list : variation.pause) add("--pause", list, sim::FaultKind::pause);
   for (const auto& list : variation.partition) {
@@ -256,7 +274,7 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     fault.kind = sim::FaultKind::abort;
     for (const scenario::OperatorSpec& op : scenario.operators) fault.actors.push_back(op.name);
   }
-  if (faults.empty()) return;
+  if (faults.empty() && variation.crash.empty()) return;
   scenario.faults = std::move(faults);
   for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;  // also a fault
 }
@@ -283,14 +301,11 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
   if (first > 0) window.after = Sourced<std::string>{labels[first], {}};
   if (last + 1 < labels.size()) window.before = Sourced<std::string>{labels[last], {}};
-  auto& faults = scenario.faults;
-  const bool had_window = std::ranges::any_of(faults, [](auto& f) { return f.window.has_value(); });
-  for (scenario::FaultSpec& fault : faults) {
-    fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
+  for (const oper::Step& step : op.steps) {  // Step 6 has not ended before "6 (D)" has.
+    if (window.before && step.base_label() == labels[last]) window.before = step.label;
   }
-  // A fault with a window was repeated for each slot that moves, and those copies are now equal.
-  if (had_window) faults.erase(std::unique(faults.begin(), faults.end()), faults.end());
-  scenario::repeat_fault_windows(scenario);  // Makes the copies again, with the new window.
+  for (scenario::FaultSpec& fault : scenario.faults)
+    fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
 }
 
 // Rejects an --order that removes or swaps the two steps between which a fault may occur.
@@ -340,16 +355,20 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   CheckTarget target = load_target(*path, dialect, search);
   if (variation == Variation{}) return target;
   if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
-  if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
   if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
-  scenario::Scenario scenario = std::move(*target.scenario);
+  scenario::Scenario scenario = target.whole();
+  if (variation == Variation{.traffic = variation.traffic}) {
+    scenario.timing.traffic = variation.traffic;
+    return make_target(scenario, dialect, search);
+  }
+  if (variation.slots) repeat_steps_for_slots(*variation.slots, scenario);
   drop_expectations(scenario);
   if (variation.masters) add_masters(*variation.masters, scenario);
   if (variation.replicas) add_replicas(*variation.replicas, scenario);
   if (scenario.nodes.size() > scenario::kMaxNodes) {
     throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
   }
-  scenario.title += ", varied";
+  if (variation != Variation{.slots = variation.slots}) scenario.title += ", varied";
   if (dialect) scenario.dialects = {{*dialect, {}}};
   return make_varied_target(std::move(scenario), variation, search);
 }
@@ -358,6 +377,9 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
                                std::optional<SearchKind> search) {
   if (variation.order) reorder_steps(*variation.order, scenario);
   if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
+  if (variation.traffic) scenario.timing.traffic = variation.traffic;
+  if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
+    reject_option(variation.keys ? "--keys" : "--slots", excess);
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);

@@ -13,16 +13,17 @@ namespace slotlab {
 // The members are the values of the options with these names. Lists are separated by commas.
 struct Variation {
   // Each element is one fault, on one of the listed nodes or on "any". Together they replace the
-  // scenario's faults.
+  // scenario's faults. A crash of "none" only removes those.
   std::vector<std::string> crash = {}, restart = {}, pause = {};
   std::vector<std::string> partition = {};  // "B" (from all other nodes), "A,B" or "any"
   bool abort = false;
   std::optional<std::string> between = {};  // "4,5" or "start,2": when the faults may occur
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
-  std::optional<std::string> slots = {};                     // "7" or "0-99"; only without a file
-  bool atomic = false;                     // the dialect's atomic migration; only without a file
-  std::optional<std::uint16_t> keys = {};  // per slot; the search may have fewer
+  std::optional<std::string> slots = {};                     // "7" or "0-99"
+  bool atomic = false;                        // the dialect's atomic migration; only without a file
+  std::optional<std::uint32_t> keys = {};     // per slot; the search may have fewer
+  std::optional<std::uint32_t> traffic = {};  // commands per second in the timed runs
 
   bool operator==(const Variation&) const = default;
 };
@@ -30,14 +31,14 @@ struct Variation {
 // Returns the documented migration, with the `masters`, `replicas`, `slots` and `atomic` given.
 scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect);
 
-// Loads `path` and applies `variation`, which drops the expected verdicts and reachability goals.
-// Without a path, starts from make_default_scenario().
+// Loads `path` and applies `variation`. If that changes the search, it drops the expected verdicts
+// and reachability goals. Without a path, starts from make_default_scenario().
 // ERRORS: throws InputError that names the option, and as load_target().
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
                                std::optional<SearchKind> search);
 
-// The last part of load_varied_target(): applies the faults, `between`, `order` and `keys`.
+// The last part of load_varied_target(): applies what make_default_scenario() does not.
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search = {});
 

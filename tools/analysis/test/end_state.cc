@@ -151,7 +151,7 @@ void EndState::report_unchecked_keys() const {
   const cluster::Values& values = observer.monitor().history().values;
   run.outcome.unchecked_keys = values.describe_unchecked_keys();
   const auto is_unchecked = [&](const std::string& key) { return values.is_unchecked(key); };
-  if (std::ranges::any_of(values.scenario_keys, is_unchecked))
+  if (std::ranges::any_of(values.list_scenario_keys(), is_unchecked))
     run.outcome.add_inconclusive("the program may have changed a key of the scenario");
 }
 

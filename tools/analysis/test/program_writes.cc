@@ -14,7 +14,7 @@ void ProgramWrites::record_command(const protocol::Args& args) {
   monitor_.history().values.record_request(write);
   if (write.kind != KeyWrite::plain) write = {};
   std::erase_if(write.keys, [&](const auto& each) {
-    return monitor_.history().values.scenario_keys.contains(each.first);
+    return monitor_.history().values.is_scenario_key(each.first);
   });
   for (const auto& [key, value] : write.keys) check_before_write(key);
   unanswered_[entry.number] = {args, std::move(write)};
@@ -24,7 +24,7 @@ void ProgramWrites::record_command(const protocol::Args& args) {
 void ProgramWrites::check_before_write(const std::string& key) {
   cluster::Values& values = monitor_.history().values;
   const auto has_key = [&](const auto& entry) { return entry.second.write.keys.contains(key); };
-  if (!values.registers.contains(key) || std::ranges::any_of(unanswered_, has_key)) return;
+  if (!values.find_register(key) || std::ranges::any_of(unanswered_, has_key)) return;
   const auto members = monitor_.take_members({protocol::key_slot(key)});
   if (const auto loss = cluster::check_stored({monitor_.history(), members}, key))
     values.wrong_reads.try_emplace(key, *loss);
@@ -53,7 +53,7 @@ void ProgramWrites::record_plain_write(const KeyWrite& write, const std::string&
     } else if (!value && count_copies_on_masters(key, members) > 0) {
       values.stop_checking(key, "DEL of one of its copies");
     } else {
-      values.registers[key] = client::Register(value);
+      values.edit_register(key) = client::Register(value);
     }
   }
 }
@@ -61,7 +61,7 @@ void ProgramWrites::record_plain_write(const KeyWrite& write, const std::string&
 void ProgramWrites::record_missing_replies() {
   for (const auto& [number, request] : std::exchange(unanswered_, {})) {
     for (const auto& [key, value] : request.write.keys)
-      cluster::record_write(monitor_.history().values.registers[key], value,
+      cluster::record_write(monitor_.history().values.edit_register(key), value,
                             /*reply=*/std::nullopt);
   }
 }

@@ -48,18 +48,18 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
     }
   }
   // Neither the scenario nor its clients set a TTL, so every key is checked for having none.
-  values_.ttl_suspects = values_.scenario_keys;
+  values_.ttl_suspects = values_.list_scenario_keys();
   key_slots_ = values_.list_slots();
 }
 
 // For each slot, adds writes of a few evenly spaced keys, and a DEL and a SET of one new key.
 void Traffic::add_default_client() {
-  if (values_.registers.empty()) {
+  if (values_.list_keys().empty()) {
     throw InputError("the scenario has no keys for the traffic; add 'keys' to a slot that moves");
   }
   std::map<protocol::Slot, std::vector<std::string>> slots;
-  for (const auto& [key, history] : values_.registers)
-    slots[protocol::key_slot(key)].push_back(key);
+  for (const cluster::KnownKey key : values_.list_keys())
+    slots[key.slot].push_back(values_.keys.name(key));
   for (const auto& [slot, keys] : slots) {
     std::set<std::string> selected;
     for (std::size_t i = 0; i < kDefaultKeysPerSlot; ++i) {
@@ -77,8 +77,7 @@ void Traffic::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
   const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
   for (std::size_t i = 1; i < command.size(); i += count_args_per_key(command)) {
-    values_.registers.try_emplace(command[i]);
-    values_.scenario_keys.insert(command[i]);
+    values_.add_client_key(command[i]);
     if (!is_write) commands_.push_back({"GET", command[i]});
   }
   if (is_write) commands_.push_back(std::move(command));
@@ -138,7 +137,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   if (exchange.succeeded()) ++acknowledged_writes_;
   for (std::size_t i = 1; i < args.size(); i += count_args_per_key(args)) {
     const auto value = args[0] == "DEL" ? std::nullopt : std::optional(args[i + 1]);
-    cluster::record_write(values_.registers.at(args[i]), value, exchange.reply);
+    cluster::record_write(values_.edit_register(args[i]), value, exchange.reply);
   }
 }
 
@@ -152,11 +151,12 @@ cluster::RoutingClient& Traffic::finish() {
 void Traffic::report_unwritable_slots() {
   if (std::ranges::none_of(commands_, has_values)) return;
   std::set<protocol::Slot> rewritten;
-  for (const auto& [key, history] : values_.registers) {
-    if (rewritten.contains(protocol::key_slot(key))) continue;
+  for (const cluster::KnownKey known : values_.list_keys()) {
+    if (rewritten.contains(known.slot)) continue;
+    const std::string key = values_.keys.name(known);
     const auto value = client_.read({"GET", key});
-    if (!value || !history.possible_values().contains(value->text)) continue;
-    rewritten.insert(protocol::key_slot(key));
+    if (!value || !values_.find_register(known)->possible_values().contains(value->text)) continue;
+    rewritten.insert(known.slot);
     if (client_.read({"SET", key, value->text})) continue;
     const bool is_readable = client_.read({"GET", key}).has_value();
     if (is_readable) outcome_.add({{.property = properties::kSlotsServed, .key = key}});
@@ -164,9 +164,9 @@ void Traffic::report_unwritable_slots() {
 }
 
 std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
-  for (const std::string& key : values_.scenario_keys) {
+  for (const std::string& key : values_.list_scenario_keys()) {
     if (values_.is_unchecked(key)) continue;
-    const bool must_exist = !values_.registers.at(key).possible_values().contains(std::nullopt);
+    const bool must_exist = !values_.find_register(key)->possible_values().contains(std::nullopt);
     if (must_exist && count_copies_on_masters(key, snapshot) == 0) return key;
   }
   return std::nullopt;

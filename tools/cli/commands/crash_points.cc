@@ -69,6 +69,7 @@ std::optional<std::string> make_check_command(const CrashPointsOptions& options,
   add("--replicas", options.variation.replicas);
   add("--slots", options.variation.slots);
   add("--keys", options.variation.keys);
+  add("--traffic", options.variation.traffic);
   add("--delays", options.search.max_delays);
   return text + (options.variation.atomic ? " --atomic" : "");
 }
@@ -111,12 +112,14 @@ void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& sea
 }
 
 ExitStatus run_methods(const CrashPointsOptions& options) {
-  constexpr std::uint16_t kKeys = 100;
+  constexpr std::uint32_t kKeys = 100;
   SearchOptions search = options.search;
   if (!search.max_delays) search.max_delays = 1;
   const Interrupt interrupt;
-  const auto rows = crash_points::compare_methods(options.variation.keys.value_or(kKeys), search,
-                                                  options.runs, ProgressLine().make_context());
+  const Variation load{.keys = options.variation.keys.value_or(kKeys),
+                       .traffic = options.variation.traffic};
+  const auto rows =
+      crash_points::compare_methods(load, search, options.runs, ProgressLine().make_context());
   return write_report(make_methods_report(rows), {.json = options.json});
 }
 

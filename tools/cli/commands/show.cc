@@ -192,7 +192,11 @@ ExitStatus show_seed(const ShowOptions& options) {
   const CheckTarget target = load_target(options.file, dialect, SearchKind::exact);
   const frequency::Backend backend =
       servers ? servers->make_backend() : frequency::make_model_backend();
-  const auto run = record_ordinary(frequency::TimedScenario(target), backend, *options.seed);
+  const frequency::TimedScenario timed(target);
+  const frequency::Pilot pilot = make_pilot(timed, backend);
+  const frequency::OrdinaryRun known = servers ? frequency::OrdinaryRun{.seed = *options.seed}
+                                               : run_ordinary(timed, backend, pilot, *options.seed);
+  const auto run = record_ordinary(timed, backend, pilot, known);
   return show_timed_run(make_timed_trace(target, run, backend.server, /*fail_on=*/{}), options);
 }
 

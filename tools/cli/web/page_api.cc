@@ -114,6 +114,7 @@ Json answer_crashes(const Json& request) {
       learn::compile_procedure(read_page_level(request), request.value("text", ""));
   scenario.checks.clear();  // The grid then has the default properties.
   scenario.expects.clear();
+  scenario.timing.traffic = 0;  // like `adds_clients` below
   const crash_points::CrashGrid grid = crash_points::make_crash_grid(
       make_target(scenario, read_page_dialect(request)), request.value("process", ""));
   const std::size_t cell = request.value("cell", std::size_t{0});

@@ -5,6 +5,8 @@
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/properties/membership_change.h"
+#include "models/protocol/packet.h"
+#include "models/protocol/slot_migration.h"
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/assert.h"
@@ -81,7 +83,7 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   prepare_for_timed_runs(scenario);
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}},
-                             .retransmits = options.delivers_sent_data};
+                             .retransmits = options.timing.has_value()};
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
         node::ServedSettings{.clock = std::move(clock),
@@ -93,6 +95,33 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   return scenario::build(
       scenario,
       {.dialect = options.dialect, .min_pause = kNever, .max_pause = kNever, .live = live});
+}
+
+scenario::TimeRange get_latency(const ClusterOptions& options) {
+  if (options.timing) return options.timing->get(scenario::Delay::latency);
+  return {sim::microseconds(100), sim::milliseconds(1)};
+}
+
+// A server writes to its replicas and clients first, and then to one link of the cluster bus after
+// the other. After a start, it accepts commands before it has connected to its peers.
+// SOURCE: a trace of the system calls of Redis 8.8.0; see docs/reference/results.md.
+sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing,
+                               const sim::Message& message, sim::Random& random) {
+  const auto sample = [&](scenario::Delay delay) -> sim::Duration {
+    const auto [min, max] = timing ? timing->get(delay) : scenario::TimingSpec().get(delay);
+    return {min == max ? min.us : random.between(min.us, max.us)};
+  };
+  sim::SendTime time;
+  if (typeid(message) == typeid(protocol::Packet)) {
+    if (timing) time.write = sample(scenario::Delay::socket_write);
+    if (static_cast<const protocol::Packet&>(message).header.first_after_start)
+      time.wait = sample(scenario::Delay::reconnect);
+  } else if (timing && typeid(message) == typeid(protocol::JobMessage)) {
+    const auto& job = static_cast<const protocol::JobMessage&>(message);
+    if (job.kind == protocol::JobMessage::Kind::snapshot)
+      time.wait.us = job.writes.size() * sample(scenario::Delay::snapshot_key).us;
+  }
+  return time;
 }
 
 }  // namespace
@@ -123,16 +152,20 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
   world_ = std::make_unique<sim::World>(std::move(compiled.system));
   std::vector<sim::PlannedEvent> plan;  // An event that is never due keeps the clock running.
-  if (options.keeps_time) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
-  driver_ = std::make_unique<sim::TimedDriver>(*world_,
-                                               sim::TimedOptions{.seed = options.seed,
-                                                                 .latency_min = options.latency.min,
-                                                                 .latency_max = options.latency.max,
-                                                                 .max_events = UINT64_MAX,
-                                                                 .auto_recover = false,
-                                                                 .plan = plan});
-  for (const sim::ActorId actor : nodes())
-    endpoints_.push_back(roles_->directory[get_node(*world_, actor).me()]);
+  if (options.timing) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
+  const auto send_time = std::bind_front(sample_send_time, std::cref(options_.timing));
+  driver_ = std::make_unique<sim::TimedDriver>(
+      *world_, sim::TimedOptions{.seed = options.seed,
+                                 .latency_min = get_latency(options).min,
+                                 .latency_max = get_latency(options).max,
+                                 .send_time = send_time,
+                                 .max_events = UINT64_MAX,
+                                 .auto_recover = false,
+                                 .plan = plan});
+  for (const sim::ActorId actor : nodes()) {
+    models_.push_back(&get_node(*world_, actor));
+    endpoints_.push_back(roles_->directory[models_.back()->me()]);
+  }
   if (options.settle) wait_until_stable(kStartupTimeout);
 }
 
@@ -151,6 +184,9 @@ void SimulatedCluster::collect_replies() {
       calls_.complete_all({name, event.connection}, event.reply);
     }
   }
+  if (!options_.timing) return;
+  events_->clear();
+  collected_events_ = 0;
 }
 
 CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args,
@@ -160,13 +196,22 @@ CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = key.second;  // its current number; see `reopened_`
-  post(find_actor(node), std::move(command));
+  if (options_.timing && status(node) == sim::Status::paused) {
+    unread_[find_actor(node)].push_back(std::move(command));
+  } else {
+    post(find_actor(node), std::move(command));
+  }
   return calls_.add(key);
 }
 
 CallResult SimulatedCluster::poll(CallId call) {
   collect_replies();
   return calls_.poll(call);
+}
+
+std::uint64_t SimulatedCluster::count_completed_calls() {
+  collect_replies();
+  return calls_.count_completed();
 }
 
 void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connection) {
@@ -181,7 +226,8 @@ void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connect
 }
 
 void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
-  report_event(driver_->call(external_client_, node, std::move(message)));
+  const sim::TraceLevel level = options_.observer ? sim::TraceLevel::notes : sim::TraceLevel::none;
+  report_event(driver_->call(external_client_, node, std::move(message), level));
 }
 
 void SimulatedCluster::report_event(sim::World::Event event) const {
@@ -202,7 +248,7 @@ void SimulatedCluster::set_listener(ClusterListener* listener) {
 
 void SimulatedCluster::report_role_changes() {
   for (std::size_t i = 0; listener_ != nullptr && i < nodes().size(); ++i) {
-    const node::DurableState& config = get_node(*world_, nodes()[i]).state().config;
+    const node::DurableState& config = models_[i]->state().config;
     const bool is_replica = config.nodes.at(config.me).replica;
     if (i == is_replica_.size()) is_replica_.push_back(is_replica);  // the first observation
     if (is_replica_[i] == is_replica) continue;
@@ -253,12 +299,18 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   report_role_changes();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
-  if (is_killed && options_.delivers_sent_data) {  // It stops now, and its links drain.
+  if (is_killed && options_.timing) {  // It stops now, and its links drain.
+    driver_->discard_unsent(target);
     const sim::Fault stop{.kind = sim::FaultKind::pause, .actor = fault.actor};
     if (const auto pause = sim::find_action(*world_, stop)) report_event(driver_->take(*pause));
-    advance(options_.latency.max);
+    advance(get_latency(options_).max);
   }
   report_event(driver_->take(*action));
+  if (is_process_fault(fault.kind)) {
+    for (sim::MessagePtr& command : std::exchange(unread_[target], {})) {
+      if (!is_killed) post(target, std::move(command));
+    }
+  }
   if (fault.kind != sim::FaultKind::crash) return;
   if (fault.recovery) {
     if (listener_ != nullptr) listener_->on_event({NodeEvent::Kind::start, fault.actor});
@@ -285,7 +337,7 @@ sim::Status SimulatedCluster::status(const std::string& node) const {
 }
 
 const node::Node& SimulatedCluster::node(const std::string& name) const {
-  return get_node(*world_, find_actor(name));
+  return *models_[node_index(name)];
 }
 
 }  // namespace slotlab::cluster

@@ -31,10 +31,10 @@ struct ClusterOptions {
   sim::StepObserver observer = {};  // optional; called after each event
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
   std::optional<std::uint64_t> unix_time_ms = {};
-  scenario::TimeRange latency = {sim::microseconds(100), sim::milliseconds(1)};  // between nodes
-  // As with TCP, a message still arrives if its sender is killed, or when a partition heals.
-  bool delivers_sent_data = false;
-  bool keeps_time = false;  // otherwise the clock stops while no node has a timer or a message
+  // Set for a timed run. As with TCP, a message then still arrives if its sender is killed after
+  // the write, or when a partition heals. The clock also runs while no node has a timer or a
+  // message, and take_events() returns nothing.
+  std::optional<scenario::TimingSpec> timing = {};
 };
 
 // A reply, push message or connection failure delivered to an external client.
@@ -67,6 +67,7 @@ class SimulatedCluster final : public Cluster {
   CallId send_async(const std::string& node, protocol::Args args,
                     std::uint32_t connection = 0) override;
   CallResult poll(CallId call) override;
+  std::uint64_t count_completed_calls() override;
   void disconnect(const std::string& node, std::uint32_t connection) override;
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
@@ -115,7 +116,8 @@ class SimulatedCluster final : public Cluster {
   std::vector<Endpoint> endpoints_;
   const ClusterOptions options_;
   ClusterListener* listener_ = nullptr;
-  std::vector<bool> is_replica_;     // of each node, as last reported
+  std::vector<const node::Node*> models_;  // in `world_`, in the order of `endpoints_`
+  std::vector<bool> is_replica_;           // of each node, as last reported
   properties::ActorRolesPtr roles_;  // which actors are nodes and operators; the nodes' addresses
   sim::ActorId external_client_ = sim::kNoActor;
   // What the external client has received. take_events() removes it; poll() must leave it there,
@@ -123,6 +125,8 @@ class SimulatedCluster final : public Cluster {
   std::shared_ptr<std::vector<ClientEvent>> events_;
   std::size_t collected_events_ = 0;
   CallTable calls_;
+  // In a timed run, the commands that wait in the sockets of a paused node.
+  std::map<sim::ActorId, std::vector<sim::MessagePtr>> unread_;
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;
   std::uint32_t next_reopened_ = 0xC0000000;  // far above the numbers that callers use

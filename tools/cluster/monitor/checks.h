@@ -31,6 +31,9 @@ Samples add_sample(const Evidence& evidence, const std::vector<scenario::CheckSp
 
 // Keys (key_checks.cc). `lost_nodes` is as in Evidence.
 
+// Whether a node stores a key of this slot. Returns nullopt if that is unknown.
+std::optional<bool> lists_key(const NodeSnapshot& node, protocol::Slot slot,
+                              const std::string& key);
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.
 std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members);

@@ -55,6 +55,13 @@ struct ServerReplies {
 
 using RepliesByKey = std::map<std::string, std::optional<protocol::Reply>>;  // unset: unreadable
 
+// The keys that a client does not read correctly in the end, whatever the reason.
+struct DataLoss {
+  std::uint64_t lost_keys = 0;                // initial keys that read as nil, or have no copy
+  std::uint64_t unreadable_keys = 0;          // other initial keys that no node serves
+  std::vector<std::string> lost_writes = {};  // the keys that lack their last acknowledged write
+};
+
 struct Evidence {
   const History& history;
   ClusterSnapshot members = {};           // the nodes of the checked cluster; no other is judged
@@ -70,6 +77,7 @@ struct Evidence {
 
   // Set by Monitor::read_keys().
   RepliesByKey values = {}, ttls = {};  // to GET and PTTL
+  DataLoss loss = {};                   // only with FinalReads::examples
 };
 
 }  // namespace slotlab::cluster

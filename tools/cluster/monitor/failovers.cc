@@ -78,7 +78,7 @@ LossFacts Failovers::describe_loss(const std::string& old_master, bool is_due_to
 }
 
 std::optional<LossFacts> Failovers::explain_lost_write(const std::string& node,
-                                                       const std::string& key) const {
+                                                       KnownKey key) const {
   const ReplacedMaster* const master = find_or_null(replaced_, node);
   if (!master) return std::nullopt;
   // The reply of a stale master may arrive after that master has given up the slot.

@@ -35,8 +35,7 @@ class Failovers {
   bool is_stale(const std::string& node) const;
   bool has_replaced(const std::string& successor, const std::string& old_master) const;
   // Returns the failover, if any, that loses a write of `key` which `node` has just acknowledged.
-  std::optional<LossFacts> explain_lost_write(const std::string& node,
-                                              const std::string& key) const;
+  std::optional<LossFacts> explain_lost_write(const std::string& node, KnownKey key) const;
   const std::vector<Failover>& log() const { return log_; }
   const std::optional<Violation>& first_undone() const { return first_undone_; }
 

@@ -73,7 +73,9 @@ class History final : private ClusterListener {
   // Nodes that are down at the end of a random run stay down. In `test`, they may still return.
   bool is_tool_test() const { return subcommand == properties::kToolTest; }
   bool was_down_at_repair(const std::string& node) const { return down_at_repair_.contains(node); }
-  const std::vector<std::string>& keys() const { return observer_.keys(); }  // initial or written
+  const std::vector<std::string>& keys() const {
+    return values.keys.names();
+  }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_.log(); }
   const std::optional<Violation>& undone_failover() const { return failovers_.first_undone(); }
   const Elections& elections() const { return elections_; }
@@ -93,13 +95,16 @@ class History final : private ClusterListener {
     Keyspace rdb = {};  // the keys at the last SAVE
   };
   struct Read {
-    std::string node;
+    const std::string* node = nullptr;  // null if the key has not been read
     bool is_nil = false;
   };
 
-  void update_from(const std::string& node, const std::vector<std::string>& keys);
-  bool refresh_stale_master(const std::string& node, const std::vector<std::string>& keys);
-  void recheck_risks();
+  const KnownKeys& all_keys() const { return values.keys.all(); }
+  std::optional<KnownKeys> list_affected_keys(const protocol::Args& args) const;
+  void update_from(const std::string& node, const KnownKeys& keys);
+  bool refresh_stale_master(const std::string& node, const KnownKeys& keys);
+  void recheck_risks(const KnownKeys& keys);
+  Read find_last_read(const std::string& key) const;
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;
   void on_promotion(const std::string& node);
@@ -107,8 +112,7 @@ class History final : private ClusterListener {
                     const KeyContent& content);
   std::optional<Rating> excuse_wrong_read(const std::string& key, const KeyContents& expected,
                                           const std::set<std::string>& lost_nodes) const;
-  Rating rate_stale_read(const std::string& key, const std::string& node,
-                         const ObservedNode& owner) const;
+  Rating rate_stale_read(KnownKey key, const std::string& node, const ObservedNode& owner) const;
 
   Cluster& cluster_;
   NodeObserver observer_;  // the last known state of each node
@@ -116,7 +120,8 @@ class History final : private ClusterListener {
   Risks risks_{cluster_, observer_, failovers_};
   Elections elections_;
   std::map<std::string, Persistence> persistence_;  // by node
-  std::map<std::string, Read> last_reads_;          // by key
+  std::vector<Read> last_reads_;                    // by KnownKey::index
+  KnownKeys last_affected_;                         // by the last command
   std::set<std::string> shut_down_;                 // and not started since
   std::set<std::string> down_at_repair_;            // when ADDSLOTS or DELSLOTS was sent
   bool was_disrupted_ = false;

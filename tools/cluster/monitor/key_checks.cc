@@ -19,13 +19,15 @@ bool is_slot_unserved(const Evidence& evidence, const std::string& key) {
     if (!node.view->state_ok) is_cluster_down = true;
     if (node.view->claims(slot)) has_running_owner = true;
     if (node.view->claims(slot) && contains_slot(node.view->myself().migrating, slot))
-      is_redirected = has_copy(key, {{node}}) == false && has_copy(key, evidence.members) == true;
+      is_redirected =
+          lists_key(node, slot, key) == false && has_copy(key, evidence.members) == true;
   }
   // The final read follows ASK even in a cluster that is down, so its failure has another cause.
   if (is_cluster_down && !is_redirected) return true;
-  const auto open =
-      properties::evaluate_property(properties::kNoOpenSlots, evidence.members, {{slot, slot}});
-  return !has_running_owner || (evidence.history.is_tool_test() && is_violated(open));
+  if (!has_running_owner) return true;
+  return evidence.history.is_tool_test() &&
+         is_violated(properties::evaluate_property(properties::kNoOpenSlots, evidence.members,
+                                                   {{slot, slot}}));
 }
 
 // No client can read `key`, which `check` needs. That is a violation, unless the state of the slot
@@ -67,14 +69,22 @@ Judgement judge_unserved(const Evidence& evidence, const char* check, const std:
 
 }  // namespace
 
+std::optional<bool> lists_key(const NodeSnapshot& node, protocol::Slot slot,
+                              const std::string& key) {
+  const auto* const keys = find_or_null(node.keys, slot);
+  if (keys && std::ranges::binary_search(*keys, key)) return true;
+  return keys && node.error.empty() ? std::optional(false) : std::nullopt;
+}
+
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
+  const protocol::Slot slot = protocol::key_slot(key);
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
     // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
     if (node.status == sim::Status::permanently_down || node.in_sync.value_or(false)) continue;
-    const auto* const keys = find_or_null(node.keys, protocol::key_slot(key));
-    if (keys && std::ranges::binary_search(*keys, key)) return true;
-    if (!keys || !node.error.empty()) is_known = false;
+    const std::optional<bool> is_listed = lists_key(node, slot, key);
+    if (is_listed == true) return true;
+    if (!is_listed) is_known = false;
   }
   return is_known ? std::optional(false) : std::nullopt;
 }
@@ -84,7 +94,7 @@ std::optional<Violation> check_read(const History& history, const std::string& k
                                     const std::set<std::string>& lost_nodes) {
   if (history.values.accepts(key, reply)) return std::nullopt;
   const bool is_nil = reply.type == protocol::Reply::Type::nil;
-  const KeyContents valid = history.values.registers.at(key).possible_values();
+  const KeyContents valid = history.values.find_register(key)->possible_values();
   std::string expected;
   for (const KeyContent& value : valid) {
     expected += (expected.empty() ? "" : " or ") + (value ? quote_input(*value) : "nil");
@@ -100,7 +110,7 @@ std::optional<Violation> check_read(const History& history, const std::string& k
 
 std::optional<Violation> check_stored(const Evidence& evidence, const std::string& key) {
   const History& history = evidence.history;
-  return find_missing(evidence, key, history.values.registers.at(key).possible_values());
+  return find_missing(evidence, key, history.values.find_register(key)->possible_values());
 }
 
 std::optional<Violation> check_ttl(const History& history, const std::string& key,
@@ -115,7 +125,7 @@ Judgement check_final_value(const Evidence& evidence, const std::string& key) {
   Judgement result;
   const Values& values = evidence.history.values;
   if (values.wrong_reads.contains(key)) result.add(values.wrong_reads.at(key));
-  if (!values.registers.at(key).is_exact())  // It may have missed a wrong read.
+  if (!values.find_register(key)->is_exact())  // It may have missed a wrong read.
     result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
   if (const std::optional<protocol::Reply>& reply = evidence.values.at(key)) {
     result.add(check_read(evidence.history, key, *reply, evidence.lost_nodes));

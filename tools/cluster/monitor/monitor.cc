@@ -1,5 +1,6 @@
 #include "tools/cluster/monitor/monitor.h"
 
+#include "models/client/program.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 
@@ -21,6 +22,66 @@ std::optional<ServerReplies> query_server(Cluster& cluster, const NodeSnapshot& 
                        .ip = cluster.endpoint(node.name).ip,
                        .announced_ip = query_setting(cluster, node.name, "cluster-announce-ip"),
                        .key_count = query_key_count(cluster, node.name).value_or(0)};
+}
+
+// Such a key need not exist, so it does not matter whether it can be read.
+bool is_unacknowledged_traffic(const Values& values, KnownKey key) {
+  return !values.keys.is_initial(key) && values.is_traffic_key(values.keys.name(key)) &&
+         values.find_register(key)->possible_values().contains(kKeyAbsent);
+}
+
+// Splits the checked keys into batches that are in one slot and on the same nodes. A command for
+// several of them is therefore routed like one for each.
+std::vector<KnownKeys> list_batches(const Evidence& end) {
+  constexpr std::size_t kMaxBatch = 200;
+  const Values& values = end.history.values;
+  std::vector<KnownKeys> batches;
+  for (const auto& [slot, keys] : values.keys.by_slot()) {
+    std::map<std::vector<bool>, KnownKeys> by_holders;
+    std::vector<bool> holders;
+    for (const KnownKey key : keys) {
+      const std::string& name = values.keys.name(key);
+      if (!values.find_register(key) || values.is_unchecked(name)) continue;
+      if (is_unacknowledged_traffic(values, key)) continue;
+      holders.clear();
+      for (const NodeSnapshot& node : end.members.nodes)
+        holders.push_back(node.in_sync != true && lists_key(node, slot, name) == true);
+      KnownKeys& batch = by_holders[holders];
+      if (batch.size() == kMaxBatch) batches.push_back(std::exchange(batch, {}));
+      batch.push_back(key);
+    }
+    for (auto& [nodes, batch] : by_holders) batches.push_back(std::move(batch));
+  }
+  return batches;
+}
+
+// Returns the replies to GET. An importing node refuses MGET for keys that it lacks.
+std::vector<std::optional<protocol::Reply>> read_values(const KeyTable& table,
+                                                        const KnownKeys& batch,
+                                                        RoutingClient& reader) {
+  protocol::Args args = {"MGET"};
+  for (const KnownKey key : batch) args.push_back(table.name(key));
+  const auto all = batch.size() > 1 ? reader.read_even_if_down(args) : std::nullopt;
+  if (all && all->items.size() == batch.size()) return {all->items.begin(), all->items.end()};
+  std::vector<std::optional<protocol::Reply>> replies(batch.size());
+  for (std::size_t i = 0; i < batch.size() && (i == 0 || replies[0]); ++i)
+    replies[i] = reader.read_even_if_down({"GET", args[i + 1]});
+  return replies;
+}
+
+void count_loss(KnownKey key, const std::optional<protocol::Reply>& reply, Evidence& end) {
+  const Values& values = end.history.values;
+  const std::string& name = values.keys.name(key);
+  const KeyContents valid = values.find_register(key)->possible_values();
+  const bool is_missing = reply
+                              ? reply->type == protocol::Reply::Type::nil
+                              : !valid.contains(kKeyAbsent) && has_copy(name, end.members) == false;
+  if (values.keys.is_initial(key) && !values.is_traffic_key(name)) {
+    if (is_missing) ++end.loss.lost_keys;
+    if (!is_missing && !reply) ++end.loss.unreadable_keys;
+  }
+  const KeyContent initial = values.keys.is_initial(key) ? client::kInitialValue : kKeyAbsent;
+  if ((reply || is_missing) && !valid.contains(initial)) end.loss.lost_writes.push_back(name);
 }
 
 }  // namespace
@@ -107,10 +168,7 @@ Evidence Monitor::observe() {
 
 Evidence Monitor::observe_end() {
   Evidence end{.history = history_, .lost_nodes = list_lost_nodes()};
-  const std::vector<protocol::Slot> checked = history_.values.list_slots();
-  std::set<protocol::Slot> slots(checked.begin(), checked.end());
-  for (const std::string& key : history_.keys())
-    slots.insert(protocol::key_slot(key));  // workloads
+  const auto slots = std::views::keys(history_.values.keys.by_slot());
   ClusterSnapshot snapshot = take_snapshot({slots.begin(), slots.end()});
   for (NodeSnapshot& node : snapshot.nodes) {
     if (end.lost_nodes.contains(node.name)) node.status = sim::Status::permanently_down;
@@ -134,16 +192,41 @@ Evidence Monitor::observe_end() {
   return end;
 }
 
-Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, bool stops_at_damage) {
+// Rating a wrong value takes queries, so the first permanent loss ends that for the batch.
+void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader, Evidence& end) {
+  const Values& values = history_.values;
+  const auto replies = read_values(values.keys, batch, reader);
+  std::set<std::pair<std::optional<properties::Excuse::Kind>, bool>> kinds;  // that have examples
+  bool has_permanent_loss = false;
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    const std::string& key = values.keys.name(batch[i]);
+    const std::optional<protocol::Reply>& reply = replies[i];
+    if (values.wrong_reads.contains(key) || !values.find_register(batch[i])->is_exact())
+      end.values[key] = reply;
+    if (reply && values.accepts(key, *reply)) continue;
+    count_loss(batch[i], reply, end);
+    if (has_permanent_loss) continue;
+    if (reply) history_.record_read(key, *reply);
+    const auto loss =
+        reply ? check_read(history_, key, *reply, end.lost_nodes) : check_stored(end, key);
+    const auto excuse = loss ? std::optional(loss->excuse.kind) : std::nullopt;
+    if (kinds.emplace(excuse, values.is_traffic_key(key)).second) end.values[key] = reply;
+    has_permanent_loss = loss && loss->excuse.empty();
+  }
+}
+
+Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, FinalReads reads) {
   const Values& values = history_.values;
   const bool needs_values = needs_final_values(end);
-  for (const auto& [key, key_register] : values.registers) {
-    if (!needs_values || values.is_unchecked(key)) continue;
-    const auto& reply = end.values[key] = reader.read_even_if_down({"GET", key});
-    if (reply) history_.record_read(key, *reply);
-    if (stops_at_damage && contains(check_final_value(end, key).violations,
-                                    sim::Severity::permanent, &Violation::severity))
-      break;
+  if (reads == FinalReads::examples) {
+    for (const KnownKeys& batch : list_batches(end)) read_examples(batch, reader, end);
+  } else if (needs_values) {
+    for (const KnownKey known : values.list_keys()) {
+      const std::string key = values.keys.name(known);
+      if (values.is_unchecked(key)) continue;
+      const auto& reply = end.values[key] = reader.read_even_if_down({"GET", key});
+      if (reply) history_.record_read(key, *reply);
+    }
   }
   for (const std::string& key : values.ttl_suspects) {
     if (history_.is_checked(properties::kNoKeyLoss) && !values.is_unchecked(key))
@@ -159,10 +242,12 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
   for (NodeSnapshot& node : snapshot.nodes) {
     if (!node.view || node.keys.empty()) continue;  // it has not answered for any slot
     if (node.in_sync.value_or(false)) continue;     // such a replica is judged by its master's keys
-    const auto candidates = filter_to_vector(history_.keys(), [&](const std::string& key) {
-      const auto* const listed = find_or_null(node.keys, protocol::key_slot(key));
-      return listed && listed->empty();
-    });
+    std::vector<std::string> candidates;
+    for (const auto& [slot, keys] : history_.values.keys.by_slot()) {
+      const auto* const listed = find_or_null(node.keys, slot);
+      if (!listed || !listed->empty()) continue;
+      for (const KnownKey key : keys) candidates.push_back(history_.values.keys.name(key));
+    }
     const std::optional<StoredKeys> hidden = cluster_.read_stored_keys(node.name, candidates);
     if (!hidden) node.error = kUnknownKeys;
     for (const auto& entry : hidden.value_or(StoredKeys{})) {

@@ -16,6 +16,11 @@ namespace slotlab::cluster {
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
+enum class FinalReads : std::uint8_t {
+  all,       // Evidence::values has each key.
+  examples,  // It has one for each kind of damage in a slot, and Evidence::loss counts them all.
+};
+
 class Monitor {
  public:
   // The arguments are those of History. REQUIRES: the cluster has no other monitor.
@@ -48,12 +53,12 @@ class Monitor {
   // These two take no virtual time, and leave Evidence::task to the caller.
   Evidence observe();
   Evidence observe_end();
-  // Returns `end` with the final values and TTLs that its checks need. This advances time. With
-  // `stops_at_damage`, reads no value after the first that shows permanent damage.
-  Evidence read_keys(Evidence end, RoutingClient& reader, bool stops_at_damage = false);
+  // Returns `end` with the final values and TTLs that its checks need. This advances time.
+  Evidence read_keys(Evidence end, RoutingClient& reader, FinalReads reads = FinalReads::all);
 
  private:
   std::set<std::string> list_lost_nodes() const;
+  void read_examples(const KnownKeys& keys, RoutingClient& reader, Evidence& end);
 
   Cluster& cluster_;
   Membership membership_;

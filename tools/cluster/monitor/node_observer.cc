@@ -1,7 +1,7 @@
 #include "tools/cluster/monitor/node_observer.h"
 
 #include "models/client/program.h"
-#include "models/protocol/key_slot.h"
+#include "models/protocol/slot_ranges.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
@@ -15,62 +15,90 @@ KeyContents list_key_contents(const protocol::Reply& value) {
 
 }  // namespace
 
-bool ObservedNode::holds(const std::string& key, const KeyContent& content) const {
-  return keys.contains(key) ? keys.at(key).contains(content) : content == kKeyAbsent;
+void Keyspace::set(KnownKey key, const KeyContents* contents) {
+  if (key.index >= contents_.size()) contents_.resize(key.index + 1);
+  contents_[key.index] = contents;
 }
 
-bool ObservedNode::owns(const std::string& key) const {
-  return is_master && view && view->claims(protocol::key_slot(key));
+bool Keyspace::holds(KnownKey key, const KeyContent& content) const {
+  const KeyContents* const contents = find(key);
+  return contents ? contents->contains(content) : content == kKeyAbsent;
 }
 
-bool ObservedNode::owns_or_imports(const std::string& key) const {
+bool ObservedNode::owns(KnownKey key) const {
+  return is_master && view && contains_slot(view->myself().slots, key.slot);
+}
+
+bool ObservedNode::owns_or_imports(KnownKey key) const {
   if (!is_master || !view) return false;
-  return owns(key) || contains_slot(view->myself().importing, protocol::key_slot(key));
+  return owns(key) || std::ranges::binary_search(view->myself().importing, key.slot, {},
+                                                 &protocol::OpenSlot::slot);  // as it lists them
 }
 
-KeyContents ObservedNode::list_losable_contents(const std::string& key) const {
-  if (owns_or_imports(key)) return find_or_default(keys, key, KeyContents{kKeyAbsent});
-  return keys.contains(key) ? KeyContents{KeyContent(kKeyExists)} : KeyContents();
+const KeyContents& ObservedNode::list_losable_contents(KnownKey key) const {
+  static const KeyContents kNothing, kAbsence = {kKeyAbsent}, kExistence = {KeyContent(kKeyExists)};
+  const KeyContents* const contents = keys.find(key);
+  if (owns_or_imports(key)) return contents ? *contents : kAbsence;
+  return contents ? kExistence : kNothing;
 }
 
-NodeObserver::NodeObserver(Cluster& cluster, const scenario::Scenario& scenario)
-    : cluster_(cluster) {
+NodeObserver::NodeObserver(Cluster& cluster, const scenario::Scenario& scenario,
+                           const KeyTable& keys)
+    : cluster_(cluster),
+      keys_(keys),
+      initial_contents_{KeyContent(kKeyExists), KeyContent(client::kInitialValue)} {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     ObservedNode& node = nodes_[spec.name.value];
     node.is_master = !spec.replica_of;
-    for (const std::string& key : spec.key_names()) {
-      node.keys[key] = {KeyContent(kKeyExists), KeyContent(client::kInitialValue)};
-      add_key({"GET", key});
+    for (const scenario::KeysInSlot& in_slot : spec.keys) {
+      for (const auto& name : in_slot.names)
+        node.keys.set(*keys.find(name.value), &initial_contents_);
     }
   }
 }
 
-void NodeObserver::add_key(const protocol::Args& read_command) {
-  const std::string& key = read_command[1];
-  if (read_commands_.try_emplace(key, read_command).second) keys_.push_back(key);
+void NodeObserver::set_read_command(KnownKey key, const protocol::Args& command) {
+  if (command[0] != "GET") read_commands_.try_emplace(key, command);
 }
 
-bool NodeObserver::refresh(const std::string& name, const std::vector<std::string>& keys) {
+bool NodeObserver::refresh(const std::string& name, const KnownKeys& keys) {
   if (cluster_.status(name) != sim::Status::up) return false;
   auto view = cluster_.snapshot_node(name).view;
   if (!view) return false;
   ObservedNode& node = nodes_.at(name);
   node.view = std::move(view);
   node.is_master = node.view->myself().master;
-  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
-  if (!stored) {
-    node.unreadable.insert(keys.begin(), keys.end());
-    return false;
+  return refresh_keys(name, keys);
+}
+
+bool NodeObserver::refresh_keys(const std::string& name, const KnownKeys& keys) {
+  constexpr std::size_t kBatch = 256;  // bounds the size of a query
+  if (cluster_.status(name) != sim::Status::up) return false;
+  for (std::span<const KnownKey> rest = keys; !rest.empty();) {
+    const std::size_t count = std::min(rest.size(), kBatch);
+    if (!read_batch(name, rest.first(count))) {
+      nodes_.at(name).unreadable.insert(rest.begin(), rest.end());
+      return false;
+    }
+    rest = rest.subspan(count);
   }
-  for (const std::string& key : keys) {
-    node.unreadable.erase(key);
-    if (!stored->contains(key)) {
-      node.keys.erase(key);
-    } else if (auto contents = find_contents(name, key, stored->at(key))) {
-      node.keys[key] = std::move(*contents);
-    } else {  // The value is unknown, so keep the last known contents, and mark them as uncertain.
-      node.keys[key].insert(kKeyExists);
+  return true;
+}
+
+bool NodeObserver::read_batch(const std::string& name, std::span<const KnownKey> keys) {
+  const auto names = map_to_vector(keys, [&](KnownKey key) { return keys_.name(key); });
+  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, names);
+  if (!stored) return false;
+  ObservedNode& node = nodes_.at(name);
+  for (const KnownKey key : keys) {
+    const StoredKey* const value = find_or_null(*stored, keys_.name(key));
+    const KeyContents* const contents = value ? find_contents(name, key, *value) : nullptr;
+    if (value && !contents) {  // Keep the last known contents, and mark them as uncertain.
+      if (!node.keys.find(key)) node.keys.set(key, &unknown_contents_);
       node.unreadable.insert(key);
+    } else {
+      node.keys.set(key, contents);
+      node.unreadable.erase(key);
     }
   }
   return true;
@@ -78,19 +106,20 @@ bool NodeObserver::refresh(const std::string& name, const std::vector<std::strin
 
 // A server binary always reveals the digest of a value, but the value itself only if it serves the
 // key. A replica's value is therefore recognized by its digest, once it has been read on a master.
-std::optional<KeyContents> NodeObserver::find_contents(const std::string& name,
-                                                       const std::string& key,
-                                                       const StoredKey& stored) {
-  if (stored.value) return list_key_contents(protocol::Reply::bulk(*stored.value));  // a model node
-  if (contents_by_digest_.contains(stored.digest)) return contents_by_digest_.at(stored.digest);
-  if (!node(name).is_master) return std::nullopt;
-  auto reply = cluster_.query(name, read_commands_.at(key));
-  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
-    reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
-  }
-  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
-  contents_by_digest_[stored.digest] = list_key_contents(*reply);
-  return contents_by_digest_.at(stored.digest);
+const KeyContents* NodeObserver::find_contents(const std::string& name, KnownKey key,
+                                               const StoredKey& stored) {
+  if (const KeyContents* known = find_or_null(contents_by_digest_, stored.digest)) return known;
+  const auto add = [&](const protocol::Reply& value) {
+    return &(contents_by_digest_[stored.digest] = list_key_contents(value));
+  };
+  if (stored.value) return add(protocol::Reply::bulk(*stored.value));  // a model node
+  if (!node(name).is_master) return nullptr;
+  const auto read = find_or_default(read_commands_, key, protocol::Args{"GET", keys_.name(key)});
+  auto reply = cluster_.query(name, read);
+  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"}))
+    reply = cluster_.query(name, read);  // the node may be importing the slot
+  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return nullptr;
+  return add(*reply);
 }
 
 }  // namespace slotlab::cluster

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <set>
+#include <span>
 
 #include "models/scenario/scenario.h"
 #include "sim/base/ranges.h"
 #include "tools/cluster/cluster.h"
+#include "tools/cluster/monitor/key_table.h"
 
 namespace slotlab::cluster {
 
@@ -16,44 +18,59 @@ inline constexpr const char* kKeyExists = "\xff any value";  // no scenario can 
 inline const KeyContent kKeyAbsent = std::nullopt;           // lost if a deleted key reappears
 
 using KeyContents = std::set<KeyContent>;
-using Keyspace = std::map<std::string, KeyContents>;  // the keys that exist
+
+// The contents of each key that exists. They belong to the NodeObserver, which has each set once.
+class Keyspace {
+ public:
+  const KeyContents* find(KnownKey key) const {  // null if the key is missing
+    return key.index < contents_.size() ? contents_[key.index] : nullptr;
+  }
+  void set(KnownKey key, const KeyContents* contents);
+  bool holds(KnownKey key, const KeyContent& content) const;
+
+ private:
+  std::vector<const KeyContents*> contents_;  // by KnownKey::index
+};
 
 struct ObservedNode {
   std::optional<properties::LocalView> view = {};
   bool is_master = true;
   Keyspace keys = {};
-  std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
+  std::set<KnownKey> unreadable = {};  // keys whose entry in `keys` may be outdated
 
-  bool holds(const std::string& key, const KeyContent& content) const;
-  bool owns(const std::string& key) const;
-  bool owns_or_imports(const std::string& key) const;
+  bool holds(KnownKey key, const KeyContent& content) const { return keys.holds(key, content); }
+  bool owns(KnownKey key) const;
+  bool owns_or_imports(KnownKey key) const;
   // Returns what would be lost with this node. If it does not serve the key, clients already cannot
   // read the value, so only the existence of the key counts.
-  KeyContents list_losable_contents(const std::string& key) const;
+  const KeyContents& list_losable_contents(KnownKey key) const;
 };
 
 class NodeObserver {
  public:
-  NodeObserver(Cluster& cluster, const scenario::Scenario& scenario);
+  NodeObserver(Cluster& cluster, const scenario::Scenario& scenario, const KeyTable& keys);
 
-  // Makes a key known, by the command that reads it: "GET k" or "SMEMBERS k", for example.
-  void add_key(const protocol::Args& read_command);
-  // Reads a node's view, and then `keys`, in no virtual time. Returns false if either fails.
-  bool refresh(const std::string& name, const std::vector<std::string>& keys);
+  // A key is read with GET, unless it has another command, such as "SMEMBERS k".
+  void set_read_command(KnownKey key, const protocol::Args& command);
+  // These read `keys` on a node, and the first also its view, in no virtual time. They return false
+  // if that fails.
+  bool refresh(const std::string& name, const KnownKeys& keys);
+  bool refresh_keys(const std::string& name, const KnownKeys& keys);
   void forget_view(const std::string& name) { nodes_.at(name).view.reset(); }
 
-  const std::vector<std::string>& keys() const { return keys_; }
+  const KeyTable& keys() const { return keys_; }
   const std::map<std::string, ObservedNode>& nodes() const { return nodes_; }
   const ObservedNode& node(const std::string& name) const { return nodes_.at(name); }
 
  private:
-  std::optional<KeyContents> find_contents(const std::string& name, const std::string& key,
-                                           const StoredKey& stored);
+  bool read_batch(const std::string& name, std::span<const KnownKey> keys);
+  const KeyContents* find_contents(const std::string& name, KnownKey key, const StoredKey& stored);
 
   Cluster& cluster_;
+  const KeyTable& keys_;
   std::map<std::string, ObservedNode> nodes_;
-  std::vector<std::string> keys_;
-  std::map<std::string, protocol::Args> read_commands_;    // by key
+  std::map<KnownKey, protocol::Args> read_commands_;
+  const KeyContents initial_contents_, unknown_contents_ = {KeyContent(kKeyExists)};
   std::map<std::string, KeyContents> contents_by_digest_;  // of each value that has been read
 };
 

@@ -1,28 +1,20 @@
 #include "tools/cluster/monitor/values.h"
 
 #include "models/client/program.h"
-#include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::cluster {
 
 Values::Values(const scenario::Scenario& scenario)
-    : scenario_keys(scenario::list_client_keys(scenario)) {
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const auto& key : node.key_names()) {
-      registers.try_emplace(key, client::kInitialValue);
-      scenario_keys.insert(key);
-    }
-  }
-}
+    : keys(scenario), client_keys_(scenario::list_client_keys(scenario)) {}
 
 void Values::record_request(const scenario::KeyWrite& write) {
   if (write.kind == scenario::KeyWrite::plain) return;
   if (write.kind == scenario::KeyWrite::any_key && !writer_of_any_key_)
     writer_of_any_key_ = write.command;
   for (const auto& [key, value] : write.keys) {
-    if (write.kind == scenario::KeyWrite::restore && scenario_keys.contains(key)) {
+    if (write.kind == scenario::KeyWrite::restore && is_scenario_key(key)) {
       ttl_suspects.insert(key);
     } else {
       stop_checking(key, write.command);
@@ -51,16 +43,63 @@ std::vector<std::string> Values::describe_unchecked_keys() const {
   return phrases;
 }
 
+const client::Register* Values::find_register(KnownKey key) const {
+  static const client::Register kUnchanged(client::kInitialValue);
+  if (const client::Register* const written = find_or_null(registers_, key)) return written;
+  return keys.is_initial(key) ? &kUnchanged : nullptr;
+}
+
+const client::Register* Values::find_register(const std::string& key) const {
+  const std::optional<KnownKey> known = keys.find(key);
+  return known ? find_register(*known) : nullptr;
+}
+
+client::Register& Values::edit_register(const std::string& key) {
+  const KnownKey known = keys.add(key);
+  const auto value =
+      keys.is_initial(known) ? client::RegisterValue(client::kInitialValue) : std::nullopt;
+  return registers_.try_emplace(known, value).first->second;
+}
+
+KnownKeys Values::list_keys() const {
+  KnownKeys result;
+  for (const KnownKey key : keys.by_slot() | std::views::values | std::views::join) {
+    if (keys.is_initial(key) || registers_.contains(key)) result.push_back(key);
+  }
+  return result;
+}
+
 std::vector<protocol::Slot> Values::list_slots() const {
-  std::set<protocol::Slot> slots;
-  for (const auto& entry : registers) slots.insert(protocol::key_slot(entry.first));
-  return {slots.begin(), slots.end()};
+  std::vector<protocol::Slot> slots;
+  for (const auto& [slot, in_slot] : keys.by_slot()) {
+    if (std::ranges::any_of(in_slot, [&](KnownKey key) { return find_register(key); }))
+      slots.push_back(slot);
+  }
+  return slots;
 }
 
 bool Values::accepts(const std::string& key, const protocol::Reply& reply) const {
   const bool is_nil = reply.type == protocol::Reply::Type::nil;
   const client::RegisterValue value = is_nil ? std::nullopt : client::RegisterValue(reply.text);
-  return is_unchecked(key) || registers.at(key).possible_values().contains(value);
+  return is_unchecked(key) || find_register(key)->possible_values().contains(value);
+}
+
+bool Values::is_scenario_key(const std::string& key) const {
+  const std::optional<KnownKey> known = keys.find(key);
+  return (known && keys.is_initial(*known)) || client_keys_.contains(key);
+}
+
+std::set<std::string> Values::list_scenario_keys() const {
+  std::set<std::string> names = client_keys_;
+  for (const KnownKey key : keys.all()) {
+    if (keys.is_initial(key)) names.insert(keys.name(key));
+  }
+  return names;
+}
+
+void Values::add_client_key(const std::string& key) {
+  client_keys_.insert(key);
+  edit_register(key);
 }
 
 }  // namespace slotlab::cluster

@@ -13,6 +13,7 @@
 #include "models/scenario/key_writes.h"
 #include "models/scenario/scenario.h"
 #include "sim/base/ranges.h"
+#include "tools/cluster/monitor/key_table.h"
 
 namespace slotlab::cluster {
 
@@ -43,7 +44,7 @@ class Values {
   explicit Values(const scenario::Scenario& scenario);  // starts with the initial keys
 
   // Call before a script or a program sends a command. Unless that is a plain write, or RESTORE of
-  // one of `scenario_keys`, the keys that it may write are unchecked for the rest of the run.
+  // a key of the scenario, the keys that it may write are unchecked for the rest of the run.
   void record_request(const scenario::KeyWrite& write);
   // Call for every reply to a client. Once a node has denied access, a failed read proves nothing.
   void record_reply(const protocol::Reply& reply);
@@ -52,21 +53,35 @@ class Values {
   // Returns printable phrases such as "'k' after INCR" and "every key after EVAL".
   std::vector<std::string> describe_unchecked_keys() const;
 
-  // Returns the slots of all keys in `registers`, ascending.
-  std::vector<protocol::Slot> list_slots() const;
+  // A key has a register if it is initial, or a client has recorded a write in one. Otherwise
+  // find_register() returns null, and edit_register() creates that of an absent key.
+  const client::Register* find_register(KnownKey key) const;
+  const client::Register* find_register(const std::string& key) const;
+  client::Register& edit_register(const std::string& key);
+  // Returns the keys that have one, by slot and then by name.
+  KnownKeys list_keys() const;
+  std::vector<protocol::Slot> list_slots() const;  // of those, ascending
+
   // Whether a successful GET may have this reply. REQUIRES: `key` is unchecked, or has a register.
   bool accepts(const std::string& key, const protocol::Reply& reply) const;
   bool has_denied_access() const { return has_denied_access_; }
+  bool is_scenario_key(const std::string& key) const;  // an initial key, or one of the clients
+  std::set<std::string> list_scenario_keys() const;
+  void add_client_key(const std::string& key);
+  bool is_traffic_key(const std::string& key) const {
+    return !traffic_prefix.empty() && key.starts_with(traffic_prefix);
+  }
 
-  std::set<std::string> scenario_keys;  // the initial keys, and those of the clients
-  // Clients record their writes here, by key.
-  std::map<std::string, client::Register> registers;
+  KeyTable keys;               // also those of a Workload, which have no register
+  std::string traffic_prefix;  // of the keys that the traffic of a timed run writes, or ""
   // By key, the first wrong value that was seen during the run, and that a later write may hide.
   std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
   Judgement before_writes;             // of the values that scripts and operators have replaced
 
  private:
+  std::set<std::string> client_keys_;
+  std::map<KnownKey, client::Register> registers_;     // none for an initial key that is unchanged
   std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
   std::optional<std::string> writer_of_any_key_;       // such as EVAL
   bool has_denied_access_ = false;

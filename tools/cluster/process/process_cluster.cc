@@ -125,6 +125,11 @@ CallResult ProcessCluster::poll(CallId call) {
   return state_->calls.poll(call);
 }
 
+std::uint64_t ProcessCluster::count_completed_calls() {
+  collect_replies();
+  return state_->calls.count_completed();
+}
+
 void ProcessCluster::disconnect(const std::string& node, std::uint32_t connection) {
   collect_replies();  // a call whose reply has already arrived must not fail
   const auto entry = state_->connections.extract({node, connection});

@@ -56,6 +56,7 @@ class ProcessCluster final : public Cluster {
   CallId send_async(const std::string& node, protocol::Args args,
                     std::uint32_t connection = 0) override;
   CallResult poll(CallId call) override;
+  std::uint64_t count_completed_calls() override;
   void disconnect(const std::string& node, std::uint32_t connection) override;
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(

@@ -1,6 +1,7 @@
 #include "tools/cluster/run/actor_group.h"
 
 #include "models/operator/operator.h"
+#include "sim/base/text.h"
 
 namespace slotlab::run {
 namespace {
@@ -8,6 +9,7 @@ namespace {
 // An actor that takes this many steps in one phase is polling, so its pauses become longer.
 constexpr std::uint64_t kStepsBeforeBackoff = 8;
 constexpr sim::Duration kMaxBackoff = sim::milliseconds(500);
+constexpr std::size_t kMaxRememberedCommands = 1024;  // A loop of retries has fewer.
 
 std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& members) {
   std::map<sim::ActorId, sim::Process*> processes;
@@ -17,11 +19,11 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
 
 // SOURCE: Redis 8.8.0, the subcommands in clusterCommandSpecial that set CLUSTER_TODO_SAVE_CONFIG.
 bool writes_nodes_conf(const oper::Command& command) {
-  const protocol::Args args = map_to_vector(command.args, &oper::CommandArg::text);
+  if (command.args.size() < 2 || !equals_ignore_case(command.args[0].text, "CLUSTER")) return false;
   return std::ranges::any_of(
       std::array{"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS",
                  "BUMPEPOCH", "SET-CONFIG-EPOCH", "FORGET", "REPLICATE", "RESET", "SAVECONFIG"},
-      [&](const char* name) { return is_call_of(args, std::string("CLUSTER ") + name); });
+      [&](const char* name) { return equals_ignore_case(command.args[1].text, name); });
 }
 
 }  // namespace
@@ -53,12 +55,13 @@ sim::Duration ActorGroup::sample_random_pause(Member& member) {
 
 // A server sends nothing about a command until it has executed it and written nodes.conf. So that
 // time passes before the command takes effect, and a crash within it leaves no trace of the
-// command.
+// command. The model's calls take no time, so the round trip is part of the pause too.
 sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
   const auto sample_delay = [&](scenario::Delay delay) {
     return sample_uniformly(random_, context_.scenario.timing.get(delay));
   };
   sim::Duration pause = sample_delay(scenario::Delay::command);
+  if (context_.request.ordinary->adds_latency) pause = pause + context_.sample_round_trip(random_);
   const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
   if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
@@ -88,21 +91,15 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
   });
 }
 
-void ActorGroup::add_latency(sim::Instant& last_arrival, std::function<void()> task) {
-  if (!context_.request.ordinary || !context_.request.ordinary->adds_latency) return task();
-  const scenario::TimeRange latency = context_.scenario.timing.get(scenario::Delay::latency);
-  const sim::Instant now = context_.cluster.now();
-  last_arrival = std::max(last_arrival, now + sample_uniformly(random_, latency));
-  context_.loop.schedule(last_arrival - now, std::move(task));
-}
-
 void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
                               cluster::ReplyHandler on_reply) {
   Member& member = members_.at(id);
   const std::string name = context_.cluster.endpoints()[sim::index(node)].name;
   std::uint32_t& connection = member.connections[command.connection];
   if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
-  const auto on_result = [this, &member, name, on_reply](const auto& reply) {
+  const bool is_client = id == context_.compiled.roles->clients && handlers_.on_client_reply;
+  auto on_result = [this, &member, name, on_reply = std::move(on_reply),
+                    args = is_client ? command.args : protocol::Args()](const auto& reply) {
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
     if (is_lost) {
@@ -110,17 +107,15 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
                      member.name + " does not receive this reply");
     }
     on_reply(is_lost ? std::nullopt : reply);
+    if (!args.empty()) handlers_.on_client_reply({name, args, is_lost ? std::nullopt : reply});
     handlers_.after_reply();
   };
+  if (member.sent.size() == kMaxRememberedCommands) member.sent.clear();
   if (context_.request.ordinary && member.sent.emplace(node, command.args).second) {
-    member.last_new_command = context_.cluster.now();
+    last_new_command_ = member.last_new_command = context_.cluster.now();
     member.repeated_steps = 0;
   }
-  add_latency(member.command_arrival, [=, this, &member, args = command.args] {
-    context_.call(member.name, name, args, connection, [=, this, &member](const auto& reply) {
-      add_latency(member.reply_arrival, [=] { on_result(reply); });
-    });
-  });
+  context_.call(member.name, name, command.args, connection, std::move(on_result));
 }
 
 bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {

@@ -23,14 +23,14 @@ class ActorGroup final : private cluster::ActorHost {
     // For ordinary timing. An actor that only repeats itself is polling or retrying.
     std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
     sim::Instant last_new_command = {};
-    unsigned repeated_steps = 0;                            // since then
-    sim::Instant command_arrival = {}, reply_arrival = {};  // of the last one
+    unsigned repeated_steps = 0;  // since then
   };
   using Members = std::map<sim::ActorId, Member>;
 
   struct Handlers {
     std::function<void(const std::string&)> before_step = {};  // optional; gets the actor's name
     std::function<void()> after_reply = {};  // an actor has processed a reply or a failed call
+    cluster::ExchangeHandler on_client_reply = {};  // optional; precedes `after_reply`
   };
 
   ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
@@ -39,6 +39,7 @@ class ActorGroup final : private cluster::ActorHost {
   // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
   void update() { driver_.schedule_enabled_steps(); }
   bool is_idle() const { return driver_.is_idle(); }
+  sim::Instant last_new_command() const { return last_new_command_; }  // with ordinary timing
 
   const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
   Member& find_member(const std::string& name);  // REQUIRES: it exists
@@ -53,15 +54,13 @@ class ActorGroup final : private cluster::ActorHost {
 
   sim::Duration sample_random_pause(Member& member);
   sim::Duration sample_ordinary_pause(Member& member);
-  // Runs `task` at once if the cluster has its own latency. Otherwise delays it, but not to before
-  // `last_arrival`, so that pipelined commands and their replies stay in order.
-  void add_latency(sim::Instant& last_arrival, std::function<void()> task);
 
   RunContext& context_;
   Members members_;
   sim::Random random_;
   sim::Duration max_pause_;
   Handlers handlers_;
+  sim::Instant last_new_command_ = {};
   cluster::ActorDriver driver_;
 };
 

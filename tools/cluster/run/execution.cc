@@ -55,7 +55,8 @@ std::vector<std::string> list_damaged_keys(const Evidence& end,
   for (const Violation& each : violations) {
     if (each.severity == sim::Severity::permanent && !each.key.empty()) keys.insert(each.key);
   }
-  for (const auto& [key, valid_values] : end.history.values.registers) {
+  for (const cluster::KnownKey known : end.history.values.list_keys()) {
+    const std::string& key = end.history.values.keys.name(known);
     const bool may_exist = cluster::has_copy(key, end.members).value_or(true);
     if (!may_exist) keys.insert(key);
   }
@@ -68,10 +69,12 @@ std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& re
   std::vector<Violation> violations = end.history.samples.violations;
   append_range(violations, at_end);
   if (violations.empty()) return {};
-  RunViolation worst{std::ranges::max(violations, {}, [&](const Violation& each) {
+  std::ranges::stable_sort(violations, std::greater(), [&](const Violation& each) {
     return rank_violation(each,
                           select_fail_on(end.history.scenario, each.property, request.fail_on));
-  })};
+  });
+  if (request.ordinary) return map_to_vector(violations, [](auto& v) { return RunViolation{v}; });
+  RunViolation worst{violations.front()};
   for (const Violation& other : violations) {
     if (other.severity != worst.severity || other.property == worst.property) continue;
     append_if_absent(worst.other_checks, other.property);
@@ -96,6 +99,13 @@ cluster::FinalJudgement judge_unserved_keys(const Evidence& end, cluster::FinalJ
   return result;
 }
 
+// Any failover can lose the latest writes of the traffic. That says nothing about the operation.
+bool is_replication_lag(const Violation& violation, const cluster::Values& values) {
+  using enum properties::Excuse::Kind;
+  return values.is_traffic_key(violation.key) &&
+         (violation.excuse.kind == unreplicated_write || violation.excuse.kind == stale_master);
+}
+
 }  // namespace
 
 Execution::Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause)
@@ -103,11 +113,17 @@ Execution::Execution(RunContext& context, const sim::World& model, sim::Duration
       actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
               context.make_random("pauses"), max_actor_pause,
               {.before_step = [this](const std::string& actor) { before_step(actor); },
-               .after_reply = [this] { record_progress(); }}),
+               .after_reply = [this] { record_progress(); },
+               .on_client_reply =
+                   [this](const cluster::Exchange& exchange) {
+                     if (traffic_) traffic_->record_client_reply(exchange);
+                   }}),
       faults_(context, actors_),
       participants_(context, actors_) {
+  if (context.request.ordinary) traffic_.emplace(context, actors_);
   context.set_fault_handler([this] {
-    sample(list_sampled_goals(history_));
+    if (traffic_) traffic_->update();
+    sample(list_sampled_goals(history_, context_.request));
     actors_.update();
   });
 }
@@ -116,10 +132,11 @@ void Execution::start() {
   for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
   faults_.on_step();
   actors_.update();
+  if (traffic_) traffic_->start();
 }
 
 // Waits without a limit for the other work and the faults, which always end, but only for `limit`
-// for the operators and clients, which may poll or retry forever.
+// for operators and clients that send nothing new, since they may poll or retry forever.
 void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
   const auto has_ended = [&] {
     return faults_.is_idle() && (!is_other_work_done || is_other_work_done());
@@ -127,9 +144,13 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
   const auto wait_until_idle = [&] {
     // Allows for a failover, and for one command that runs into its timeout of 70 s.
     const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
+    const auto makes_progress = [&] {
+      return traffic_ && !traffic_->has_exceeded_limit() && !actors_.is_idle() &&
+             (context_.cluster.now() - actors_.last_new_command()).us < limit.us / 2;
+    };
     do {
       context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
-    } while (!has_ended() && !context_.must_stop());
+    } while ((!has_ended() || makes_progress()) && !context_.must_stop());
   };
   wait_until_idle();
   if (context_.request.ordinary) return;  // A planned fault cannot occur later than planned.
@@ -141,8 +162,9 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
 void Execution::record_progress() {
   for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
   faults_.on_step();
+  if (traffic_) traffic_->update();
   participants_.record_wrong_reads();
-  std::vector<scenario::CheckSpec> checks = list_sampled_goals(history_);
+  std::vector<scenario::CheckSpec> checks = list_sampled_goals(history_, context_.request);
   append_range(checks, list_sampled_invariants(history_, context_.request));
   sample(checks);
 }
@@ -181,11 +203,12 @@ std::optional<cluster::Evidence> Execution::observe_end(
       context_.monitor.await_quiescence({.advance = advance,
                                          .is_healthy = [&] { return is_healthy(observe()); },
                                          .is_provisional = context_.request.is_provisional});
+  if (traffic_) traffic_->stop();
   if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
   cluster::Evidence end = observe();
   // A cluster that keeps changing can fail a check, but cannot pass one.
   if (state == cluster::Quiescence::changing && is_healthy(end)) return std::nullopt;
-  sample(list_sampled_goals(history_));
+  sample(list_sampled_goals(history_, context_.request));
   return participants_.read_end_state(std::move(end));
 }
 
@@ -195,6 +218,7 @@ RunOutcome Execution::summarize() const {
   outcome.unchecked_keys = history_.values.describe_unchecked_keys();
   outcome.duration = context_.elapsed();
   outcome.step_times = step_times_;
+  for (const auto& [name, phase] : phases_) outcome.last_steps[name] = phase.second;
   for (const std::string& goal : history_.samples.evaluated)
     outcome.achieved.insert({Goal::goal_evaluated, goal});
   for (const std::string& goal : history_.samples.reached)
@@ -210,17 +234,27 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
   if (!end && context_.must_stop()) return summarize();
   const EndVerdict verdict =
       end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
-  for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
+  for (const RunViolation& violation : verdict.violations) {
+    if (!is_replication_lag(violation, history_.values)) context_.record_violation(violation);
+  }
   RunOutcome outcome = summarize();
   outcome.unchecked = verdict.unchecked;
   outcome.is_complete = verdict.is_complete;
+  if (traffic_ && traffic_->has_exceeded_limit()) {
+    outcome.unchecked.insert("the traffic has too many commands; lower --traffic");
+    outcome.is_complete = false;
+  }
   return outcome;
 }
 
 // Returns the times of the actor's present phase. The phases that it has just reached start now.
 StepTimes& Execution::record_phase(const std::string& actor) {
   std::vector<StepTimes>& times = step_times_[actor];
-  const std::size_t phase = actors_.find_member(actor).actor->phase();
+  const ActorGroup::Member& member = actors_.find_member(actor);
+  const std::size_t phase = member.actor->phase();
+  auto& last = phases_[actor];
+  if (last.first != phase || (!member.sent.empty() && member.repeated_steps <= 1))
+    last = {phase, context_.elapsed()};
   if (phase >= times.size()) times.resize(phase + 1, {context_.elapsed(), context_.elapsed()});
   return times[phase];
 }
@@ -248,10 +282,11 @@ sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::stri
   return is_expected ? sim::Severity::documented : sim::Severity::transient;
 }
 
-std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history) {
+std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history,
+                                                    const RunRequest& request) {
   return filter_to_vector(history.checks, [&](const scenario::CheckSpec& check) {
     if (check.modality == sim::Modality::sometimes)
-      return !history.samples.reached.contains(check.name());
+      return !request.ordinary && !history.samples.reached.contains(check.name());
     // A finished procedure stays finished, so for this premise the final state suffices.
     return check.modality == sim::Modality::leads_to &&
            check.property.value != properties::kProcedureDone;

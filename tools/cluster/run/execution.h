@@ -13,6 +13,7 @@
 #include "tools/cluster/run/participants.h"
 #include "tools/cluster/run/random_faults.h"
 #include "tools/cluster/run/run_request.h"
+#include "tools/cluster/run/traffic.h"
 
 namespace slotlab::run {
 
@@ -36,6 +37,7 @@ class Execution {
   RunOutcome judge(const std::optional<cluster::Evidence>& end);
 
   const ActorGroup& actors() const { return actors_; }
+  const Traffic& traffic() const { return traffic_.value(); }  // REQUIRES: ordinary timing
   bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
 
  private:
@@ -48,7 +50,10 @@ class Execution {
   ActorGroup actors_;
   RandomFaults faults_;
   Participants participants_;
+  std::optional<Traffic> traffic_;
   std::map<std::string, std::vector<StepTimes>> step_times_;  // see RunOutcome
+  // By operator, its phase and its last progress. The phase of a tool restarts with each plan.
+  std::map<std::string, std::pair<std::size_t, sim::Duration>> phases_;
 };
 
 scenario::Scenario remove_random_faults(scenario::Scenario scenario);
@@ -57,7 +62,8 @@ scenario::Scenario remove_random_faults(scenario::Scenario scenario);
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster);
 
 // Returns the `sometimes` properties that have not held yet, and the checks "P leads to Q".
-std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history);
+std::vector<scenario::CheckSpec> list_sampled_goals(const cluster::History& history,
+                                                    const RunRequest& request);
 std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History& history,
                                                          const RunRequest& request);
 
@@ -68,8 +74,8 @@ struct EndVerdict {
 };
 
 // Of the sampled and the final violations, these report only the first of the highest severity,
-// because the others are usually its consequences. The second is for a cluster that has not become
-// quiescent.
+// because the others are usually its consequences. With ordinary timing, they report all, in that
+// order. The second is for a cluster that has not become quiescent.
 EndVerdict judge_run(const cluster::Evidence& end, const RunRequest& request);
 EndVerdict judge_samples(const cluster::History& history, const RunRequest& request);
 

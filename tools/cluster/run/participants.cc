@@ -45,13 +45,6 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
-// Returns a register that accepts any of `values`, as it does after writes without a reply.
-client::Register make_register_accepting(const std::set<client::RegisterValue>& values) {
-  client::Register result(*values.begin());
-  for (const auto& value : values) cluster::record_write(result, value, /*reply=*/std::nullopt);
-  return result;
-}
-
 }  // namespace
 
 Participants::Participants(RunContext& context, const ActorGroup& actors)
@@ -60,7 +53,7 @@ Participants::Participants(RunContext& context, const ActorGroup& actors)
       actors_(actors),
       roles_(*context.compiled.roles) {
   for (const std::string& key : scenario::list_client_keys(context.scenario)) {
-    history_.values.registers.try_emplace(key);  // Only a key with a register is checked.
+    history_.values.edit_register(key);  // Only a key with a register is checked.
   }
   if (roles_.clients != sim::kNoActor) remember_valid_values();
 }
@@ -156,12 +149,13 @@ void Participants::record_wrong_reads() {
 
 // Whether a new client still gives up on one of the keys after too many redirections.
 bool Participants::has_redirection_loop() const {
-  for (const auto& entry : history_.values.registers) {
+  for (const cluster::KnownKey key : history_.values.list_keys()) {
     std::optional<cluster::Exchange> last;
     cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& each) {
       if (each.reply) last = each;
     });
-    if (!reader.read({"GET", entry.first}) && last && last->redirection()) return true;
+    const protocol::Args get = {"GET", history_.values.keys.name(key)};
+    if (!reader.read(get) && last && last->redirection()) return true;
   }
   return false;
 }
@@ -195,9 +189,9 @@ cluster::Task Participants::add_excuses(cluster::Task task) const {
 void Participants::record_client_writes() {
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
     const client::Clients& clients = get_clients(roles_, actors_);
-    client::Register& copy = history_.values.registers[key] = clients.state().registers.at(key);
+    client::Register& copy = history_.values.edit_register(key) = clients.state().registers.at(key);
     if (copy.is_violated())  // It would reject even a correct final value.
-      copy = make_register_accepting(properties::list_final_values(clients, key));
+      copy = client::Register::make_ambiguous(properties::list_final_values(clients, key));
   }
 }
 
@@ -213,9 +207,9 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
   record_client_writes();
   cluster::RoutingClient reader(context_.loop,
                                 [this](const auto& each) { context_.observe_reply(each); });
-  // A run with ordinary timing counts only its worst damage.
+  using enum cluster::FinalReads;
   return context_.monitor.read_keys(std::move(end), reader,
-                                    /*stops_at_damage=*/context_.request.ordinary.has_value());
+                                    context_.request.ordinary ? examples : all);
 }
 
 }  // namespace slotlab::run

@@ -96,7 +96,7 @@ DirectWrites::Request DirectWrites::record_request(const std::string& node,
   });
   Request request{std::move(write)};
   for (const auto& [key, value] : request.write.keys) {
-    if (values_.registers.contains(key)) request.early_checks[key] = check_value(node, key);
+    if (values_.find_register(key)) request.early_checks[key] = check_value(node, key);
     ++pending_writes_[key];
   }
   return request;
@@ -105,7 +105,7 @@ DirectWrites::Request DirectWrites::record_request(const std::string& node,
 // Whether a DEL with this reply, or without one, counts as the deletion of `key`.
 bool DirectWrites::has_deleted(const std::string& key,
                                const std::optional<protocol::Reply>& reply) {
-  if (values_.scenario_keys.contains(key) || !values_.registers.contains(key)) return false;
+  if (values_.is_scenario_key(key) || !values_.find_register(key)) return false;
   if (!reply) return true;
   // After MIGRATE COPY, it may have removed only one of two copies.
   const auto is_nil = [](const auto& get) { return get.reply->type == protocol::Reply::Type::nil; };
@@ -122,10 +122,10 @@ std::vector<std::string> DirectWrites::record_reply(const Request& request,
     // Without a reply, the final read may still see the old value, and so replace the early check.
     if (reply || !early_check.violations.empty()) values_.before_writes.merge(early_check);
     if (reply) {
-      values_.registers[key] = client::Register(value);
+      values_.edit_register(key) = client::Register(value);
       if (value) written.push_back(key);
-    } else if (values_.registers.contains(key)) {  // It may have the old or the new value.
-      cluster::record_write(values_.registers.at(key), value, reply);
+    } else if (values_.find_register(key)) {  // It may have the old or the new value.
+      cluster::record_write(values_.edit_register(key), value, reply);
     }
   }
   return written;
@@ -163,6 +163,12 @@ void RunContext::update_node_timeout(const std::string& option, const std::strin
 
 sim::Random RunContext::make_random(std::string_view purpose) const {
   return sim::Random(request.seed).stream(purpose);
+}
+
+sim::Duration RunContext::sample_round_trip(sim::Random& random) const {
+  const scenario::TimeRange latency = scenario.timing.get(scenario::Delay::latency);
+  const sim::Duration request_time = sample_uniformly(random, latency);
+  return request_time + sample_uniformly(random, latency);
 }
 
 bool RunContext::must_stop() const {
@@ -350,7 +356,11 @@ void RunContext::trace(sim::EventId id, const std::string& label) {
 
 void RunContext::record_violation(RunViolation violation) {
   if (contains(scenario.skipped_checks, violation.property)) return;
-  const auto is_alike = [&](const RunViolation& other) { return other.is_like(violation); };
+  const auto is_alike = [&](const RunViolation& other) {  // A timed run counts kinds of damage.
+    const bool differs = other.detected_by() != violation.detected_by() ||
+                         other.excuse.kind != violation.excuse.kind;
+    return other.is_like(violation) && !(request.ordinary && differs);
+  };
   if (std::ranges::any_of(violations_, is_alike)) return;
   violation.rename_nodes([&](const std::string& id) { return binding.replace_ids_with_names(id); });
   violations_.push_back(std::move(violation));

@@ -64,6 +64,7 @@ class RunContext {
   sim::Duration elapsed() const { return cluster.now() - start_; }
   sim::Duration node_timeout() const { return node_timeout_; }  // the longest on any node so far
   sim::Random make_random(std::string_view purpose) const;
+  sim::Duration sample_round_trip(sim::Random& random) const;  // under ordinary conditions
   bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
   std::string find_node_name(const std::string& id) const {  // "" if the ID is unknown
     const protocol::NodeId node = binding.nodes.by_id(id);

@@ -71,11 +71,17 @@ struct PlannedFault {
   sim::Duration offset = {};  // from the opening of the window, or else from the start of the run
 };
 
+struct TrafficSpec {            // see traffic.h
+  std::uint32_t rate = 0;       // commands per second
+  std::string key_prefix = {};  // No other key begins with it.
+};
+
 // Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
 struct OrdinaryTiming {
-  bool adds_latency = false;  // to commands and replies, because the cluster's calls take no time
-  std::vector<PlannedFault> faults = {};             // instead of those that the seed would select
-  std::map<std::string, sim::Duration> starts = {};  // by operator; the others start at once
+  bool adds_latency = false;              // to commands, because the cluster's calls take no time
+  std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
+  std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
+  TrafficSpec traffic = {};
 };
 
 struct RunRequest {
@@ -136,6 +142,7 @@ struct RunOutcome {
   sim::Duration duration;               // virtual time
   // By operator and phase. The last element is for the time after its last completed step.
   std::map<std::string, std::vector<StepTimes>> step_times;
+  std::map<std::string, sim::Duration> last_steps;  // by operator: when it has last made progress
   std::vector<sim::TraceEvent> events;
   std::map<std::string, std::string> logs;  // by node
   std::set<std::string> errors;  // where the script or an operator has failed, with the reply

@@ -23,7 +23,7 @@ std::size_t find_operator(const ClusterServer& server, const std::string& name) 
 // Runs the operator's next step to completion, which may take several commands.
 void step_once(ClusterServer& server, std::size_t position) {
   const oper::Operator& oper = *server.nodes().operators()[position].actor;
-  const std::uint16_t before = oper.state().finished;  // the number of finished steps
+  const std::uint32_t before = oper.state().finished;  // the number of finished steps
   const sim::Instant deadline = server.now() + cluster::kCommandTimeout;
   while (oper.is_running() && oper.state().finished == before) {
     if (!oper.state().waiting && !server.nodes().step_operator(position)) {

@@ -15,27 +15,28 @@ void EventLoop::call(const std::string& node, protocol::Args args, std::uint32_t
   const CallId id = cluster_.send_async(node, std::move(args), connection);
   calls_.push_back({id, std::move(on_reply)});
   if (!timeout) return;
-  schedule(*timeout, [this, id, node, connection] {
-    if (contains(calls_, id, &PendingCall::id)) cluster_.disconnect(node, connection);
+  calls_.back().timeout = timers_.emplace(cluster_.now() + *timeout, [this, id, node, connection] {
+    find_by(calls_, &PendingCall::id, id)->timeout.reset();
+    cluster_.disconnect(node, connection);
   });
 }
 
 bool EventLoop::has_complete_call() const {
-  return std::ranges::any_of(
-      calls_, [&](const PendingCall& pending) { return cluster_.poll(pending.id).complete; });
+  return !calls_.empty() && cluster_.count_completed_calls() != delivered_;
 }
 
 // Collects all results before it runs a handler, whose next call() could invalidate the others.
 void EventLoop::deliver_replies() {
+  if (calls_.empty()) return;
+  delivered_ = cluster_.count_completed_calls();
   std::vector<std::pair<ReplyHandler, CallResult>> complete;
-  for (PendingCall& pending : std::exchange(calls_, {})) {
+  std::erase_if(calls_, [&](PendingCall& pending) {
     CallResult result = cluster_.poll(pending.id);
-    if (result.complete) {
-      complete.emplace_back(std::move(pending.on_reply), std::move(result));
-    } else {
-      calls_.push_back(std::move(pending));
-    }
-  }
+    if (!result.complete) return false;
+    if (pending.timeout) timers_.erase(*pending.timeout);
+    complete.emplace_back(std::move(pending.on_reply), std::move(result));
+    return true;
+  });
   for (const auto& [on_reply, result] : complete) on_reply(result.reply);
 }
 

@@ -39,16 +39,19 @@ class EventLoop {
   std::set<std::string> foreign_nodes = {};
 
  private:
+  using Timers = std::multimap<sim::Instant, std::function<void()>>;
   struct PendingCall {
     CallId id = 0;
     ReplyHandler on_reply;
+    std::optional<Timers::iterator> timeout = {};
   };
 
   bool has_complete_call() const;
 
   Cluster& cluster_;
-  std::multimap<sim::Instant, std::function<void()>> timers_;
+  Timers timers_;
   std::vector<PendingCall> calls_;  // oldest first
+  std::uint64_t delivered_ = 0;     // Cluster::count_completed_calls() at the last delivery
   std::uint32_t next_connection_;
 };
 

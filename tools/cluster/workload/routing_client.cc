@@ -10,8 +10,6 @@ namespace slotlab::cluster {
 namespace {
 
 constexpr unsigned kMaxClientRedirections = 5;
-// Outlasts the write pause of an atomic slot migration, so that paused writes get their replies.
-constexpr sim::Duration kClientTimeout = sim::seconds(15);
 
 // Returns what the node would reply if it did not consider the cluster down, if that is known.
 std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const std::string& node,
@@ -28,14 +26,18 @@ std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const st
   // A model node answers no query, but reveals its values.
   const protocol::Slot slot = protocol::key_slot(args[1]);
   const auto view = cluster.snapshot_node(node).view;
-  const auto stored = cluster.read_stored_keys(node, {args[1]});
-  if (args[0] != "GET" || !stored || !view) return {};
+  if ((args[0] != "GET" && args[0] != "MGET") || !view) return {};
   const protocol::NodeLine& myself = view->myself();
   if (!view->claims(slot) && !(is_asking && contains_slot(myself.importing, slot))) return {};
-  if (const StoredKey* key = find_or_null(*stored, args[1]))
-    return key->value ? std::optional(protocol::Reply::bulk(*key->value)) : std::nullopt;
-  if (contains_slot(myself.migrating, slot)) return {};
-  return protocol::Reply::nil();
+  const std::vector<std::string> keys(args.begin() + 1, args.end());
+  const auto stored = cluster.read_stored_keys(node, keys);
+  std::vector<protocol::Reply> values;
+  for (const std::string& name : keys) {
+    const StoredKey* const key = stored ? find_or_null(*stored, name) : nullptr;
+    if (!stored || (key ? !key->value : contains_slot(myself.migrating, slot))) return {};
+    values.push_back(key ? protocol::Reply::bulk(*key->value) : protocol::Reply::nil());
+  }
+  return args[0] == "GET" ? values.front() : protocol::Reply::array(std::move(values));
 }
 
 // Returns the node to which the owner `node` redirects a client with ASK, or "".
@@ -51,26 +53,38 @@ std::string find_ask_target(Cluster& cluster, const std::string& node, const std
 
 }  // namespace
 
-RoutingClient::RoutingClient(EventLoop& loop, ExchangeHandler observer)
-    : loop_(loop), observer_(std::move(observer)), connection_(loop.allocate_connection()) {}
+RoutingClient::RoutingClient(EventLoop& loop, ExchangeHandler observer, ClientTiming timing)
+    : loop_(loop),
+      observer_(std::move(observer)),
+      timing_(std::move(timing)),
+      connection_(loop.allocate_connection()) {}
+
+std::string RoutingClient::select_node(protocol::Slot slot) const {
+  if (const std::string* const owner = find_or_null(owners_, slot)) return *owner;
+  // Ask a seed node that is known to be in this cluster. Each failure selects the next node.
+  const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
+  for (std::size_t skipped = 0; skipped < nodes.size(); ++skipped) {
+    const std::string& seed = nodes[(failures_ + skipped) % nodes.size()].name;
+    if (!loop_.foreign_nodes.contains(seed)) return seed;
+  }
+  return nodes[failures_ % nodes.size()].name;  // all nodes may be foreign
+}
 
 void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
+  const std::string node = select_node(protocol::key_slot(args.at(1)));
+  execute_on(node, std::move(args), std::move(on_done));
+}
+
+void RoutingClient::execute_on(const std::string& node, protocol::Args args,
+                               ExchangeHandler on_done) {
   args_ = std::move(args);
   on_done_ = std::move(on_done);
   redirections_ = 0;
-  const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
-  const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
-  if (owner != owners_.end()) return send_to(owner->second);
-  // Ask a seed node that is known to be in this cluster. Each failure selects the next node.
-  for (std::size_t skipped = 0; skipped < nodes.size(); ++skipped) {
-    const std::string& seed = nodes[(failures_ + skipped) % nodes.size()].name;
-    if (!loop_.foreign_nodes.contains(seed)) return send_to(seed);
-  }
-  send_to(nodes[failures_ % nodes.size()].name);  // all nodes may be foreign
+  send_to(node);
 }
 
 void RoutingClient::send_to(const std::string& node) {
-  loop_.call(node, args_, connection_, kClientTimeout,
+  loop_.call(node, args_, connection_, timing_.timeout,
              [this, node](const auto& reply) { on_reply({node, args_, reply}); });
 }
 
@@ -78,13 +92,13 @@ bool RoutingClient::follow(const protocol::Redirection& redirection) {
   std::string target = loop_.cluster().find_name(redirection.address);
   if (aliases_.contains(redirection.address)) target = aliases_.at(redirection.address);
   if (target.empty() || ++redirections_ > kMaxClientRedirections) return false;
-  if (redirection.is_ask) {
+  if (!redirection.is_ask) owners_[redirection.slot] = target;
+  const auto send = [this, target, is_ask = redirection.is_ask] {
+    if (!is_ask) return send_to(target);
     const auto resend = [this, target](const auto&) { send_to(target); };
-    loop_.call(target, {"ASKING"}, connection_, kClientTimeout, resend);
-  } else {
-    owners_[redirection.slot] = target;
-    send_to(target);
-  }
+    loop_.call(target, {"ASKING"}, connection_, timing_.timeout, resend);
+  };
+  timing_.sample_round_trip ? loop_.schedule(timing_.sample_round_trip(), send) : send();
   return true;
 }
 
@@ -104,7 +118,7 @@ std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
   for (std::size_t attempt = 0; attempt <= loop_.cluster().endpoints().size(); ++attempt) {
     std::optional<Exchange> result;
     execute(args, [&](const Exchange& exchange) { result = exchange; });
-    while (!result) loop_.run(kClientTimeout, [&] { return result.has_value(); });
+    while (!result) loop_.run(timing_.timeout, [&] { return result.has_value(); });
     if (result->succeeded()) return result->reply;
   }
   return std::nullopt;

@@ -24,16 +24,25 @@ struct Exchange {
 };
 using ExchangeHandler = std::function<void(const Exchange&)>;
 
+struct ClientTiming {
+  // The default outlasts the write pause of an atomic slot migration.
+  sim::Duration timeout = sim::seconds(15);
+  // Optional: the time to follow a redirection, for a cluster whose calls take none.
+  std::function<sim::Duration()> sample_round_trip = {};
+};
+
 class RoutingClient {
  public:
   // `observer` receives every exchange, including redirections. It may be empty.
   // REQUIRES: the client outlives its commands, or the loop does not run afterwards.
-  explicit RoutingClient(EventLoop& loop, ExchangeHandler observer = {});
+  explicit RoutingClient(EventLoop& loop, ExchangeHandler observer = {}, ClientTiming timing = {});
 
   // Sends a command to the owner of its key. `on_done` receives the last exchange, which may be a
   // redirection that was not followed. After a failure, the slot's cached owner is forgotten.
   // REQUIRES: args[1] is a key, and the previous command is done.
   void execute(protocol::Args args, ExchangeHandler on_done);
+  // Likewise, but starts at `node`, for a caller that has its own map of the slots.
+  void execute_on(const std::string& node, protocol::Args args, ExchangeHandler on_done);
   // Executes a read-only command and runs the loop until it is done. After a failure, retries
   // with the next node as the first contact. Returns nullopt if all attempts fail.
   // REQUIRES: the loop is not running.
@@ -48,12 +57,14 @@ class RoutingClient {
   }
 
  private:
+  std::string select_node(protocol::Slot slot) const;
   void send_to(const std::string& node);
   void on_reply(const Exchange& exchange);
   bool follow(const protocol::Redirection& redirection);  // false: too many, or unknown target
 
   EventLoop& loop_;
   ExchangeHandler observer_;
+  ClientTiming timing_;
   std::uint32_t connection_;
   std::map<protocol::Slot, std::string> owners_;  // learned from MOVED replies
   std::map<std::string, std::string> aliases_;    // node names by address

@@ -52,7 +52,7 @@ void record_write(client::Register& history, const client::RegisterValue& value,
 }
 
 std::optional<ElementWrite> parse_element_write(const protocol::Args& args) {
-  if (args.size() < 3) return std::nullopt;
+  if (args.size() < 3 || args.size() > 5 || args[0] == "CLUSTER") return std::nullopt;
   // The element is the last argument (APPEND adds a space to it), except in SET ... EX.
   const std::string& last = args.back();
   const std::string element =

@@ -42,8 +42,7 @@ std::vector<std::string> format_step_shares(const CrashGrid& grid) {
   const Cell* const timed =
       find_first_if(grid.cells, [](const Cell& cell) { return cell.estimate.runs > 0; });
   if (timed == nullptr) return {};
-  std::vector<sim::Duration> lengths = timed->estimate.step_lengths;
-  lengths.resize(grid.steps().size());  // The timed runs may move further slots.
+  const std::vector<sim::Duration>& lengths = timed->estimate.step_lengths;
   const auto total = std::accumulate(lengths.begin(), lengths.end(), sim::Duration{});
   return map_to_vector(lengths, [&](sim::Duration length) {
     return frequency::format_percentage(static_cast<double>(length.us) /
@@ -91,28 +90,26 @@ std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
 std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
   std::map<std::string, std::string> meanings;
   std::uint64_t runs = 0;
-  bool has_percentage = false, has_rare = false;
+  bool has_zero = false;
   for (const Cell& cell : cells) {
     if (is_pending_cell(cell)) continue;
     for (const CellLabel& label : label_cell(cell)) {
       meanings[label.word] = label.meaning;
       if (!label.share) continue;
-      (*label.share == 0 ? has_rare : has_percentage) = true;
+      has_zero = has_zero || *label.share == 0;
       runs = runs == 0 ? cell.estimate.runs : std::min(runs, cell.estimate.runs);
     }
   }
   std::vector<TableRow> lines;
   for (const auto& [word, meaning] : meanings) lines.push_back({word, meaning});
-  if (has_percentage) {
+  if (runs > 0) {
     lines.push_back({"%", fmt::format("of {} with the fault at a random instant",
                                       format_count(runs, "timed run"))});
   }
-  if (has_rare) {
+  if (has_zero) {
     const double bound = frequency::compute_interval(0, runs).high;
-    lines.push_back(
-        {"rare", fmt::format("possible, but {}: in none of {}, so less than {}",
-                             describe_rarity(runs), format_count(runs, "timed run"),
-                             frequency::format_percentage(bound, frequency::Rounding::up))});
+    lines.push_back({"0 %", "the search finds it, but no timed run has it, so less than " +
+                                frequency::format_percentage(bound, frequency::Rounding::up)});
   }
   return lines;
 }
@@ -229,7 +226,8 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   if (options.verbose) report.text += format_grid_details(grid);
   report.text += wrap_text("Scenario:   ", target.title) + format_assumptions(grid.assumptions);
   if (const frequency::Estimate& timed = grid.cells.back().estimate; timed.runs > 0)
-    report.text += wrap_text("Timing:     ", describe_conditions(timed));
+    report.text +=
+        wrap_text("Timing:     ", describe_size(timed.size) + "; " + describe_conditions(timed));
   const std::size_t worst = find_worst_answer(answers);
   if (answers[worst].answer == Answer::pass) return report;
   report.text += fmt::format(
@@ -253,7 +251,7 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
       cells.push_back(cell);
     }
   }
-  const std::size_t keys = frequency::count_keys_per_slot(cells.front().estimate.scenario);
+  const std::uint64_t keys = cells.front().estimate.size.keys;
   conclude_answers(
       map_to_vector(cells, &Cell::answer), "case",
       fmt::format("of a permanent crash while a slot with {} moves", format_count(keys, "key")),

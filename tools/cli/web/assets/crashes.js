@@ -13,7 +13,7 @@ const crashMaps = new Map(); // by request: {rows, count, isRunning}
 
 function describeCrashCell({ answer, meaning, share, runs }) { // returns its CSS class and sentence
   const often = share > 0 ? `in ${Math.round(share * runs)} of ${runs} timed runs`
-    : `it needs unusual timing: in none of ${runs} timed runs`;
+    : `possible, but in none of ${runs} timed runs`;
   const text = toSentence(share === null ? meaning : `${meaning} (${often})`);
   return { kind: CRASH_CLASSES[answer] ?? "warn", text };
 }

@@ -1,0 +1,405 @@
+#include "models/scenario/ranges.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+
+#include "models/protocol/key_slot.h"
+#include "models/scenario/build.h"
+#include "models/scenario/involvement.h"
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+using protocol::Slot;
+using protocol::SlotRange;
+using protocol::SlotRanges;
+using SlotSelection = std::optional<std::set<Slot>>;
+
+std::vector<Slot> select_slots(SlotRange range, const SlotSelection& selected) {
+  if (selected) return {selected->lower_bound(range.first), selected->upper_bound(range.last)};
+  std::vector<Slot> slots;
+  for (Slot slot = range.first; slot <= range.last; ++slot) slots.push_back(slot);
+  return slots;
+}
+
+// Steps.
+
+bool has_slot_operand(const oper::Condition& condition) {
+  return condition.tests_slot() || condition.test == oper::Condition::Test::migration;
+}
+
+// Calls `visit` for the name of each node that the step refers to.
+void visit_nodes(oper::Step& step, const std::function<void(std::string&)>& visit) {
+  visit(step.to.value);
+  if (step.move) {
+    visit(step.move->from.value);
+    visit(step.move->to.value);
+  }
+  for (std::size_t i = 0; step.send && i < step.send->args.size(); ++i) {
+    if (step.send->args[i].is_node()) visit(step.send->args[i].text);
+  }
+  for (oper::Condition& condition : step.expect) std::ranges::for_each(condition.nodes, visit);
+  if (step.until) std::ranges::for_each(step.until->nodes, visit);
+  if (step.only_if) std::ranges::for_each(step.only_if->condition.nodes, visit);
+}
+
+// Keeps the quotes of the other arguments, which can prevent their interpretation.
+void update_command_text(oper::Command& command) {
+  std::string& text = command.command_text.value;
+  std::vector<std::string_view> words = split_whitespace(text);
+  for (std::size_t i = 0; i < words.size() && i < command.args.size(); ++i) {
+    if (command.args[i].kind != oper::CommandArg::Kind::plain) words[i] = command.args[i].text;
+  }
+  text = words.size() == command.args.size() ? fmt::format("{}", fmt::join(words, " "))
+                                             : oper::format_args(command.args);
+}
+
+// REQUIRES: the command of the step names at most one slot.
+void set_command_slot(oper::Step& step, Slot slot) {
+  if (step.move) step.move->slot.value = slot;
+  if (!step.send) return;
+  for (oper::CommandArg& arg : step.send->args) {
+    if (arg.kind == oper::CommandArg::Kind::slot) arg = oper::slot_arg(slot);
+  }
+  std::ranges::fill(step.send->slots, SlotRange{slot, slot});
+  update_command_text(*step.send);
+}
+
+// Returns the steps for `slot`. REQUIRES: they name only `original`, and both have owners.
+oper::Plan substitute_slot(const Scenario& scenario, oper::Plan steps, Slot original, Slot slot) {
+  const std::string& old_owner = scenario.find_owner(original)->name.value;
+  const std::string& owner = scenario.find_owner(slot)->name.value;
+  const auto substitute = [&](oper::Condition& condition) {
+    if (has_slot_operand(condition)) condition.number = slot;
+  };
+  for (oper::Step& step : steps) {
+    visit_nodes(step, [&](std::string& node) {
+      if (node == owner || node == old_owner) node = node == owner ? old_owner : owner;
+    });
+    set_command_slot(step, slot);
+    std::ranges::for_each(step.expect, substitute);
+    if (step.until) substitute(*step.until);
+    if (step.only_if) substitute(step.only_if->condition);
+  }
+  return steps;
+}
+
+std::string append_detail(const std::string& label, const std::string& detail) {
+  if (!label.ends_with(')') || label.find(" (") == std::string::npos)
+    return fmt::format("{} ({})", label, detail);
+  return fmt::format("{}, {})", label.substr(0, label.size() - 1), detail);
+}
+
+oper::Plan repeat_steps(const Scenario& scenario, const OperatorSpec& op,
+                        const SlotSelection& selected) {
+  const Slot first = op.slots->value.first;
+  oper::Plan plan;
+  for (const Slot slot : select_slots(op.slots->value, selected)) {
+    const std::string detail = fmt::format("slot {}", slot);
+    for (oper::Step& step : substitute_slot(scenario, op.steps, first, slot)) {
+      if (slot != first) qualify_label(step, detail);
+      if (slot != first && step.only_if)
+        step.only_if->step.value = append_detail(step.only_if->step.value, detail);
+      plan.push_back(std::move(step));
+    }
+  }
+  return plan;
+}
+
+oper::Plan expand_steps(const oper::Plan& steps, const SlotSelection& selected) {
+  oper::Plan plan;
+  for (const oper::Step& step : steps) {
+    if (!step.range) plan.push_back(step);
+    for (const Slot slot : step.range ? select_slots(*step.range, selected) : std::vector<Slot>()) {
+      oper::Step& copy = plan.emplace_back(step);
+      copy.range.reset();
+      set_command_slot(copy, slot);
+      if (slot != step.range->last) qualify_label(copy, fmt::format("slot {}", slot));
+    }
+  }
+  return plan;
+}
+
+// A window that opens after a step with a range opens after its first slot.
+void open_after_first_slot(const Scenario& scenario, WindowSpec& window) {
+  const oper::Plan& steps = scenario.get_operator(window.operator_name).steps;
+  const oper::Step* step =
+      window.after ? find_by(steps, &oper::Step::label, *window.after) : nullptr;
+  if (step == nullptr || !step->range) return;
+  window.after->value =
+      append_detail(step->label.value, fmt::format("slot {}", step->range->first));
+}
+
+SlotRanges list_step_moves(const oper::Step& step) {
+  if (step.range) return {*step.range};
+  if (step.move) return {{step.move->slot.value, step.move->slot.value}};
+  const auto& args = step.send->args;
+  const auto is_move = [&](const char* name) { return equals_ignore_case(args[1].text, name); };
+  const bool moves =
+      args.size() > 2 && equals_ignore_case(args[0].text, "CLUSTER") &&
+      std::ranges::any_of(std::array{"SETSLOT", "MIGRATION", "MIGRATESLOTS"}, is_move);
+  return moves ? step.send->slots : SlotRanges();
+}
+
+// Keys.
+
+// Adds keys to the owners of slots, and to those of their replicas that list their own keys.
+class KeyAdder {
+ public:
+  explicit KeyAdder(Scenario& scenario) : scenario_(scenario) {
+    for (std::size_t node = 0; node < scenario.nodes.size(); ++node) {
+      const std::vector<KeysInSlot>& keys = scenario.nodes[node].keys;
+      for (std::size_t i = 0; i < keys.size(); ++i) {
+        entries_[{node, keys[i].slot.value}] = i;
+        for (const auto& name : keys[i].names) listed_[keys[i].slot.value].insert(name.value);
+      }
+    }
+  }
+
+  // Adds the names k1{tag}, k2{tag}, ... until the slot has `count` keys. Call it once per slot.
+  void fill(Sourced<Slot> slot, std::size_t count) {
+    const std::set<std::string>& listed = listed_[slot.value];
+    const std::string tag = protocol::find_hash_tag({slot.value, slot.value});
+    std::vector<Sourced<std::string>> names;
+    for (std::size_t number = 1; listed.size() + names.size() < count; ++number) {
+      std::string name = fmt::format("k{}{{{}}}", number, tag);
+      if (!listed.contains(name)) names.push_back({std::move(name), slot.at});
+    }
+    if (!names.empty()) add(slot, names);
+  }
+
+  void add(Sourced<Slot> slot, const std::vector<Sourced<std::string>>& names) {
+    const Sourced<std::string> owner = scenario_.find_owner(slot.value)->name;
+    for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
+      NodeSpec& node = scenario_.nodes[i];
+      if (node.name != owner && (node.replica_of != owner || node.keys.empty())) continue;
+      const auto [entry, is_new] = entries_.try_emplace({i, slot.value}, node.keys.size());
+      if (is_new) node.keys.push_back({slot, {}});
+      append_range(node.keys[entry->second].names, names);
+    }
+  }
+
+ private:
+  Scenario& scenario_;
+  std::map<std::pair<std::size_t, Slot>, std::size_t> entries_;  // positions in NodeSpec::keys
+  std::map<Slot, std::set<std::string>> listed_;                 // at the start
+};
+
+void add_key_range(Scenario& scenario, const KeysInRange& keys) {
+  for (NodeSpec& node : scenario.nodes) {
+    const SlotRanges owned = map_to_vector(node.slots, &Sourced<SlotRange>::value);
+    for (const SlotRange part : protocol::intersect_ranges({keys.slots.value}, owned))
+      node.key_ranges.push_back({{part, keys.slots.at}, keys.count});
+  }
+}
+
+void expand_key_ranges(Scenario& scenario) {
+  std::map<Slot, std::uint32_t> counts;
+  for (NodeSpec& node : scenario.nodes) {
+    for (const auto& [slots, count] : std::exchange(node.key_ranges, {})) {
+      for (const Slot slot : select_slots(slots.value, {}))
+        counts[slot] = std::max(counts[slot], count);
+    }
+  }
+  KeyAdder adder(scenario);
+  for (const auto& [slot, count] : counts) adder.fill({slot}, count);
+}
+
+}  // namespace
+
+bool has_ranges(const Scenario& scenario) {
+  const auto has_keys = [](const NodeSpec& node) { return !node.key_ranges.empty(); };
+  const auto has_range = [](const oper::Step& step) { return step.range.has_value(); };
+  return std::ranges::any_of(scenario.nodes, has_keys) ||
+         std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
+           return op.slots || std::ranges::any_of(op.steps, has_range);
+         });
+}
+
+std::set<SlotRange> list_step_slots(const oper::Plan& steps) {
+  std::set<SlotRange> slots;
+  for (const oper::Step& step : steps) {
+    if (step.range) slots.insert(*step.range);
+    if (step.move) slots.insert({step.move->slot.value, step.move->slot.value});
+    if (step.send) slots.insert(step.send->slots.begin(), step.send->slots.end());
+    for (const oper::Condition& condition : oper::list_conditions(step)) {
+      const auto slot = static_cast<Slot>(condition.number);
+      if (has_slot_operand(condition)) slots.insert({slot, slot});
+    }
+  }
+  return slots;
+}
+
+std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const ToolSpec& tool) {
+  SIM_ASSERT(tool.selects_slots());
+  const bool is_rebalance = tool.kind == oper::ToolKind::rebalance;
+  const std::map<std::string, std::uint16_t> weights(tool.weights.begin(), tool.weights.end());
+  std::vector<oper::NodeSlots> masters;
+  for (std::uint8_t i = 0; i < scenario.nodes.size(); ++i) {
+    const NodeSpec& node = scenario.nodes[i];
+    if (node.replica_of || (!is_rebalance && !contains(tool.sources, node.name))) continue;
+    masters.push_back({i, list_owned_slots(node), find_or_default(weights, node.name.value, 1)});
+    if (node.slots.empty() && !tool.use_empty_masters) masters.back().weight = 0;
+  }
+  if (is_rebalance) return oper::compute_rebalance_moves(masters, tool.threshold);
+  const auto to = static_cast<std::uint8_t>(*find_index(scenario.nodes, tool.to, &NodeSpec::name));
+  return oper::compute_reshard_moves(masters, to, tool.count);
+}
+
+SlotRanges list_moved_slots(const Scenario& scenario) {
+  SlotRanges moved;
+  for (const OperatorSpec& op : scenario.operators) {
+    if (op.slots) moved.push_back(op.slots->value);
+    for (const oper::Step& step : op.steps) {
+      if (!op.slots) append_range(moved, list_step_moves(step));
+    }
+    if (op.tool && !op.selects_slots()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
+    if (!op.selects_slots()) continue;
+    std::optional<oper::SlotMove> next;  // the move that would extend the last range
+    for (oper::SlotMove move : list_planned_moves(scenario, *op.tool)) {
+      if (move != next) moved.push_back({move.slot, move.slot});
+      moved.back().last = move.slot++;
+      next = move;
+    }
+  }
+  std::ranges::sort(moved);
+  moved.erase(std::unique(moved.begin(), moved.end()), moved.end());
+  return moved;
+}
+
+void add_keys(Scenario& scenario, const KeysInRange& keys) {
+  const SlotRange slots = keys.slots.value;
+  if (slots.size() > 1) return add_key_range(scenario, keys);
+  if (scenario.find_owner(slots.first))
+    KeyAdder(scenario).fill({slots.first, keys.slots.at}, keys.count);
+}
+
+void add_named_keys(Scenario& scenario, const std::vector<std::string>& names) {
+  KeyAdder adder(scenario);
+  for (const std::string& name : names) adder.add({protocol::key_slot(name)}, {{name}});
+}
+
+Scenario add_timed_keys(Scenario scenario) {
+  const std::optional<std::uint32_t> count = scenario.timing.keys;
+  if (!count) return scenario;
+  Scenario without_owners = scenario;
+  for (NodeSpec& node : without_owners.nodes) node.slots.clear();
+  without_owners.views.clear();
+  without_owners.clients = {};
+  SlotRanges slots = named_slots(without_owners);  // by keys and commands
+  append_range(slots, list_moved_slots(scenario));
+  for (const SlotRange range : std::set(slots.begin(), slots.end()))
+    add_key_range(scenario, {{range}, *count});
+  return scenario;
+}
+
+std::map<Slot, std::uint32_t> count_keys(const Scenario& scenario) {
+  std::map<Slot, std::uint32_t> counts;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& [slot, names] : node.keys) {
+      if (!node.replica_of) counts[slot.value] += static_cast<std::uint32_t>(names.size());
+    }
+  }
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& [slots, count] : node.key_ranges) {
+      for (const Slot slot : select_slots(slots.value, {}))
+        counts[slot] = std::max(counts[slot], count);
+    }
+  }
+  std::erase_if(counts, [](const auto& each) { return each.second == 0; });
+  return counts;
+}
+
+std::string describe_excess(const Scenario& scenario) {
+  std::uint64_t keys = 0, steps = 0;
+  for (const auto& [slot, count] : count_keys(add_timed_keys(scenario))) keys += count;
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps)
+      steps += op.slots ? op.slots->value.size() : step.range ? step.range->size() : 1;
+  }
+  const auto describe = [](std::uint64_t count, const char* noun, std::uint64_t limit) {
+    return fmt::format("the scenario has {} in all; expected at most {}", format_count(count, noun),
+                       format_number(limit));
+  };
+  if (keys > kMaxKeys) return describe(keys, "key", kMaxKeys);
+  return steps > kMaxExpandedSteps ? describe(steps, "step", kMaxExpandedSteps) : "";
+}
+
+void qualify_label(oper::Step& step, const std::string& detail) {
+  step.repeats = step.base_label();
+  step.label.value = append_detail(step.label.value, detail);
+}
+
+std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper::Plan& steps,
+                                           SlotRange slots) {
+  const std::set<SlotRange> named = list_step_slots(steps);
+  if (named.size() != 1 || named.begin()->size() != 1)
+    return "only steps that name exactly one slot can be repeated for each slot";
+  std::set<std::string> destinations, replicas;
+  for (oper::Step step : steps) {
+    visit_nodes(step, [&](const std::string& name) {
+      if (scenario.node(name) && scenario.node(name)->replica_of) replicas.insert(name);
+    });
+    if (step.move) destinations.insert(step.move->to.value);
+    if (!step.send) continue;
+    const std::vector<oper::CommandArg>& args = step.send->args;
+    if (contains(args, oper::CommandArg::Kind::key, &oper::CommandArg::kind))
+      return fmt::format("step {} names a key, which is in only one slot", step.label.value);
+    const std::string action = find_command_action(*step.send);
+    const auto* const node = find_first_if(args, &oper::CommandArg::is_node);
+    if (node && (action == "NODE" || action == "MIGRATESLOTS")) destinations.insert(node->text);
+    if (action == "MIGRATION" && !step.send->slots.empty()) destinations.insert(step.to.value);
+  }
+  const NodeSpec* const source = scenario.find_owner(named.begin()->first);
+  if (source == nullptr) return fmt::format("slot {} has no owner", named.begin()->first);
+  for (const Slot slot : select_slots(slots, {})) {
+    const NodeSpec* const owner = scenario.find_owner(slot);
+    if (owner == nullptr) return fmt::format("slot {} has no owner", slot);
+    const std::string& name = owner->name.value;
+    if (owner == source) continue;
+    if (destinations.contains(name))
+      return fmt::format("slot {} already belongs to {}", slot, name);
+    if (replicas.empty()) continue;
+    return fmt::format("the steps name the replica {}, so each slot must belong to {}, unlike {}",
+                       *replicas.begin(), source->name.value, slot);
+  }
+  return {};
+}
+
+OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op, Sourced<SlotRange> slots) {
+  const Slot original = list_step_slots(op.steps).begin()->first;
+  op.steps = substitute_slot(scenario, std::move(op.steps), original, slots.value.first);
+  op.slots = slots.value.size() > 1 ? std::optional(slots) : std::nullopt;
+  return op;
+}
+
+Scenario expand_ranges(Scenario scenario, const SlotSelection& selected) {
+  for (FaultSpec& fault : scenario.faults) {
+    if (fault.window) open_after_first_slot(scenario, *fault.window);
+  }
+  for (OperatorSpec& op : scenario.operators) {
+    op.steps = op.slots ? repeat_steps(scenario, op, selected) : expand_steps(op.steps, selected);
+    op.slots.reset();
+  }
+  expand_key_ranges(scenario);
+  return scenario;
+}
+
+std::vector<sim::Window> repeat_window(sim::Window window, std::uint32_t steps,
+                                       std::uint32_t count) {
+  window.last = std::min(window.last, steps);
+  std::vector<sim::Window> windows;
+  for (std::uint32_t shift = 0; windows.size() < count; shift += steps)
+    windows.push_back({window.actor, window.first + shift, window.last + shift});
+  return windows;
+}
+
+}  // namespace slotlab::scenario

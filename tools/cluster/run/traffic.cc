@@ -1,0 +1,258 @@
+#include "tools/cluster/run/traffic.h"
+
+#include <fmt/format.h>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/text.h"
+
+namespace slotlab::run {
+namespace {
+
+constexpr sim::Duration kTrafficTimeout = sim::seconds(2);  // the default of Jedis
+constexpr std::size_t kMaxPendingCommands = 256;
+constexpr std::uint64_t kMaxSimulatedCommands = 5'000'000;
+
+// Returns the time between two samples of a state that has lasted for `age`. Its end is then known
+// to within an eighth, and that of a usual failover to within 250 ms.
+sim::Duration compute_sampling_gap(sim::Duration age) {
+  return {std::max(std::min(age.us / 8, sim::milliseconds(250).us), age.us / 128)};
+}
+
+std::optional<ClientError> classify_reply(const cluster::Exchange& exchange, sim::Duration wait) {
+  if (exchange.succeeded()) return std::nullopt;
+  if (!exchange.reply)
+    return wait < kTrafficTimeout ? ClientError::connection : ClientError::timeout;
+  if (exchange.redirection()) return ClientError::redirections;
+  if (exchange.reply->text.starts_with("CLUSTERDOWN")) return ClientError::cluster_down;
+  return exchange.reply->text.starts_with("TRYAGAIN") ? ClientError::try_again : ClientError::other;
+}
+
+}  // namespace
+
+std::string name_traffic_key(const std::string& prefix, protocol::Slot slot) {
+  return fmt::format("{}{{{}}}", prefix, protocol::find_hash_tag({slot, slot}));
+}
+
+Traffic::Traffic(RunContext& context, const ActorGroup& actors)
+    : context_(context), actors_(actors) {
+  const auto& [rate, prefix] = context.request.ordinary->traffic;
+  if (rate == 0) return;
+  interval_.us = sim::seconds(1).us / rate;
+  history_.values.traffic_prefix = prefix;
+  const cluster::KeyTable& table = history_.values.keys;
+  const std::set<std::string> client_keys = scenario::list_client_keys(context.scenario);
+  for (const auto& [slot, keys] : table.by_slot()) {
+    Target target{name_traffic_key(prefix, slot)};
+    if (!table.find(target.own_key)) continue;
+    target.readable_keys = filter_to_vector(
+        keys, [&](cluster::KnownKey key) { return !client_keys.contains(table.name(key)); });
+    target.node = context.scenario.find_owner(slot)->name.value;
+    target_list_.push_back(&(targets_[slot] = std::move(target)));
+  }
+}
+
+void Traffic::start() {
+  is_running_ = !targets_.empty();
+  start_ = counted_until_ = now();
+  if (is_running_) schedule_next();
+}
+
+// An operator that waits for an atomic migration sends nothing new, but needs the full traffic.
+sim::Duration Traffic::measure_idle_time() const {
+  const sim::Instant command = std::max(start_, actors_.last_new_command());
+  if (const auto fault = context_.last_fault(); fault && *fault >= command) return now() - *fault;
+  const std::uint64_t snapshot_us =
+      history_.keys().size() * context_.scenario.timing.get(scenario::Delay::snapshot_key).max.us;
+  const std::uint64_t wait_us = actors_.is_idle() ? 0 : sim::seconds(2).us + snapshot_us;
+  return {std::max((now() - command).us, wait_us) - wait_us};
+}
+
+std::uint64_t Traffic::count_due_commands() {
+  const std::uint64_t due = is_thinned_ ? (now() - counted_until_).us / interval_.us : 1;
+  counted_until_ = now();
+  return due;
+}
+
+void Traffic::schedule_next() {
+  const std::uint64_t weight = compute_sampling_gap(measure_idle_time()).us / interval_.us;
+  is_thinned_ = weight > 1;
+  const sim::Duration gap{is_thinned_ ? weight * interval_.us
+                                      : random_.between(0, 2 * interval_.us)};
+  context_.loop.schedule(gap, [this, timer = ++timer_] {
+    if (timer != timer_ || !is_running_) return;
+    unsent_ += count_due_commands();
+    if (clients_.size() < kMaxPendingCommands || !idle_clients_.empty())
+      send(make_request(std::exchange(unsent_, 0)));
+    if (!has_exceeded_limit()) schedule_next();
+  });
+}
+
+void Traffic::update() {
+  if (!is_running_ || !is_thinned_ || compute_sampling_gap(measure_idle_time()) > interval_) return;
+  count(count_due_commands(), last_error_);  // They were due before the change.
+  schedule_next();
+}
+
+void Traffic::stop() {
+  if (!std::exchange(is_running_, false)) return;
+  count(unsent_ + (is_thinned_ ? count_due_commands() : 0), last_error_);
+  const auto is_drained = [&] { return idle_clients_.size() == clients_.size(); };
+  context_.advance(cluster::kCommandTimeout, is_drained);
+  if (outage_start_) {  // It may have ended since the last probe.
+    context_.advance(compute_sampling_gap(now() - *outage_start_) + kTrafficTimeout,
+                     [&] { return !outage_start_; });
+  }
+  may_probe_ = false;
+  context_.advance(cluster::kCommandTimeout, is_drained);
+  const sim::Duration latency = context_.scenario.timing.get(scenario::Delay::latency).max;
+  context_.advance(latency + latency);
+  report_.is_still_waiting = outage_start_.has_value();
+}
+
+bool Traffic::has_exceeded_limit() const { return sent_ >= kMaxSimulatedCommands; }
+
+Traffic::Request Traffic::make_request(std::uint64_t weight) {
+  Target& target = *sample(random_, target_list_);
+  const auto sample_key = [&] {
+    return history_.values.keys.name(sample(random_, target.readable_keys));
+  };
+  const std::uint64_t tenth = random_.below(10);
+  if (tenth < 5) return {&target, {"GET", sample_key()}, weight};
+  if (tenth < 6) return {&target, {"MGET", sample_key(), sample_key()}, weight};
+  if (tenth < 8 && !std::exchange(target.is_writing, true))
+    return {&target, {"SET", target.own_key, fmt::format("v{}", ++target.version)}, weight};
+  std::string key = target.own_key;
+  key.insert(history_.values.traffic_prefix.size(), std::to_string(sent_));
+  history_.values.edit_register(key);  // The monitor must know it if a crash precedes the reply.
+  if (weight > 1) weights_[key] = weight;
+  return {&target, {"SET", key, "v1"}, weight};
+}
+
+// A client that does not know the owner asks any node that accepts its connection.
+std::string Traffic::select_node(const Target& target) {
+  if (!target.node.empty()) return target.node;
+  const std::vector<std::string> nodes =
+      filter_to_vector(context_.scenario.node_names(), [&](const std::string& node) {
+        return context_.is_up(node) && !context_.loop.foreign_nodes.contains(node);
+      });
+  return nodes.empty() ? context_.cluster.endpoints().front().name : sample(random_, nodes);
+}
+
+void Traffic::send(Request request) {
+  if (idle_clients_.empty()) {
+    cluster::ClientTiming timing{.timeout = kTrafficTimeout};
+    if (context_.request.ordinary->adds_latency)
+      timing.sample_round_trip = [this] { return context_.sample_round_trip(random_); };
+    idle_clients_.push_back(&clients_.emplace_back(
+        context_.loop, [this](const auto& exchange) { on_exchange(exchange); }, timing));
+  }
+  cluster::RoutingClient* const client = idle_clients_.back();
+  idle_clients_.pop_back();
+  ++sent_;
+  request.sent = now();
+  const Target& target = *request.target;
+  request.version = target.is_writing ? std::nullopt : std::optional(target.version);
+  const protocol::Args args = request.args;
+  client->execute_on(select_node(target), args,
+                     [this, client, sent = std::move(request)](const auto& exchange) {
+                       idle_clients_.push_back(client);
+                       on_done(sent, exchange);
+                     });
+}
+
+// After a failed connection, a client reloads its whole map of the slots.
+void Traffic::on_exchange(const cluster::Exchange& exchange) {
+  if (exchange.succeeded()) return;
+  Target& target = targets_.at(protocol::key_slot(exchange.args[1]));
+  if (const auto redirection = exchange.redirection()) {
+    target.node =
+        redirection->is_ask ? exchange.node : context_.cluster.find_name(redirection->address);
+  } else if (!exchange.reply && target.node == exchange.node) {
+    for (Target* const each : target_list_) {
+      if (each->node == exchange.node) each->node.clear();
+    }
+  }
+}
+
+void Traffic::on_done(const Request& request, const cluster::Exchange& exchange) {
+  const sim::Duration wait = now() - request.sent;
+  std::optional<ClientError> error = classify_reply(exchange, wait);
+  if (!error) report_.longest_wait = std::max(report_.longest_wait, wait);
+  follow_outage(request, error);
+  if (request.args[0] == "SET") {
+    record_write(request, exchange);
+  } else if (!error && !has_valid_values(request, *exchange.reply)) {
+    error = ClientError::wrong_value;
+  }
+  if (request.weight > 0) count(request.weight, last_error_ = error);
+}
+
+void Traffic::record_write(const Request& request, const cluster::Exchange& exchange) {
+  const std::string &key = request.args[1], &value = request.args[2];
+  Target& target = *request.target;
+  const bool is_new_key = key != target.own_key;
+  if (!is_new_key) target.is_writing = false;
+  if (exchange.reply && exchange.reply->is_error()) return;
+  if (!is_new_key && !exchange.reply) target.unanswered.insert(value);
+  client::Register& known = history_.values.edit_register(key);
+  cluster::KeyContents valid = is_new_key ? cluster::KeyContents() : target.unanswered;
+  if (!exchange.reply) valid = known.possible_values();
+  valid.insert(value);
+  known = client::Register::make_ambiguous(valid);
+  if (!exchange.reply) return;
+  history_.record_reply(exchange);
+  if (!context_.request.records) return;
+  last_writes_[key] = {
+      now(),
+      {sim::EventKind::command, "client", exchange.node, request.args},
+      fmt::format("client -> {}: {}, acknowledged", exchange.node, join_with_spaces(request.args))};
+}
+
+bool Traffic::has_valid_values(const Request& request, const protocol::Reply& reply) const {
+  const Target& target = *request.target;
+  for (std::size_t i = 1; i < request.args.size(); ++i) {
+    const std::string& key = request.args[i];
+    if (key == target.own_key && request.version != target.version) continue;  // concurrent
+    if (!history_.values.accepts(key, i <= reply.items.size() ? reply.items[i - 1] : reply))
+      return false;
+  }
+  return true;
+}
+
+void Traffic::count(std::uint64_t commands, std::optional<ClientError> error) {
+  report_.commands += commands;
+  if (error) report_.errors.at(static_cast<std::size_t>(*error)) += commands;
+}
+
+// The traffic may not return to a key for a long time. So one key that has failed is probed until
+// it is available again. After TRYAGAIN, each key is available on its own.
+void Traffic::follow_outage(const Request& request, std::optional<ClientError> error) {
+  const bool is_probe = request.weight == 0;
+  if (is_probe && !error) {
+    report_.longest_wait = std::max(report_.longest_wait, now() - *outage_start_);
+    outage_start_.reset();
+  }
+  if (!error || error == ClientError::try_again || (outage_start_ && !is_probe)) return;
+  if (!is_probe) outage_start_ = request.sent;
+  const sim::Duration gap =
+      std::max(sim::milliseconds(1), compute_sampling_gap(now() - *outage_start_));
+  context_.loop.schedule(gap, [this, target = request.target, key = request.args[1]] {
+    if (may_probe_) send({target, {"GET", key}, /*weight=*/0});
+  });
+}
+
+void Traffic::record_client_reply(const cluster::Exchange& exchange) {
+  const bool is_routing =
+      is_call_of(exchange.args, "ASKING") || is_call_of(exchange.args, "CLUSTER");
+  if (!is_routing && !exchange.redirection()) count(1, classify_reply(exchange, /*wait=*/{}));
+}
+
+std::uint64_t Traffic::weigh_write(const std::string& key) const {
+  return find_or_default(weights_, key, std::uint64_t{1});
+}
+
+const sim::TraceEvent* Traffic::find_write(const std::string& key) const {
+  return find_or_null(last_writes_, key);
+}
+
+}  // namespace slotlab::run

@@ -1,0 +1,535 @@
+#!/usr/bin/env python3
+"""Compares the timed runs with whole reshards on ordinary servers in real time.
+
+Other comparisons run the binaries under Slotlab's scheduler, so they share its assumptions about
+time. These trials use no part of Slotlab. With --servers, they take about 35 minutes and write
+real_reshards.json. With PROGRAM, only the model's column is computed, and compared with that file.
+"""
+
+import argparse
+import binascii
+import collections
+import concurrent.futures as futures
+import contextlib
+import itertools
+import json
+import math
+import multiprocessing
+import os
+import pathlib
+import random
+import select
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from statistics import mean, median
+from time import monotonic as now
+
+Cell = collections.namedtuple("Cell", "dialect method slots keys traffic timeout victim control")
+REDIS, VALKEY = "redis-8", "valkey-9"
+CELLS = {
+    "Redis, two reshards": Cell(REDIS, "two", 1000, 3, 0, 15000, None, False),
+    "Redis, no step 2": Cell(REDIS, "no-step-2", 100, 3, 1000, 1500, None, False),
+    "Redis, STABLE before step 4": Cell(REDIS, "tidy", 1000, 3, 0, 15000, None, False),
+    "Redis, six steps, idle": Cell(REDIS, "six", 1000, 3, 0, 15000, None, True),
+    "Redis, six steps, traffic": Cell(REDIS, "six", 100, 3, 1000, 1500, None, True),
+    "Redis, 1,000 slots at once": Cell(REDIS, "at-once", 1000, 1, 0, 15000, None, False),
+    "Valkey, two reshards": Cell(VALKEY, "two", 300, 3, 0, 15000, None, False),
+    "Valkey, no step 2": Cell(VALKEY, "no-step-2", 100, 3, 1000, 1500, None, False),
+    "Redis, atomic": Cell(REDIS, "atomic", 100, 1000, 1000, 1500, None, True),
+    "Valkey, atomic, crash of A": Cell(VALKEY, "atomic", 100, 1000, 1000, 1500, "A", False),
+    "Redis, six steps, crash of B": Cell(REDIS, "six", 100, 10, 1000, 1500, "B", False),
+    "Redis, six steps, crash of A": Cell(REDIS, "six", 30, 100, 1000, 1500, "A", False),
+}
+RESULTS = pathlib.Path(__file__).with_suffix(".json")
+MAX_DIFFERENCE, MAX_MISSES = 0.15, 2
+SOCKET_WRITE = (8, 84)  # us between bus writes, lower quartile and mean, from a trace of step 4
+BATCH, WORKERS, FIRST_PORT, CONNECTIONS = 10, 8, 21000, 32
+INTACT = "no damage"
+TAG = {binascii.crc_hqx(b"%d" % i, 0) % 16384: i for i in range(120000)}
+FORK = multiprocessing.get_context("fork")
+ACTIVE = FORK.Lock()  # held by the one trial whose procedure is running
+PORT = {}  # by node name, in the process of a trial
+
+
+class Error(str):
+    """An error reply."""
+
+
+class Discard(Exception):
+    """The trial did not go as planned, and is repeated."""
+
+
+class Link:
+    def __init__(self, port):
+        self.port, self.socket = port, socket.create_connection(("127.0.0.1", port), 15)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.file, self.fileno = self.socket.makefile("rb"), self.socket.fileno
+
+    def send(self, words, asking=False):
+        text = f"*{len(words)}\r\n" + "".join(f"${len(w)}\r\n{w}\r\n" for w in map(str, words))
+        self.socket.sendall(b"ASKING\r\n" * asking + text.encode())
+
+    def read(self, asking=False):
+        if asking:
+            self.read()
+        if not (line := self.file.readline().decode()):
+            raise ConnectionResetError("closed")
+        kind, rest = line[0], line[1:-2]
+        if kind == "$":
+            return None if rest == "-1" else self.file.read(int(rest) + 2)[:-2].decode()
+        if kind == "*":
+            return [self.read() for _ in range(int(rest))]
+        return Error(rest) if kind == "-" else rest
+
+    def __call__(self, *words, asking=False):
+        self.send(words, asking)
+        return self.read(asking)
+
+
+def wait(test, seconds=30):
+    end = now() + seconds
+    while now() < end:
+        with contextlib.suppress(OSError):
+            if test():
+                return True
+        time.sleep(0.1)
+    return False
+
+
+def require(condition, reason):
+    if not condition:
+        raise Discard(reason)
+
+
+def spawn(instant, function, *args):
+    """Calls a function in a new process at an instant. Returns a function that gets the result."""
+    reader, writer = FORK.Pipe(duplex=False)
+
+    def run():
+        time.sleep(max(0, instant - now()))
+        writer.send(function(*args))
+
+    FORK.Process(target=run, daemon=True).start()
+    writer.close()
+    return reader.recv
+
+
+def key(slot, name):
+    return f"{{{TAG[slot]}}}{name}"
+
+
+def moves(cell):
+    second = [("C", "A", range(11000, 11000 + cell.slots))] if cell.method == "two" else []
+    return [("A", "B", range(cell.slots)), *second]
+
+
+def steps(cell, source, target):
+    """The steps for one slot, as label, node, and arguments of SETSLOT or None for MIGRATE."""
+    (third,) = set("ABC") - {source, target}
+    result = [(1, target, f"IMPORTING {source}"), (2, source, f"MIGRATING {target}")]
+    result = result[: 1 if cell.method == "no-step-2" else 2] + [(3, source, None)]
+    result += [("tidy", target, "STABLE")] * (cell.method in ("tidy", "at-once"))
+    return result + [(4 + i, n, f"NODE {target}") for i, n in enumerate((target, source, third))]
+
+
+def atomic_step(cell):
+    if cell.dialect == VALKEY:
+        return "A", f"CLUSTER MIGRATESLOTS SLOTSRANGE 0 {cell.slots - 1} NODE B"
+    return "B", f"CLUSTER MIGRATION IMPORT 0 {cell.slots - 1}"
+
+
+def own_ranges(link):
+    mine = next(line for line in link("CLUSTER", "NODES").splitlines() if "myself" in line)
+    ranges = [part.split("-") for part in mine.split()[8:] if part[0] != "["]
+    return [range(int(ends[0]), int(ends[-1]) + 1) for ends in ranges]
+
+
+def start_cluster(cell, server, stack):
+    """Starts and loads the nodes of PORT. Returns their processes, links and IDs."""
+    processes = {}
+    for name, port in PORT.items():
+        settings = f"""--port {port} --bind 127.0.0.1 --cluster-enabled yes
+            --cluster-node-timeout {cell.timeout} --cluster-require-full-coverage no
+            --repl-diskless-sync-delay 0 --repl-ping-replica-period 1""".split()
+        directory = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+        command = [server, *settings, "--save", "", "--dir", directory]
+        processes[name] = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL))
+        stack.callback(processes[name].kill)
+    require(wait(lambda: all(Link(port)("PING") for port in PORT.values())), "no start")
+    node, replicas = {name: Link(port) for name, port in PORT.items()}, list(PORT)[3:]
+    ids = {name: link("CLUSTER", "MYID") for name, link in node.items()}
+    epochs = [3, 1, 2] if cell.method == "at-once" else random.sample([1, 2, 3], 3)
+    for link, epoch in zip(node.values(), epochs + [4, 5, 6]):  # as redis-cli, to replicas too
+        link("CLUSTER", "SET-CONFIG-EPOCH", epoch)
+    for name, first, last in (("A", 0, 5460), ("B", 5461, 10922), ("C", 10923, 16383)):
+        node[name]("CLUSTER", "ADDSLOTSRANGE", first, last)
+    for a, b in itertools.combinations(PORT, 2):
+        node[a]("CLUSTER", "MEET", "127.0.0.1", PORT[b])
+    for name in replicas:
+        require(wait(lambda n=name: node[n]("CLUSTER", "REPLICATE", ids[n[0]]) == "OK"), "no meet")
+
+    def is_ready(name):
+        link = node[name]
+        is_whole = "slots_ok:16384" in (info := link("CLUSTER", "INFO")) and "state:ok" in info
+        is_known = link("CLUSTER", "NODES").count("slave") == len(replicas)
+        return is_whole and is_known and "link_status:down" not in link("INFO", "replication")
+
+    require(wait(lambda: all(map(is_ready, PORT))), "no cluster")
+    names = [*range(cell.keys)] + ["extra"] * bool(cell.traffic)
+    for source, _, slots in moves(cell):
+        for slot in slots:
+            reply = node[source]("MSET", *[word for n in names for word in (key(slot, n), 0)])
+            require(reply == "OK", "keys refused")
+        require(not replicas or node[source]("WAIT", 1, 5000) == "1", "keys not replicated")
+    return processes, node, ids
+
+
+def operate(cell, source, target, slots, ids, end):
+    """Runs a procedure. Returns the error that stopped it, its end, and the commands' times."""
+    node, times, last = {n: Link(PORT[n]) for n in "ABC"}, collections.defaultdict(list), now()
+
+    def send(name, kind, *words):
+        nonlocal last
+        if isinstance(reply := node[name](*[ids.get(word, word) for word in words]), Error):
+            raise OSError(reply.split()[0] + " in " + kind)
+        previous, last = last, now()
+        times[kind].append((last - previous) * 1e6)  # with the operator's own time
+        return reply
+
+    order = list(itertools.product(slots, steps(cell, source, target)))
+    if cell.method == "at-once":
+        order = [(slot, step) for step in steps(cell, source, target) for slot in slots]
+    try:
+        if cell.method == "atomic":
+            name, command = atomic_step(cell)
+            send(name, "start", *command.split())
+            while not any(slots[0] in each for each in own_ranges(node[target])):
+                if now() > end.value or now() > last + 15:
+                    raise OSError("the migration did not end")
+                time.sleep(0.002)
+            return None, now(), {}
+        for slot, (_, name, action) in order:
+            if action:
+                send(name, "SETSLOT", "CLUSTER", "SETSLOT", slot, *action.split())
+                continue
+            while batch := send(name, "GETKEYSINSLOT", "CLUSTER", "GETKEYSINSLOT", slot, BATCH):
+                send(name, "MIGRATE", "MIGRATE", "127.0.0.1", PORT[target], "", 0, 5000, "KEYS",
+                     *batch)
+    except OSError as error:
+        return "no reply" if type(error) is not OSError else str(error), now(), {}
+    return None, last, {k: (sorted(v)[len(v) // 10], mean(v)) for k, v in times.items()}
+
+
+def redirection(reply):
+    """Returns the port and whether it needs ASKING, or None for another reply."""
+    if isinstance(reply, Error) and reply.split()[0] in ("MOVED", "ASK"):
+        return int(reply.rsplit(":", 1)[1]), reply.startswith("ASK")
+    return None
+
+
+def next_command(cell, versions):
+    slot, choice = random.randrange(cell.slots), random.random()
+    if choice < 0.6:
+        numbers = [random.randint(0, cell.keys) for _ in range(1 if choice < 0.5 else 2)]
+        keys = [key(slot, "extra" if n == cell.keys else n) for n in numbers]
+        return slot, ("GET" if choice < 0.5 else "MGET", *keys)
+    name = key(slot, "extra" if choice < 0.8 else f"new{len(versions)}")
+    versions[name] += 1
+    return slot, ("SET", name, str(versions[name]))
+
+
+def run_traffic(cell, end):
+    """An open loop over a pool of connections. Returns the rate, and the writes that may count."""
+    owner, idle, busy = [PORT["A"]] * cell.slots, collections.defaultdict(list), {}
+    versions, writes, count = collections.Counter(), collections.defaultdict(dict), 0
+
+    def send(port, asking, slot, words, hops):
+        with contextlib.suppress(OSError):
+            link = idle[port].pop() if idle[port] else Link(port)
+            link.send(words, asking)
+            busy[link] = asking, slot, words, hops
+
+    def receive(link):
+        asking, slot, words, hops = busy.pop(link)
+        reply = link.read(asking)
+        idle[link.port].append(link)
+        if (to := redirection(reply)) and not to[1]:
+            owner[slot] = to[0]
+        if to and hops < 5:
+            send(*to, slot, words, hops + 1)
+        elif words[0] == "SET" and reply == "OK":
+            writes[words[1]][words[2]][1] = now()
+        elif words[0] == "SET":
+            del writes[words[1]][words[2]]
+
+    begin = due = now()
+    while now() < end.value or (busy and now() < end.value + 1):
+        may_send = now() < end.value and len(busy) < CONNECTIONS
+        if may_send and due <= now():
+            slot, words = next_command(cell, versions)
+            if words[0] == "SET":
+                writes[words[1]][words[2]] = [now(), math.inf]  # when sent and acknowledged
+            send(owner[slot], False, slot, words, 0)
+            count, due = count + 1, due + random.uniform(0, 2 / cell.traffic)
+        for link in select.select(busy, [], [], max(0, due - now()) if may_send else 0.01)[0]:
+            with contextlib.suppress(OSError):
+                receive(link)
+    return count / (end.value - begin), writes
+
+
+def crash(pid, end):
+    """Returns the time of the crash, or None if the procedure has ended."""
+    if end.value < math.inf:
+        return None
+    instant = now()
+    os.kill(pid, 9)
+    end.value = instant + 0.02
+    return instant
+
+
+def run_procedure(cell, ids, pid, delay):
+    """Runs the operators, the traffic and the crash, each in a process of its own."""
+    begin, end = now() + 0.05, FORK.RawValue("d", math.inf)
+    operators = [spawn(begin, operate, cell, *move, ids, end) for move in moves(cell)]
+    traffic = spawn(begin, run_traffic, cell, end) if cell.traffic else lambda: (0, {})
+    killer = spawn(begin + delay, crash, pid, end) if delay else lambda: None
+    try:
+        errors, ends, times = zip(*[result() for result in operators])
+    finally:
+        end.value = min(end.value, now() + 0.02)
+    (rate, writes), killed = traffic(), killer()
+    error = errors[0] or errors[-1]
+    require(not delay or (killed and killed < ends[0]), f"before the crash: {error or 'the end'}")
+    return {"stop": error, "seconds": max(ends) - begin, "rate": rate, "times": times[0]}, writes
+
+
+def request(links, *words):
+    """Follows redirections from C. They may lead to a dead node, or not end."""
+    to = PORT["C"], False
+    for _ in range(6):
+        if to[0] not in links:
+            break
+        if not (to := redirection(reply := links[to[0]](*words, asking=to[1]))):
+            return reply
+    return Error("unreadable")
+
+
+def judge(cell, node, writes):
+    """Waits until the cluster has settled, and returns the worst damage."""
+    heir = f"{cell.victim}1"
+    if cell.victim and not wait(lambda: node[heir]("ROLE")[0] == "master"):
+        return "no failover"
+    time.sleep(max(4, cell.timeout / 1000))
+    others = [name for name in list(PORT)[3:] if name != heir]
+    require(all(node[name]("ROLE")[0] == "slave" for name in others), "unplanned failover")
+    links = {link.port: link for name, link in node.items() if name != cell.victim}
+    if len(set().union(*(each for link in links.values() for each in own_ranges(link)))) < 16384:
+        return "a slot has no owner"
+    for slot in (slot for *_, slots in moves(cell) for slot in slots):
+        keys = [key(slot, n) for n in range(cell.keys)]
+        if request(links, "MGET", *keys) != ["0"] * cell.keys:  # fails in an open slot
+            if any(request(links, "GET", name) != "0" for name in keys):
+                return "an initial key is lost or unreadable"
+    extras = {key(slot, "extra") for slot in range(cell.slots) if cell.traffic}
+    for name in extras | set(writes):
+        # A value is outdated if an acknowledged write was sent after its own acknowledgement.
+        history = {"0" if name in extras else None: (0, 0), **writes.get(name, {})}
+        latest = max(sent for sent, acknowledged in history.values() if acknowledged < math.inf)
+        is_due = name in extras or latest > 0
+        if is_due and history.get(request(links, "GET", name), (0, -1))[1] < latest:
+            return "only a key of the traffic is lost, outdated or unreadable"
+    return INTACT
+
+
+def trial(cell, server, port, delay):
+    """Without a delay, a cell with a crash only measures the duration of its procedure."""
+    PORT.clear()
+    names = ["A", "B", "C"] + ["A1", "B1", "C1"] * (cell.method != "at-once")
+    PORT.update(zip(names, itertools.count(port)))
+    try:
+        with contextlib.ExitStack() as stack:
+            processes, node, ids = start_cluster(cell, server, stack)
+            time.sleep(1 + random.random())
+            with ACTIVE:
+                record, writes = run_procedure(cell, ids, processes[cell.victim or "A"].pid, delay)
+                record.update(load=os.getloadavg()[0], delay=delay)
+            if delay or not cell.victim:
+                record["outcome"] = judge(cell, node, writes)
+            return record
+    except (Discard, OSError, EOFError) as error:
+        return {"discarded": str(error) or type(error).__name__}
+
+
+def durations(records):
+    return [r["seconds"] for r in records if "seconds" in r and not r["stop"] and not r["delay"]]
+
+
+def conditions(records):
+    """Each trial counts equally. A range starts at the first decile and has the measured mean."""
+
+    def span(low, average):
+        return f"{round(min(low, average))}us-{round(2 * average - min(low, average))}us"
+
+    # Valkey defers its work for SETSLOT to the next command, and two operators delay each other.
+    trials = [(CELLS[name], r["times"]) for name, each in records.items() for r in each
+              if r.get("times") and CELLS[name].dialect == REDIS and CELLS[name].method != "two"]
+    if not trials:
+        return {}
+    plain, setslot = ([mean(times[kind][i] for _, times in trials) for i in (0, 1)]
+                      for kind in ("GETKEYSINSLOT", "SETSLOT"))
+    command = plain[0] / 3  # a round trip does not tell these apart: a third of a fast one each
+    latency = [(each - command) / 2 for each in plain]
+    extra = mean(times["MIGRATE"][1] for _, times in trials) - 4 * latency[1] - command
+    per_key = [seconds * 1e6 / (cell.slots * cell.keys) for name, cell in CELLS.items()
+               if cell.method == "atomic" for seconds in durations(records[name])] or [0]
+    return {
+        "latency": span(*latency),
+        "command": f"{round(command)}us",
+        "key": f"{max(0, round(extra / mean(min(cell.keys, BATCH) for cell, _ in trials)))}us",
+        "config-write": span(setslot[0] - plain[0], setslot[1] - plain[1]),
+        "socket-write": span(*SOCKET_WRITE),
+        "snapshot-key": span(sorted(per_key)[len(per_key) // 10], mean(per_key)),
+    }
+
+
+def save(records, versions):
+    cells = {}
+    for name, each in records.items():
+        done = [r for r in each if "outcome" in r]
+        cells[name] = {
+            "trials": len(done),
+            "damaged": sum(r["outcome"] != INTACT for r in done),
+            "outcomes": collections.Counter(r["outcome"] for r in done),
+            "operator_stops": collections.Counter(r["stop"] for r in done if r["stop"]),
+            "discarded": collections.Counter(r["discarded"] for r in each if "discarded" in r),
+            "median_seconds": round(median(durations(each) or [0]), 3),
+            "median_commands_per_second": round(median([r["rate"] for r in done] or [0])),
+        }
+    load = median([r["load"] for each in records.values() for r in each if "load" in r] or [0])
+    header = {"date": time.strftime("%Y-%m-%d"), "versions": versions, "cores": os.cpu_count()}
+    body = {"median_load": round(load, 1), "conditions": conditions(records), "cells": cells}
+    RESULTS.write_text(json.dumps(header | body, indent=2) + "\n")
+
+
+def run_trials(servers, trials):
+    """Interleaves the cells. Prints each trial, and saves the results after it."""
+    versions = [subprocess.check_output([s, "--version"], text=True).split(" sha")[0]
+                for s in servers.values()]
+    records, running = {name: [] for name in CELLS}, {}
+    ports = [FIRST_PORT + 10 * i for i in range(WORKERS)]
+
+    def count(name):
+        started = sum(name == other for other, _ in running.values())
+        return started + sum("outcome" in r for r in records[name])
+
+    with futures.ProcessPoolExecutor(WORKERS, FORK) as pool:
+        while running or min(map(count, CELLS)) < trials:
+            if ports and count(name := min(CELLS, key=count)) < trials:
+                cell, known, delay, port = CELLS[name], durations(records[name]), 0, ports.pop()
+                # Durations vary, so the range is longer. A crash after the end is discarded.
+                if cell.victim and len(known) >= 3 + count(name) // 6:
+                    delay = random.uniform(0, 1.3 * median(known))
+                running[pool.submit(trial, cell, servers[cell.dialect], port, delay)] = name, port
+                continue
+            for future in futures.wait(running, return_when=futures.FIRST_COMPLETED).done:
+                name, port = running.pop(future)
+                ports.append(port)
+                records[name].append(future.result())
+                print(json.dumps([name, future.result()]), flush=True)
+            save(records, versions)
+
+
+def scenario(cell, table):
+    """Returns the cell as a scenario. JSON is a subset of YAML."""
+    slots, stop = f"0-{cell.slots - 1}", {"on-no-reply": "stop"}
+    result = {
+        "title": "A cell of real_reshards.py",
+        "dialect": cell.dialect,
+        "cluster": {"masters": 3, "replicas": 1},
+        "servers": {"node-timeout-ms": cell.timeout, "persist-keys": False,
+                    "require-full-coverage": False},
+        "timed-runs": {"keys": cell.keys, "batch": BATCH, "traffic": cell.traffic, **table},
+    }
+    if cell.victim:
+        result["faults"] = [{"crash": cell.victim, "restart": "never"}]
+    if cell.method == "at-once":
+        result["cluster"] = {"A": {"epoch": 3, "slots": ["0-5460"]},
+                             "B": {"epoch": 1, "slots": ["5461-10922"]},
+                             "C": {"epoch": 2, "slots": ["10923-16383"]}}
+    if cell.method in ("six", "two"):
+        each = [{"migrate": f"{r[0]}-{r[-1]}", "from": a, "to": b, **stop}
+                for a, b, r in moves(cell)]
+        if cell.method == "two":
+            return result | {"operators": dict(zip(("first", "second"), each))}
+        return result | {"operator": each[0]}
+    if cell.method == "atomic":
+        name, command = atomic_step(cell)
+        poll = {"to": "B", "send": "CLUSTER NODES", "retries": "unlimited", "until": "owner 0 B"}
+        each = [{"step": 1, "to": name, "send": command}, {"step": 2, **poll}]
+        return result | {"operator": {**stop, "steps": each}}
+    slot, repeat = (slots, {}) if cell.method == "at-once" else (0, {"slots": slots})
+    each = [{"step": label, "to": name, "send": f"CLUSTER SETSLOT {slot} {action}"} if action
+            else {"step": label, "migrate-keys": slot, "from": "A", "to": "B"}
+            for label, name, action in steps(cell, "A", "B")]
+    return result | {"operator": {**repeat, **stop, "steps": each}}
+
+
+def run_model(program, cell, table):
+    """Returns the damaged runs and all runs."""
+    with tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory) / "cell.yaml"
+        path.write_text(json.dumps(scenario(cell, table), indent=2))
+        runs = "60" if cell.slots >= 1000 else "100"
+        command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
+        output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
+    result = json.loads(output)["timed_runs"]
+    kinds = ("permanent", "loss", "DOWN")
+    return sum(result["damage"].get(kind, {}).get("runs", 0) for kind in kinds), result["runs"]
+
+
+def interval(k, n):
+    """The 95 % Clopper-Pearson interval for k of n, to a tenth of a point."""
+
+    def is_plausible(p):
+        terms = [math.comb(n, i) * p**i * (1 - p) ** (n - i) for i in range(n + 1)]
+        return min(sum(terms[: k + 1]), sum(terms[k:])) >= 0.025
+
+    shares = [i / 1000 for i in range(1001) if is_plausible(i / 1000)]
+    return shares[0], shares[-1]
+
+
+def compare(program):
+    results, misses, errors = json.loads(RESULTS.read_text()), 0, 0
+    print(f"{'Cell':<30}{'Real servers':>15}{'95 % interval':>16}{'Model':>18}")
+    for name, cell in CELLS.items():
+        k, n = (results["cells"][name][field] for field in ("damaged", "trials"))
+        damaged, runs = run_model(program, cell, results["conditions"])
+        (low, high), share = interval(k, n), damaged / runs
+        is_miss = not low <= share <= high and round(abs(share - k / n), 9) > MAX_DIFFERENCE
+        is_error = damaged > 0 if cell.control else damaged == 0 and 5 * k >= n
+        misses, errors = misses + is_miss, errors + is_error
+        note = "  WRONG" if is_error else "  differs" if is_miss else ""
+        print(f"{name:<30}{k:>4} of {n:<3}{k / n:>4.0%}{low:>8.0%} to {high:>4.0%}"
+              f"{damaged:>6} of {runs:<3}{share:>5.0%}{note}", flush=True)
+    print(f"{len(CELLS) - misses} of {len(CELLS)} cells agree, and {errors} are wrong about zero")
+    return 0 if misses <= MAX_MISSES and not errors else 1
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    mode = parser.add_mutually_exclusive_group(required=True)
+    mode.add_argument("program", nargs="?")
+    mode.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"))
+    parser.add_argument("--trials", type=int, default=30)
+    options = parser.parse_args()
+    if options.program:
+        return compare(options.program)
+    run_trials(dict(zip((REDIS, VALKEY), options.servers)), options.trials)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -90,9 +90,9 @@ std::set<Slot> list_first_moved_slots(const Scenario& scenario) {
   std::set<Slot> slots = find_class_starts(list_moved_slots(remove_selecting_tools(scenario)));
   for (const OperatorSpec& op : scenario.operators) {
     if (!op.selects_slots()) continue;
-    std::set<std::pair<std::uint8_t, std::uint8_t>> pairs;
+    std::set<std::uint8_t> sources;
     for (const auto& [slot, from, to] : list_planned_moves(scenario, *op.tool)) {
-      if (pairs.emplace(from, to).second) slots.insert(slot);
+      if (sources.insert(from).second) slots.insert(slot);
     }
   }
   return slots;
@@ -232,13 +232,13 @@ void set_weights(const Scenario& reduced, const std::vector<oper::SlotMove>& mov
   }
 }
 
-// A tool moves the lowest slots of each source. For each source and destination, this keeps the
-// first move and those of the slots in use. A reshard has one destination, and keeps the last too.
+// A tool moves the lowest slots of each source. For each source, this keeps the first move and
+// those of the slots in use. A reshard keeps the last too.
 std::vector<oper::SlotMove> select_moves(const std::vector<oper::SlotMove>& all,
                                          const ToolSpec& tool, const SlotMask& used) {
   std::vector<oper::SlotMove> moves;
   const auto differs = [&](std::size_t i, std::size_t other) {
-    return other >= all.size() || all[i].from != all[other].from || all[i].to != all[other].to;
+    return other >= all.size() || all[i].from != all[other].from;
   };
   for (std::size_t i = 0; i < all.size(); ++i) {
     const bool is_last = tool.kind == oper::ToolKind::reshard && differs(i, i + 1);

@@ -62,7 +62,9 @@ def list_costs(program, baseline):
     report, seconds, _ = measure(program, *"--slots 0-999 --keys 10 --crash B".split())
     yield "1,000 slots of 10 keys: CPU s", seconds * speed, 20
     yield "  40 runs, relative to those made", 40 / report["timed_runs"]["runs"], 1
-    _, seconds, memory = measure(program, *"--slots 0-5460 --keys 100 --crash B --runs 1".split())
+    # Without a fault, that is one run of full length. A fault would add the run that times it.
+    one_run = "--slots 0-5460 --keys 100 --crash none --runs 1 --delays 0"
+    _, seconds, memory = measure(program, *one_run.split())
     yield "a run with 5,461 slots of 100 keys: CPU s", seconds * speed, 15
     yield "  GiB", memory, 1
     seconds = measure(program, *"--crash B --between 4,5".split())[1]

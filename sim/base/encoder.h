@@ -25,7 +25,7 @@ class Encoder {
  public:
   void bytes(std::string_view text) { text.copy(extend(text.size()), text.size()); }
   template <class Integer>
-  void number(Integer value) {
+  [[gnu::always_inline]] void number(Integer value) {
     char* const out = extend(sizeof(Integer));
 #pragma GCC unroll 8  // so that the compiler merges the stores
     for (std::size_t i = 0; i < sizeof(Integer); ++i) {
@@ -39,11 +39,14 @@ class Encoder {
  private:
   // Adds `count` bytes, and returns their address. Appending each byte to a string instead would
   // take a quarter of the time of a short search.
-  char* extend(std::size_t count) {
-    constexpr std::size_t kMinCapacity = 512;
+  [[gnu::always_inline]] char* extend(std::size_t count) {
     size_ += count;
-    if (size_ > buffer_.size()) buffer_.resize(kMinCapacity + 2 * size_);
+    if (size_ > buffer_.size()) grow();
     return buffer_.data() + (size_ - count);
+  }
+  [[gnu::noinline, gnu::cold]] void grow() {
+    constexpr std::size_t kMinCapacity = 900;
+    buffer_.resize(kMinCapacity + 2 * size_);
   }
 
   std::string buffer_;

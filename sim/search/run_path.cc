@@ -20,7 +20,9 @@ bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action acti
               Successors& scratch) {
   BudgetScope::poll();
   scratch.clear();
-  space.expand(state, space.fingerprint(state), scratch);
+  scratch.wanted = action;
+  space.expand(state, /*fingerprint=*/0, scratch);  // Only the changes are read.
+  scratch.wanted.reset();
   const auto* taken = find_by(scratch.entries, &Successors::Entry::action, action);
   if (!taken) return false;
   scratch.apply(*taken, state);

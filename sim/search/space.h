@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,6 +56,9 @@ struct Successors {
   // If not null, cache misses are not computed but appended here for Space::compute_missing. A
   // state with a miss yields no successors and must be expanded again.
   std::vector<std::string>* missing = nullptr;
+
+  // If set, the space may omit the successors of all other actions.
+  std::optional<Action> wanted;
 
   // Turns the parent `state` into the successor `entry`.
   void apply(const Entry& entry, std::span<std::uint32_t> state) const {

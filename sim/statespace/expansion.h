@@ -23,7 +23,11 @@ class Expansion {
 
   // Appends the successors. Returns false on a cache miss. If Successors::missing is set, continues
   // after a miss to collect the misses of all actions in one pass.
-  bool run() { return add_deliveries() && add_steps() && add_faults() && complete_; }
+  bool run() {
+    if (out_.wanted) return add_wanted(*out_.wanted) && complete_;
+    return add_deliveries(0, tables_.links.size()) && add_steps(0, tables_.actors.size()) &&
+           add_faults() && complete_;
+  }
   const CacheMiss& miss() const { return builder_.miss; }
   std::size_t done() const { return done_; }
 
@@ -50,10 +54,19 @@ class Expansion {
     return true;
   }
 
-  bool add_deliveries() {
+  // Replaying a run needs one successor of each state, of which a cluster of n nodes has about n^2.
+  bool add_wanted(Action action) {
+    const std::size_t end = action.a() + std::size_t{1};
+    if (action.kind() == ActionKind::deliver)
+      return add_deliveries(action.a(), std::min(end, tables_.links.size()));
+    if (action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply)
+      return add_steps(action.a(), std::min(end, tables_.actors.size()));
+    return add_faults();
+  }
+
+  bool add_deliveries(LinkId first, std::size_t end) {
     const std::vector<std::uint8_t>& can_deliver = tables_.environments[state_[0]].can_deliver;
-    const std::size_t count = tables_.links.size();
-    for (LinkId link = 0; link < count; ++link) {
+    for (LinkId link = first; link < end; ++link) {
       if (state_[tables_.first_link + link] == 0 || !can_deliver[link]) continue;
       if (tables_.any_blocked) {
         const ActorId receiver = tables_.receivers[link];
@@ -68,9 +81,9 @@ class Expansion {
     return true;
   }
 
-  bool add_steps() {
+  bool add_steps(std::size_t first, std::size_t end) {
     const std::vector<Status>& status = tables_.environments[state_[0]].environment.status;
-    for (std::size_t a = 0; a < tables_.actors.size(); ++a) {
+    for (std::size_t a = first; a < end; ++a) {
       if (status[a] != Status::up) continue;
       const ActorId actor{static_cast<std::uint8_t>(a)};
       const Id action_set = tables_.find_enabled_actions(state_[0], actor, state_[1 + a]);
@@ -81,6 +94,7 @@ class Expansion {
       }
       const std::vector<EnabledAction>& items = tables_.actors[a].action_sets[action_set].items;
       for (Id i = 0; i < items.size(); ++i) {
+        if (out_.wanted && out_.wanted->step_code() != items[i].code) continue;
         if (!builder_.has_capacity(items[i])) continue;
         if (items[i].path == EnabledAction::Path::unknown) {
           builder_.miss = {CacheMiss::Kind::fast_path, actor, action_set, i};

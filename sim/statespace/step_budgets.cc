@@ -61,24 +61,33 @@ World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> 
           std::move(links)};
 }
 
-// Runs a benign schedule: pending messages first, otherwise a random fair step. Returns true if
-// `goal` becomes true and stays so for `duration` events or until the run ends.
+// Runs a benign schedule: rounds of all fair actions in a random order, in which a message arrives
+// as soon as it is sent. Returns true if `goal` becomes true and stays so for `duration` events or
+// until the run ends.
 bool recovers(World& world, const Predicate& goal, int duration) {
   Random random(1);
+  std::vector<Action> deliveries, round;
   int true_for = 0;
-  for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;
-       ++events) {
-    std::vector<Action> actions = world.enabled_actions();
-    const bool pending = !actions.empty() && actions.front().kind() == ActionKind::deliver;
-    std::erase_if(actions, [&](Action action) {
-      if (pending) return action.kind() != ActionKind::deliver;
-      return action.kind() == ActionKind::step ? !find_step(world, action).fair
-                                               : is_fault(action.kind());
-    });
-    if (actions.empty()) break;
-    const Action next = actions[static_cast<std::size_t>(random.below(actions.size()))];
+  for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;) {
+    if (deliveries.empty() && round.empty()) {
+      for (const Action action : world.enabled_actions()) {
+        const bool is_fair = action.kind() == ActionKind::step ? find_step(world, action).fair
+                                                               : !is_fault(action.kind());
+        if (is_fair) (action.kind() == ActionKind::deliver ? deliveries : round).push_back(action);
+      }
+    }
+    std::vector<Action>& due = deliveries.empty() ? round : deliveries;
+    if (due.empty()) break;
+    std::swap(due[static_cast<std::size_t>(random.below(due.size()))], due.back());
+    const Action next = due.back();
+    // A link stays due until it is empty.
+    const bool is_enabled = world.is_enabled(next);
+    if (!is_enabled || next.kind() != ActionKind::deliver) due.pop_back();
+    if (!is_enabled) continue;
     if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
-    world.take(next, TraceLevel::none);
+    for (const LinkId link : world.take(next, TraceLevel::none).sent_on)
+      deliveries.push_back(Action::make(ActionKind::deliver, link));
+    ++events;
     true_for = goal(world) ? true_for + 1 : 0;
     if (true_for == duration) break;
   }

@@ -124,7 +124,7 @@ Classifier::Classifier(const CheckTarget& target) : target_(target), continuatio
 bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
   // There is one bit for the P of each property, and then one for each Q.
-  const sim::PropertyBits bits = continuation_.space().check(continuation_.state().components);
+  const sim::PropertyBits bits = predicates_.check(continuation_.state().components);
   const std::size_t bit = is_leads_to ? sim::kMaxProperties + property : property;
   return ((bits >> bit) & 1) != 0;
 }

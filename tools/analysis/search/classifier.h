@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "models/properties/damage.h"
+#include "sim/bounded/predicate_cache.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/search/continuation.h"
 
@@ -65,6 +66,7 @@ class Classifier {
 
   const CheckTarget& target_;
   Continuation continuation_;  // extends a run without faults until it is quiescent
+  mutable sim::PredicateCache predicates_{continuation_.scheduler().stepper().tables()};
   std::vector<properties::Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 

@@ -73,9 +73,12 @@ std::size_t DamageMonitor::find_last_event(Milestone::Kind up_to) const {
 
 void DamageMonitor::observe(const sim::SystemView& view) {
   ++events_;
+  const bool has_partition = std::ranges::any_of(
+      view.environment().link_status, [](auto link) { return link != sim::LinkStatus::open; });
   for (NodeHistory& node : nodes_) {
     const sim::Status old_status = std::exchange(node.status, status(view, node.id));
-    if (node.status != sim::Status::up || is_partitioned(roles_, view, node.id)) {
+    if (node.status != sim::Status::up ||
+        (has_partition && is_partitioned(roles_, view, node.id))) {
       node.had_fault = node.has_failed = true;
     }
     const node::NodeState& before = *std::exchange(node.state, &node_state(view, node.id));
@@ -101,7 +104,7 @@ void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& befor
   if (is_master(config) == is_master(before.config)) return;
   if (!is_master(config)) {
     add_milestone(Milestone::Kind::demotion, node, "becomes a replica");
-    node.successor = nullptr;
+    node.successor = node.failed_predecessor = nullptr;
     return;
   }
   const protocol::NodeId old_master = before.config.nodes.at(before.config.me).master;
@@ -112,8 +115,25 @@ void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& befor
       const bool was_flagged = record != nullptr && record->fail;
       master.has_failed = was_flagged || master.status != sim::Status::up;
       master.was_forced_out = !was_flagged && !before.memory.manual.offset_known;
+      add_milestone(Milestone::Kind::promotion, node, "replaces " + name(master) + " as master");
       observe_failover(master, node);
+      if (master.has_failed) node.failed_predecessor = &master;
     }
+  }
+  if (node.failed_predecessor != nullptr) observe_rivals(node);
+}
+
+// Two replicas of a failed master can each win an election. The later election then replaces the
+// winner of the earlier one too, whichever has ended first.
+// SOURCE: the Redis Cluster specification, "last failover wins".
+void DamageMonitor::observe_rivals(NodeHistory& promoted) {
+  const protocol::Epoch epoch = own_epoch(promoted.state->config);
+  for (NodeHistory& rival : nodes_) {
+    const protocol::Epoch other = own_epoch(rival.state->config);
+    if (rival.failed_predecessor != promoted.failed_predecessor || other == epoch) continue;
+    NodeHistory& loser = other < epoch ? rival : promoted;
+    loser.has_failed = true;
+    observe_failover(loser, other < epoch ? promoted : rival);
   }
 }
 
@@ -132,7 +152,6 @@ void DamageMonitor::observe_shard(NodeHistory& node) {
 }
 
 void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& successor) {
-  add_milestone(Milestone::Kind::promotion, successor, "replaces " + name(master) + " as master");
   master.successor = &successor;
   master.contested.clear();
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
@@ -205,7 +224,8 @@ void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& befor
     return;
   }
   add(Milestone::Kind::claim, claims(config, slot) ? "takes " : "releases ");
-  if (node.contested.erase(slot) > 0 && node.contested.empty()) node.successor = nullptr;
+  if (!claims(config, slot) && node.contested.erase(slot) > 0 && node.contested.empty())
+    node.successor = nullptr;
   for (NodeHistory& master : nodes_) {
     if (before.config.owner[slot] == protocol::kNoNode && master.status >= sim::Status::down)
       master.was_down_at_repair = true;

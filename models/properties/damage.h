@@ -73,6 +73,7 @@ class DamageMonitor {
     protocol::NodeId shard = protocol::kNoNode;
     // The promoted replica that has replaced this master, until this node gives up those slots.
     const NodeHistory* successor = nullptr;
+    const NodeHistory* failed_predecessor = nullptr;        // the master that this one has replaced
     std::set<protocol::SlotClass> contested = {};           // claimed by both since the promotion
     std::map<std::string, std::vector<Value>> values = {};  // by key, oldest first; never empty
   };
@@ -84,6 +85,7 @@ class DamageMonitor {
   static void observe_loaded_keys(NodeHistory& node);
   void observe_shard(NodeHistory& node);
   void observe_failover(NodeHistory& master, const NodeHistory& successor);
+  void observe_rivals(NodeHistory& promoted);
   void observe_slot(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot);
   void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
                     bool loses_memory);

@@ -334,3 +334,8 @@ def test_a_former_source_does_not_serve_the_copy_of_a_cancelled_import(play):
         f"release A1 A; advance 3s; heal A B; heal B A1; A1> SET {KEY} a",
         A1="replica-of: A",
     )
+
+
+def test_write_that_the_last_promoted_replica_lacks_is_a_documented_loss(slotlab):
+    report = slotlab.json("check", "tests/data/field/two-replicas-win.yaml")
+    assert report["answer"] == "DOCUMENTED LOSS"

@@ -40,23 +40,41 @@ std::vector<LossFacts> Failovers::record_promotion(const std::string& successor)
     const auto* own = line ? node.view->find_node(line->master_id) : nullptr;
     if (own && own->master && !own->myself && subtract_ranges(own->slots, slots).empty()) continue;
     if (taken.empty()) continue;
-    const Failover failover{name, successor, /*follows_fault=*/nodes_with_faults_.contains(name)};
-    if (const auto loss = add_failover(failover, taken.front().first)) losses.push_back(*loss);
+    Failover failover{name, successor, /*follows_fault=*/nodes_with_faults_.contains(name)};
+    const bool has_rival = is_rival(name, successor);
+    if (has_rival && node.view->myself().epoch > observer_.node(successor).view->myself().epoch)
+      std::swap(failover.master, failover.successor);
+    if (const auto loss = add_failover(failover, taken.front().first, has_rival))
+      losses.push_back(*loss);
   }
   requests_[successor].is_forced = false;  // the request has been carried out
   return losses;
 }
 
+// Two replicas of a failed master can each win an election without hearing of the other. The later
+// election then replaces the winner of the earlier one too, whichever has ended first.
+bool Failovers::is_rival(const std::string& master, const std::string& promoted) const {
+  const protocol::NodeLine& other = observer_.node(master).view->myself();
+  const properties::LocalView& view = *observer_.node(promoted).view;
+  const protocol::NodeLine* const seen = view.find_node(other.id);
+  const bool is_in_shard = seen && seen->replica && other.slots == view.myself().slots;
+  return is_in_shard && other.epoch != view.myself().epoch &&
+         std::ranges::any_of(replaced_ | std::views::values, [&](const ReplacedMaster& old) {
+           return old.was_unreachable && (old.successor == master || old.successor == promoted);
+         });
+}
+
 // Returns why the failover may lose earlier writes, or nullopt if it must not lose any.
-std::optional<LossFacts> Failovers::add_failover(const Failover& failover, protocol::Slot slot) {
+std::optional<LossFacts> Failovers::add_failover(const Failover& failover, protocol::Slot slot,
+                                                 bool are_rivals) {
   const properties::LocalView& master_view = *observer_.node(failover.master).view;
   const properties::LocalView& successor_view = *observer_.node(failover.successor).view;
   const std::string& master_id = master_view.myself().id;
   const protocol::NodeLine* master_line = successor_view.find_node(master_id);
   const protocol::NodeLine* successor_line = master_view.find_node(successor_view.myself().id);
   const bool was_forced = requests_[failover.successor].is_forced;
-  const bool has_failed =
-      cluster_.status(failover.master) != sim::Status::up || (master_line && master_line->fail);
+  const bool has_failed = are_rivals || cluster_.status(failover.master) != sim::Status::up ||
+                          (master_line && master_line->fail);
   log_.push_back(failover);
   replaced_[failover.master] = {
       .successor = failover.successor,

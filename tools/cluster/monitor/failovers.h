@@ -53,7 +53,9 @@ class Failovers {
     bool is_stale = true;
   };
 
-  std::optional<LossFacts> add_failover(const Failover& failover, protocol::Slot slot);
+  std::optional<LossFacts> add_failover(const Failover& failover, protocol::Slot slot,
+                                        bool are_rivals);
+  bool is_rival(const std::string& master, const std::string& promoted) const;
   LossFacts describe_loss(const std::string& old_master, bool is_due_to_fault) const;
 
   const Cluster& cluster_;

@@ -148,7 +148,7 @@ Reply migration(Context& context, const Args& args) {
   return known ? status_or_cancel(context, args) : err("unknown argument");
 }
 
-// A real master sends TRIMSLOTS to its replicas. The model replicates one deletion per key.
+// A real master sends TRIMSLOTS to its replicas. The model replicates one deletion per slot.
 Reply trim_slots(Context& context, const Args& args) {
   if (!is_keyword(args[1], "RANGES")) return err("missing ranges argument");
   const auto count = read_number<std::int64_t>(args[2]);

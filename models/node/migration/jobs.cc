@@ -195,8 +195,8 @@ void trim(Context& context, const SlotSet& slots) {
     if (context.config().owner[slot] == context.me() || !is_needed) continue;
     jobs.pending_trims.add(slot);
     if (!prevented) continue;
-    for (const auto& [key, value] : context.state.keys[slot])
-      propagate_delete(context, slot, {key});
+    propagate_delete(context, slot,
+                     map_to_vector(context.state.keys[slot], &Keys::value_type::first));
   }
 }
 

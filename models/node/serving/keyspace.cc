@@ -222,16 +222,21 @@ void record_replaced_keys(const Context& context, const std::vector<Keys>& befor
 
 void delete_keys_in_slot(Context& context, SlotClass slot, Trigger trigger) {
   const auto names = map_to_vector(context.state.keys[slot], &Keys::value_type::first);
+  // SOURCE: Redis 8.8.0, propagateTrimSlots. One command removes all keys from a replica.
+  const bool is_trim =
+      trigger == Trigger::atomic && context.settings.migrations == AtomicMigration::by_target;
   for (const std::string& name : names) {
     const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());
     context.record(Effect::remove_key, trigger, {.slot = slot, .key = name});
+    if (is_trim) continue;
     if (context.rule(Rule::dirty_deletion_propagated)) {
       replicate_delete(context, slot, {name});
     } else if (keeps_unlogged(context)) {
       context.state.unlogged[name] = {.slot = slot, .stored = *stored};
     }
   }
+  if (is_trim && !names.empty()) replicate_delete(context, slot, names);
 }
 
 bool can_access_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot) {

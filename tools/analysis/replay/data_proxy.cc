@@ -34,20 +34,23 @@ std::vector<std::string> split_parts(std::string_view bytes, bool is_replicated)
   return parts;
 }
 
-// A server deletes the keys of a lost slot in hash table order, which may differ from the model's.
-// Reorders `parts` so that parts[i] deletes the same key as messages[i].
-void order_deletions(std::vector<std::string>& parts, const std::vector<MessageKey>& messages) {
+// A server sends the keys of a snapshot, and deletes those of a lost slot, in hash table order,
+// which may differ from the model's. Reorders `parts` so that parts[i] writes or deletes the same
+// key as messages[i].
+void order_by_keys(std::span<std::string> parts, const std::vector<MessageKey>& messages) {
   using Command = protocol::ReplicatedCommand;
   for (std::size_t i = 0; i < messages.size(); ++i) {
     const auto& [message, receiver] = messages[i];
     const auto* command = message_as<Command>(message);
-    if (command == nullptr || command->kind != Command::Kind::remove) continue;
-    const auto deletes_key = [&](const Frame& frame) {
+    if (command == nullptr || command->kind == Command::Kind::setslot) continue;
+    const auto changes_key = [&](const Frame& frame) {
       const bool is_deletion = frame.args[0] == "DEL" || frame.args[0] == "UNLINK";
-      return is_deletion && frame.bytes.ends_with("\r\n" + command->key + "\r\n");  // exact case
+      return is_deletion == (command->kind == Command::Kind::remove) && frame.args.size() > 1 &&
+             frame.args[1] == to_upper(command->key) &&
+             frame.bytes.find(command->key) != std::string::npos;  // exact case
     };
     for (std::size_t j = i; j < parts.size(); ++j) {
-      if (std::ranges::none_of(split_frames(parts[j]), deletes_key)) continue;
+      if (std::ranges::none_of(split_frames(parts[j]), changes_key)) continue;
       std::swap(parts[i], parts[j]);
       break;
     }
@@ -160,7 +163,7 @@ void DataProxy::assign_written_bytes(DataConnection& connection, ActorId sender,
     for (const std::string& part : parts) assign(part, messages.back());
     return;
   }
-  if (parts.size() == messages.size()) order_deletions(parts, messages);
+  order_by_keys(std::span(parts).last(messages.size()), messages);
   // The first message also gets any surplus: a, b, c for two messages gives (a, b), (c).
   const std::size_t surplus = parts.size() - messages.size();
   for (std::size_t i = 0; i < surplus; ++i) assign(parts[i], messages.front());

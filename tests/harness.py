@@ -24,7 +24,7 @@ HANG_SECONDS = 600  # The limit of a wait. It only ends a test that would otherw
 
 RIGHT_ORDER = "scenarios/manual/right-order-without-faults.yaml"
 WRONG_ORDER = "scenarios/manual/wrong-order.yaml"
-THREE_NODES = "scenarios/serve/three-nodes.yaml"
+THREE_NODES = "tests/data/three-nodes.yaml"
 SIX_NODES = "scenarios/serve/six-nodes.yaml"
 TRANSCRIPT = "scenarios/transcripts/bumpepoch-alone.json"
 SMALL_MODEL = "textbook:two-phase-commit/3"

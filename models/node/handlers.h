@@ -95,7 +95,7 @@ struct CommandSpec {
   // Flag characters:
   //   w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI,
   //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled,
-  //   n: allowed before AUTH.
+  //   n: allowed before AUTH, d: denied over maxmemory.
   std::string_view flags = {};
   Reply (*run)(Context&, const Args&) = nullptr;
   ArgKind arg_kind = ArgKind::none;

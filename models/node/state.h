@@ -193,12 +193,14 @@ struct VolatileState {
   std::optional<ClientPause> client_pause;
   std::vector<protocol::StreamEntry> unapplied;  // received from the master during the pause
   std::uint64_t redirect_offset = 0;             // see handover::can_redirect()
+  bool is_out_of_memory = false;                 // maxmemory is 1 byte
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
                     has_flagged_master, manual, replicating_from, loading, snapshot, attached,
                     syncing, without_setslot, offset, pending, connections, migration, waiting,
                     data_connection, acknowledged, waits, history, data_too_old, master_connection,
-                    replica_connections, client_pause, unapplied, redirect_offset);
+                    replica_connections, client_pause, unapplied, redirect_offset,
+                    is_out_of_memory);
   }
   bool operator==(const VolatileState&) const = default;
 };

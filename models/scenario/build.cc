@@ -89,8 +89,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
   return links;
 }
 
-sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRoles& roles,
-                          const FaultSpec& fault) {
+sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
   sim::FaultRule rule;
   rule.kind = fault.kind;
   rule.name = format_fault_name(fault);
@@ -103,8 +102,13 @@ sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRol
         make_window(*layout.scenario, *fault.window, layout.actors.at(fault.window->operator_name));
   const FaultSyntax& syntax = fault_syntax(fault.kind);
   std::vector<sim::ActorId> actors;
-  for (const auto& name : fault.actors) actors.push_back(layout.actors.at(name.value));
-  if (fault.any) actors = syntax.targets_operators() ? roles.operators : roles.nodes;
+  for (const std::string& name : list_fault_targets(*layout.scenario, fault))
+    actors.push_back(layout.actors.at(name));
+  if (!syntax.command.empty()) {
+    auto command = std::make_shared<protocol::Command>();
+    command->args = make_fault_command(fault.kind);
+    rule.request = std::move(command);
+  }
   if (!syntax.targets_pairs()) {
     rule.actors = actors;
     return rule;
@@ -123,18 +127,17 @@ sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRol
   return rule;
 }
 
-std::vector<sim::FaultRule> make_faults(const SystemLayout& layout,
-                                        const properties::ActorRoles& roles) {
+std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   std::vector<sim::FaultRule> faults;
   for (const OperatorSpec& op : layout.scenario->operators) {
     if (!op.may_abort) continue;
     FaultSpec abort_fault;
     abort_fault.kind = sim::FaultKind::abort;
     abort_fault.actors = {op.name};
-    faults.push_back(make_fault(layout, roles, abort_fault));
+    faults.push_back(make_fault(layout, abort_fault));
   }
   for (const FaultSpec& fault : layout.scenario->faults) {
-    if (sim::is_modelled(fault.kind)) faults.push_back(make_fault(layout, roles, fault));
+    if (sim::is_modelled(fault.kind)) faults.push_back(make_fault(layout, fault));
   }
   return faults;
 }
@@ -445,7 +448,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   }
   spec.links = make_links(scenario, options.live,
                           compiled.node_settings->migrations != node::AtomicMigration::none);
-  spec.faults = make_faults(layout, *compiled.roles);
+  spec.faults = make_faults(layout);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
   for (const CheckSpec& check : scenario.checks) {
     compiled.properties.push_back(

@@ -51,11 +51,13 @@ bool sends_data_commands(const Scenario& scenario);
 bool uses_keys(const Scenario& scenario);
 // Whether the cluster has replicas initially, or might gain one whose data matters.
 bool uses_replication(const Scenario& scenario);
-// The number of steps that send a command that starts with `args`, ignoring case.
+// The number of steps and faults that send a command that starts with `args`, ignoring case.
 std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args);
-// Whether any operator sends a command that starts with `args`, ignoring case.
+// Whether an operator or a fault sends a command that starts with `args`, ignoring case.
 bool sends_command(const Scenario& scenario, const std::vector<std::string>& args);
 
+// Returns an estimate of how often a master can be marked FAIL in one run.
+std::size_t count_failures(const Scenario& scenario);
 // Returns false if no replica can ever resume its replication, so that no backlog is needed.
 bool can_reconnect_replica(const Scenario& scenario);
 

@@ -1,17 +1,22 @@
-// Finds the involved nodes, groups the bystanders into equivalence classes and prunes each class.
+// Finds the involved shards, groups the others by their role, and keeps a few of each group.
+// A shard has the name of its initial master.
 #include "models/scenario/bystander_reduction.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
 #include "models/properties/names.h"
+#include "models/protocol/key_slot.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/ranges.h"
+#include "models/scenario/script.h"
+#include "models/scenario/slot_reduction.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -19,39 +24,193 @@ namespace slotlab::scenario {
 namespace {
 
 using protocol::Epoch;
+using NodeNames = std::vector<std::string>;
 
-// Bystanders with equal signatures are equivalent.
-struct BystanderSignature {
-  ViewSpec view;
+bool depends_on_majorities(const Scenario& scenario) {
+  return sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
+         (has_failure_detection(scenario) &&
+          (count_failures(scenario) > 0 || !scenario.views.empty()));
+}
+
+// Whether a replica can ask for votes. The failure of a replica alone causes no election.
+bool can_start_election(const Scenario& scenario) {
+  const auto is_replica = [&](const std::string& name) {
+    return find_initial_shard(scenario, name) != name;
+  };
+  const auto can_fail_master = [&](const FaultSpec& fault) {
+    return can_affect_model_nodes(fault) &&
+           (fault.any || !std::ranges::all_of(list_named_targets(scenario, fault), is_replica));
+  };
+  return sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
+         sends_command(scenario, {"CLUSTER", "RESET"}) || !scenario.views.empty() ||
+         std::ranges::any_of(scenario.faults, can_fail_master);
+}
+
+// Default IDs, ports and epochs follow from the positions of the nodes, and the text of a reply can
+// count or name them.
+bool depends_on_all_nodes(const Scenario& scenario, const oper::Step& step) {
+  if (!step.send) return false;
+  constexpr std::size_t kIdLength = 40;
+  const std::vector<oper::CommandArg>& args = step.send->args;
+  const std::string action = find_command_action(*step.send);
+  if (contains(args, kIdLength, [](const auto& arg) { return arg.text.size(); })) return true;
+  if (action == "MEET" || action == "MIGRATE")
+    return std::ranges::none_of(args, &oper::CommandArg::is_node);
+  const auto reads_cluster = [&](const oper::Condition& condition) {
+    const auto is_node = [&](std::string_view word) { return scenario.node(std::string(word)); };
+    const bool counts = condition.text.find("cluster_") != std::string::npos &&
+                        condition.text.find("cluster_state") == std::string::npos;
+    return counts || condition.test == oper::Condition::Test::epoch ||
+           std::ranges::any_of(split_whitespace(condition.text), is_node);
+  };
+  return action == "SET-CONFIG-EPOCH" ||
+         std::ranges::any_of(oper::list_conditions(step), reads_cluster);
+}
+
+bool can_prune(const Scenario& scenario) {
+  // Three shards with a replica each are cheap enough, and easier to recognize with all nodes.
+  constexpr std::size_t kSmallCluster = 6;
+  if (has_failure_detection(scenario) && scenario.nodes.size() <= kSmallCluster) return false;
+  // A view can change the quorum, as in tests/data/failover/pruning-changes-the-quorum.yaml, and
+  // the other two count single voters.
+  const bool counts_voters =
+      std::ranges::any_of(scenario.views,
+                          [](const ViewSpec& view) {
+                            return view.relies_on_epochs() || !view.masters.empty() ||
+                                   !view.replicas.empty() || !view.suspects.empty() ||
+                                   !view.failed.empty();
+                          }) ||
+      scenario.servers.max_false_suspicions > 0 || !scenario.network.suppressed_heartbeats.empty();
+  if (counts_voters && depends_on_majorities(scenario)) return false;
+  const auto has_open_epoch = [](const NodeSpec& node) { return !node.replica_of && !node.epoch; };
+  if (scenario.current_epoch && std::ranges::any_of(scenario.nodes, has_open_epoch)) return false;
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (depends_on_all_nodes(scenario, step)) return false;
+    }
+  }
+  return has_predictable_moves(scenario) && !scenario.has_check(properties::kFailoverPossible) &&
+         !scenario.has_check(properties::kFailoverImpossible);
+}
+
+// A fault window that is bounded by an erased step extends to the nearest remaining one.
+void erase_steps(Scenario& scenario, const std::function<bool(const oper::Step&)>& is_erased) {
+  const auto widen = [&](std::optional<Sourced<std::string>>& label, auto first, auto last) {
+    if (!label) return;
+    const auto bound = std::ranges::find(first, last, *label, &oper::Step::label);
+    const auto nearest = std::find_if_not(bound, last, is_erased);
+    label = nearest == last ? std::nullopt : std::optional(nearest->label);
+  };
+  for (FaultSpec& fault : scenario.faults) {
+    if (!fault.window) continue;
+    const oper::Plan& steps = scenario.get_operator(fault.window->operator_name).steps;
+    widen(fault.window->after, steps.rbegin(), steps.rend());
+    widen(fault.window->before, steps.begin(), steps.end());
+    if (!fault.window->after && !fault.window->before) fault.window.reset();
+  }
+  for (OperatorSpec& op : scenario.operators) std::erase_if(op.steps, is_erased);
+}
+
+// Whether a fault names the shard, or a client uses one of its keys.
+bool is_singled_out(const Scenario& scenario, const std::string& shard) {
+  const auto find_owner = [&](const auto& key) {
+    return scenario.find_owner(protocol::key_slot(key));
+  };
+  return is_named_by_fault(scenario, shard) ||
+         contains(list_client_keys(scenario), scenario.node(shard), find_owner);
+}
+
+// Returns the `sources` that the search can do without. It keeps the `needed` ones, and at least
+// two, since one move can disturb the next. Where it can, it keeps the first and the last.
+std::set<std::string> list_spare_sources(const NodeNames& sources, std::set<std::string> needed) {
+  if (sources.size() <= 2) return {};
+  if (needed.size() < 2) needed.insert(sources.front());
+  if (needed.size() < 2) needed.insert(sources.back());
+  std::set<std::string> spare(sources.begin(), sources.end());
+  for (const std::string& name : needed) spare.erase(name);
+  return spare;
+}
+
+// The sources of a rebalance or a reshard have the same role. The spare ones keep their slots.
+std::set<std::string> reduce_tool_sources(const Scenario& scenario, ToolSpec& tool) {
+  std::vector<oper::SlotMove> moves = list_planned_moves(scenario, tool);
+  const auto name = [&](std::uint8_t node) { return scenario.nodes[node].name.value; };
+  NodeNames sources;
+  std::set<std::string> needed, destinations;
+  for (const auto& [slot, from, to] : moves) {
+    append_if_absent(sources, name(from));
+    const bool is_first = destinations.insert(name(to)).second;
+    if (is_singled_out(scenario, name(from)) || (is_first && is_named_by_fault(scenario, name(to))))
+      needed.insert(name(from));
+  }
+  const std::set<std::string> spare = list_spare_sources(sources, needed);
+  std::erase_if(moves, [&](const auto& move) { return spare.contains(name(move.from)); });
+  std::erase_if(tool.sources, [&](const auto& source) { return spare.contains(source.value); });
+  restrict_tool(scenario, moves, tool);
+  return spare;
+}
+
+// So have the owners of a range for whose slots the only operator repeats its steps.
+std::set<std::string> reduce_step_sources(Scenario& scenario) {
+  const oper::Plan steps = scenario.operators.front().steps;
+  const auto find_source = [&](const oper::Step& step) {
+    const auto slots = list_step_slots({step});
+    const NodeSpec* owner = slots.size() == 1 ? scenario.find_owner(slots.begin()->first) : nullptr;
+    return owner ? owner->name.value : "";
+  };
+  NodeNames sources;
+  std::set<std::string> needed;
+  for (const oper::Step& step : steps) {
+    const std::string source = find_source(step);
+    if (step.only_if) return {};
+    if (source.empty()) continue;
+    append_if_absent(sources, source);
+    if (!step.repeats || is_singled_out(scenario, source)) needed.insert(source);
+  }
+  const std::set<std::string> spare = list_spare_sources(sources, needed);
+  const auto is_spare = [&](const oper::Step& step) { return spare.contains(find_source(step)); };
+  std::erase_if(scenario.faults, [&](const FaultSpec& fault) {  // the copies for those slots
+    if (!fault.window || !fault.window->after) return false;
+    return is_spare(*find_by(steps, &oper::Step::label, *fault.window->after));
+  });
+  erase_steps(scenario, is_spare);
+  return spare;
+}
+
+// Shards with equal roles are interchangeable. A role has one element for each node of the shard.
+struct NodeRole {
+  NodeSpec node;  // without what identifies it
+  bool has_slots = false, has_keys = false;
+  ViewSpec view = {};
   struct ReceivedStep {
     // The operator's index, and the number of its earlier steps that go to involved nodes.
     std::size_t op = 0, after = 0;
     oper::Step step;
     bool operator==(const ReceivedStep&) const = default;
   };
-  std::vector<ReceivedStep> steps;
-  std::set<std::string> suppressed;
-  std::vector<bool> is_seed;  // by session
-  bool operator==(const BystanderSignature&) const = default;
+  std::vector<ReceivedStep> steps = {};
+  std::set<std::string> suppressed = {};
+  std::vector<bool> is_seed = {};     // by session
+  std::set<std::size_t> faults = {};  // those that can choose it as their target
+  bool operator==(const NodeRole&) const = default;
+};
+
+struct ShardGroup {
+  std::vector<NodeRole> role;
+  NodeNames shards;  // those that are neither involved nor kept yet, the preferred first
 };
 
 class BystanderReducer {
  public:
-  BystanderReducer(const Scenario& full, const SystemLayout& layout)
-      : full_(full), layout_(layout) {
+  explicit BystanderReducer(const Scenario& full)
+      : full_(full), has_votes_(depends_on_majorities(full)) {
     const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);
     for (std::size_t i = 0; i < epochs.size(); ++i) {
       if (!full.nodes[i].replica_of) epochs_[full.nodes[i].name.value] = epochs[i];
     }
-    max_epoch_ =
-        std::max(full.current_epoch ? full.current_epoch->value : 0, std::ranges::max(epochs));
   }
 
-  std::optional<BystanderReduction> run() {
-    // A tool that selects slots takes all masters into account.
-    if (std::ranges::any_of(full_.operators, &OperatorSpec::selects_slots)) return std::nullopt;
-    if (depends_on_majorities()) return std::nullopt;
-    if (!layout_.node_dialects.empty()) return std::nullopt;  // bystanders are not equivalent
+  Scenario run() {
     involve_by_cluster();
     for (const ViewSpec& view : full_.views) involve_by_view(view);
     for (const OperatorSpec& op : full_.operators) involve_by_operator(op);
@@ -59,38 +218,52 @@ class BystanderReducer {
       for (const auto& [slot, node] : session.map) involve(node);
       involve(session.reads_from);
     }
-    for (const FaultSpec& fault : full_.faults) {
-      for (const auto& actor : fault.actors) involve(actor.value);
-    }
-    classify_bystanders();
-    const std::string summary = prune_classes();
-    if (pruned_.empty()) return std::nullopt;
-    const auto is_listed = [&](const std::string& name) { return is_pruned(name); };
-    const Names pruned = filter_to_vector(full_.node_names(), is_listed);
-    return BystanderReduction{make_reduced_scenario(), pruned, summary};
+    std::vector<ShardGroup> groups = group_bystanders();
+    involve_by_faults(groups);
+    for (const std::string& shard : involved_) keep(shard, kMaxNodes);
+    keep_representatives(groups);
+    if (has_votes_ && can_start_election(full_)) keep_voters(groups);
+    return make_reduced_scenario();
   }
 
  private:
-  // Whether majorities can affect the result. Every master is then a voter that cannot be pruned;
-  // see tests/data/failover/pruning-changes-the-quorum.yaml.
-  bool depends_on_majorities() const {
-    return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
-           full_.has_check(properties::kFailoverPossible) ||
-           full_.has_check(properties::kFailoverImpossible);
+  // Records the shard of node `name` as involved. Ignores other actors.
+  void involve(const std::string& name) {
+    if (full_.node(name) != nullptr) involved_.insert(find_initial_shard(full_, name));
+  }
+  bool is_involved(const std::string& name) const {
+    return involved_.contains(find_initial_shard(full_, name));
   }
 
-  // Records the shard of node `name` as involved.
-  void involve(const std::string& name) { involved_.insert(find_initial_shard(full_, name)); }
+  NodeNames list_members(const std::string& shard) const {  // the master first
+    NodeNames names = {shard};
+    for (const NodeSpec& node : full_.nodes) {
+      if (node.replica_of && node.replica_of->value == shard) names.push_back(node.name.value);
+    }
+    return names;
+  }
 
   void involve_by_cluster() {
+    Scenario without_nodes = full_;
+    without_nodes.nodes.clear();
+    const std::vector<protocol::SlotRange> named = named_slots(without_nodes);
+    const auto is_named = [&](protocol::SlotRange own) {
+      return std::ranges::any_of(named, [&](auto range) { return range.overlaps(own); });
+    };
+    // Replicas that start with different views can keep them, so none represents another.
+    const bool needs_replicas = std::ranges::any_of(full_.views, &ViewSpec::relies_on_epochs) ||
+                                !full_.network.suppressed_heartbeats.empty();
     std::map<Epoch, std::string> seen;
     for (const NodeSpec& node : full_.nodes) {
-      const bool is_master = !node.replica_of;
-      // A replica has its own view and sends its own UPDATEs, so its shard is never pruned.
-      if (!is_master || !node.keys.empty() || !node.slots.empty() || !node.anchor) {
+      const auto is_foreign = [&](const KeysInSlot& keys) {
+        return full_.find_owner(keys.slot.value) != &node;
+      };
+      if (!node.joined || (node.replica_of && needs_replicas) ||
+          std::ranges::any_of(node.keys, is_foreign) ||
+          std::ranges::any_of(node.slots, is_named, &Sourced<protocol::SlotRange>::value)) {
         involve(node.name.value);
       }
-      if (!is_master) continue;
+      if (node.replica_of) continue;
       const auto [pos, first] = seen.emplace(epochs_[node.name.value], node.name.value);
       if (first) continue;
       involve(node.name.value);
@@ -109,6 +282,8 @@ class BystanderReducer {
       involve(name);
       involve(master);
     }
+    // A node that has not joined knows none of the others, which says nothing about any of them.
+    if (!full_.node(view.node.value)->joined) return;
     for (const auto* names : {&view.masters, &view.suspects, &view.failed, &view.unknown}) {
       for (const std::string& name : *names) involve(name);
     }
@@ -131,15 +306,8 @@ class BystanderReducer {
     involve_by_dependency(op.wait_for);
     for (const oper::Step& step : op.steps) {
       involve_by_dependency(step.wait_for);
-      if (step.move) {
-        involve(step.to.value);
-        involve(step.move->to.value);
-      }
-      if (step.send) involve_by_command(step);
-      for (const oper::Condition& condition : oper::list_conditions(step)) {
-        involve(step.to.value);
-        for (const std::string& node : condition.nodes) involve(node);
-      }
+      if (!is_notification(step)) involve(step.to.value);
+      for (const std::string& node : list_named_nodes(step)) involve(node);
       if (!step.only_if) continue;
       const oper::Step* const tested = find_by(op.steps, &oper::Step::label, step.only_if->step);
       if (tested != nullptr) involve(tested->to.value);
@@ -147,37 +315,64 @@ class BystanderReducer {
     if (!op.tool) return;
     involve(op.tool->from.value);
     involve(op.tool->to.value);
-    involve(full_.nodes.front().name.value);  // fix prefers the first node on equal key counts
-  }
-
-  void involve_by_command(const oper::Step& step) {
-    const oper::Command& command = *step.send;
-    const std::string action = find_command_action(command);
-    if (!is_query(command) && action != "NODE") involve(step.to.value);
-    for (const oper::CommandArg& arg : command.args) {
-      if (arg.is_node()) involve(arg.text);
-      const protocol::NodeId id = layout_.directory.by_id(arg.text);
-      if (id != protocol::kNoNode) involve(layout_.directory[id].name);
-      const auto epoch = read_digits<Epoch>(arg.text);
-      for (const auto& [name, own] : epochs_) {
-        if (epoch == own && action == "SET-CONFIG-EPOCH") involve(name);
-      }
+    for (const auto& source : op.tool->sources) involve(source.value);
+    // fix prefers the first node on equal key counts.
+    if (op.tool->kind == oper::ToolKind::fix) involve(full_.nodes.front().name.value);
+    if (!op.selects_slots()) return;
+    for (const oper::SlotMove& move : list_planned_moves(full_, *op.tool)) {
+      involve(full_.nodes[move.from].name.value);
+      involve(full_.nodes[move.to].name.value);
     }
   }
 
-  BystanderSignature compute_signature(const std::string& name) const {
-    BystanderSignature signature;
+  // Whether the fault chooses one of several nodes, and the search lets a few stand for the rest.
+  bool has_representative_targets(const FaultSpec& fault) const {
+    return has_votes_ && fault_syntax(fault.kind).target_kind == FaultSyntax::TargetKind::nodes;
+  }
+
+  // Of each group, as many shards are involved as can have a fault in one run.
+  void involve_by_faults(std::vector<ShardGroup>& groups) {
+    for (const FaultSpec& fault : full_.faults) {
+      if (has_representative_targets(fault)) continue;
+      for (const std::string& name : list_named_targets(full_, fault)) involve(name);
+    }
+    for (auto& [role, shards] : groups) {
+      const auto is_taken = [&](const std::string& shard) { return is_involved(shard); };
+      std::erase_if(shards, is_taken);
+      std::set<std::size_t> faults;
+      for (const NodeRole& node : role) faults.insert(node.faults.begin(), node.faults.end());
+      std::ptrdiff_t count = 0;
+      for (const std::size_t i : faults) count += full_.faults[i].max_count;
+      for (const std::string& shard : shards | std::views::take(count)) involve(shard);
+      std::erase_if(shards, is_taken);
+    }
+  }
+
+  NodeRole find_role(const std::string& name) const {
+    NodeRole role{*full_.node(name)};
+    NodeSpec& node = role.node;
+    role.has_slots = !std::exchange(node.slots, {}).empty() || node.anchor;
+    const bool has_keys = !std::exchange(node.keys, {}).empty();
+    node.name.value = node.ip = node.hostname = "";
+    node.id = node.replica_of = std::nullopt;
+    if (node.epoch) node.epoch->value = 0;
     const ViewSpec* const view = find_by(full_.views, &ViewSpec::node, Sourced<std::string>{name});
-    if (view != nullptr) signature.view = *view;
-    signature.view.node = {};  // the only field that is specific to the node
+    if (view != nullptr) role.view = *view;
+    role.view.node = {};
+    for (std::size_t i = 0; i < full_.faults.size(); ++i) {
+      const FaultSpec& fault = full_.faults[i];
+      if (!contains(list_fault_targets(full_, fault), name)) continue;
+      if (has_representative_targets(fault)) role.faults.insert(i);
+      if (!fault_syntax(fault.kind).targets_pairs()) role.has_keys = has_keys;  // It can lose them.
+    }
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
       for (oper::Step step : full_.operators[i].steps) {
         if (step.to.value == name) {
           step.label = step.to = {};
           step.repeats.reset();
-          signature.steps.push_back({.op = i, .after = before, .step = std::move(step)});
-        } else if (involved_.contains(find_initial_shard(full_, step.to.value))) {
+          role.steps.push_back({.op = i, .after = before, .step = std::move(step)});
+        } else if (is_involved(step.to.value)) {
           ++before;
         }
       }
@@ -186,39 +381,37 @@ class BystanderReducer {
     for (const SuppressionSpec& suppression : full_.network.suppressed_heartbeats) {
       const std::string to = suppression.to ? suppression.to->value : "all nodes";
       const auto is_relevant = [&](const std::string& other) {
-        return full_.node(other) == nullptr || involved_.contains(find_initial_shard(full_, other));
+        return full_.node(other) == nullptr || is_involved(other);
       };
-      if (suppression.from.value == name && is_relevant(to))
-        signature.suppressed.insert("to " + to);
+      if (suppression.from.value == name && is_relevant(to)) role.suppressed.insert("to " + to);
       if (to == name && is_relevant(suppression.from.value)) {
-        signature.suppressed.insert("from " + suppression.from.value);
+        role.suppressed.insert("from " + suppression.from.value);
       }
     }
     for (const SessionSpec& session : full_.clients.sessions) {
-      signature.is_seed.push_back(contains(session.seed_nodes, name));
+      role.is_seed.push_back(contains(session.seed_nodes, name));
     }
-    return signature;
+    return role;
   }
 
-  // Each class lists its members in descending order of config epoch.
-  void classify_bystanders() {
-    std::vector<std::pair<Epoch, std::string>> rest;
-    for (const auto& [name, epoch] : epochs_) {
-      if (!involved_.contains(name)) rest.emplace_back(epoch, name);
+  // Prefers the greatest stated epoch, since a destination tests whether its own is the greatest.
+  std::vector<ShardGroup> group_bystanders() const {
+    NodeNames shards = full_.master_names();
+    std::ranges::stable_sort(shards, std::greater(), [&](const std::string& name) {
+      return full_.node(name)->epoch ? epochs_.at(name) : 0;
+    });
+    std::vector<ShardGroup> groups;
+    for (const std::string& shard : shards) {
+      if (is_involved(shard)) continue;
+      const auto role =
+          map_to_vector(list_members(shard), [&](const auto& n) { return find_role(n); });
+      if (!contains(groups, role, &ShardGroup::role)) groups.push_back({role, {}});
+      find_by(groups, &ShardGroup::role, role)->shards.push_back(shard);
     }
-    std::sort(rest.rbegin(), rest.rend());
-    for (const auto& [epoch, name] : rest) {
-      BystanderSignature signature = compute_signature(name);
-      if (auto* known =
-              find_by(classes_, &std::pair<BystanderSignature, Names>::first, signature)) {
-        known->second.push_back(name);
-      } else {
-        classes_.push_back({std::move(signature), {name}});
-      }
-    }
+    return groups;
   }
 
-  // Returns how many members of each class to keep.
+  // Returns how many shards of each group to keep.
   std::size_t count_representatives() const {
     // Each permanent fault may disable one gossip relay. If some nodes can communicate only
     // through relays, each fault that clears a link also needs one more: one relay may have
@@ -234,7 +427,8 @@ class BystanderReducer {
       const bool empties_links =
           can_affect_model_nodes(fault) && fault.kind != sim::FaultKind::pause;
       const FaultSyntax& syntax = fault_syntax(fault.kind);
-      const bool disables_relay = fault.any && !syntax.targets_operators() && !fault.recovers;
+      const bool disables_relay =
+          !has_votes_ && fault.any && !syntax.targets_operators() && !fault.recovers;
       const bool has_sides = syntax.targets_pairs() && !fault.any;
       const std::size_t links =
           has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
@@ -243,102 +437,137 @@ class BystanderReducer {
     return relays;
   }
 
-  bool is_pruned(const std::string& name) const { return pruned_.contains(name); }
+  void keep(const std::string& shard, std::size_t replicas) {
+    const NodeNames members = list_members(shard);
+    for (std::size_t i = 0; i < members.size() && i <= replicas; ++i) kept_.insert(members[i]);
+  }
 
-  // Default ids, addresses, epochs and anchor slots depend on a node's position in the file. They
-  // are pinned here so that events are identical in the full and the reduced cluster.
-  Scenario make_reduced_scenario() {
+  // A bystander's replicas only observe, so one is enough. But the largest shards give a replica to
+  // a master that has lost its own, and one of them must remain intact in every run.
+  void keep_representatives(const std::vector<ShardGroup>& groups) {
+    const auto count = static_cast<std::ptrdiff_t>(count_representatives());
+    for (const ShardGroup& group : groups) {
+      const auto donors = filter_to_vector(involved_, [&](const std::string& shard) {
+        return list_members(shard).size() >= group.role.size();
+      });
+      const bool are_alike = std::ranges::adjacent_find(group.role | std::views::drop(1),
+                                                        std::not_equal_to()) == group.role.end();
+      const bool needs_all = !are_alike || donors.size() <= count_failures(full_);
+      for (const std::string& shard : group.shards | std::views::take(count))
+        keep(shard, needs_all ? kMaxNodes : 1);
+    }
+  }
+
+  // Once the bystanders outnumber the involved masters, they are a majority by themselves, and the
+  // involved ones are none. More of them do not change that.
+  void keep_voters(const std::vector<ShardGroup>& groups) {
+    NodeNames voters;
+    for (const ShardGroup& group : groups) {
+      if (group.role.front().has_slots) append_range(voters, group.shards);
+    }
+    std::ranges::stable_partition(voters, [&](const auto& shard) { return kept_.contains(shard); });
+    for (const std::string& shard : voters | std::views::take(std::ssize(involved_) + 1))
+      keep(shard, /*replicas=*/0);
+  }
+
+  bool is_pruned(const std::string& name) const {
+    return full_.node(name) != nullptr && !kept_.contains(name);
+  }
+
+  FaultSpec reduce_targets(FaultSpec fault) const {
+    const bool has_representatives = has_representative_targets(fault);
+    const auto is_dropped = [&](const auto& name) {
+      return has_representatives ? !is_involved(name.value) : is_pruned(name.value);
+    };
+    if (fault.any && has_representatives) {
+      for (const std::string& name : list_fault_targets(full_, fault)) {
+        const bool names_shard = fault.kind == sim::FaultKind::failover;
+        append_if_absent(fault.actors, Sourced<std::string>{
+                                           names_shard ? find_initial_shard(full_, name) : name});
+      }
+      fault.any = false;
+    }
+    if (fault_syntax(fault.kind).targets_pairs() && !fault.any) {
+      const auto side = std::span(fault.actors).first(fault.first_side_size);
+      fault.first_side_size -= static_cast<std::size_t>(std::ranges::count_if(side, is_dropped));
+    }
+    std::erase_if(fault.actors, is_dropped);
+    return fault;
+  }
+
+  // The slots of a pruned master leave the cluster with it.
+  Scenario make_reduced_scenario() const {
+    const auto is_gone = [&](const std::string& name) { return is_pruned(name); };
     Scenario reduced = full_;
     std::erase_if(reduced.nodes, [&](const NodeSpec& node) { return is_pruned(node.name.value); });
-    Epoch seen = 0;
-    for (NodeSpec& node : reduced.nodes) {
-      const protocol::Identity& identity =
-          layout_.directory[layout_.directory.by_name(node.name.value)];
-      node.id = {.value = identity.id};
-      node.port = identity.port;
-      if (const auto* slot = find_or_null(layout_.anchors, identity.name)) node.anchor_slot = *slot;
-      if (node.replica_of) continue;
-      node.epoch = {.value = epochs_[node.name.value]};
-      seen = std::max(seen, node.epoch->value);
-    }
-    if (max_epoch_ > seen) reduced.current_epoch = {.value = max_epoch_};
     std::erase_if(reduced.views, [&](const ViewSpec& view) { return is_pruned(view.node.value); });
+    for (ViewSpec& view : reduced.views) std::erase_if(view.unknown, is_gone);
     std::erase_if(reduced.network.suppressed_heartbeats, [&](const SuppressionSpec& each) {
       return is_pruned(each.from.value) || (each.to && is_pruned(each.to->value));
     });
-    for (SessionSpec& session : reduced.clients.sessions) {
-      std::erase_if(session.seed_nodes, [&](const std::string& name) { return is_pruned(name); });
-    }
-    for (FaultSpec& fault : reduced.faults) widen_window(fault);
+    for (SessionSpec& session : reduced.clients.sessions)
+      std::erase_if(session.seed_nodes, is_gone);
+    for (FaultSpec& fault : reduced.faults) fault = reduce_targets(fault);
     for (OperatorSpec& op : reduced.operators) {
-      std::erase_if(op.steps, [&](const oper::Step& step) { return is_pruned(step.to.value); });
+      if (op.tool) std::erase_if(op.tool->weights, [&](auto& each) { return is_gone(each.first); });
     }
+    erase_steps(reduced, [&](const oper::Step& step) { return is_pruned(step.to.value); });
     return reduced;
   }
 
-  // Widens a fault window that is bounded by a pruned step to the nearest remaining step.
-  void widen_window(FaultSpec& fault) const {
-    if (!fault.window) return;
-    const oper::Plan& steps = full_.get_operator(fault.window->operator_name).steps;
-    const auto is_kept = [&](const oper::Step& step) { return !is_pruned(step.to.value); };
-    const auto widen = [&](std::optional<Sourced<std::string>>& label, auto first, auto last) {
-      if (!label) return;
-      const auto bound = std::ranges::find(first, last, *label, &oper::Step::label);
-      const auto nearest = std::find_if(bound, last, is_kept);
-      label = nearest == last ? std::nullopt : std::optional(nearest->label);
-    };
-    widen(fault.window->after, steps.rbegin(), steps.rend());
-    widen(fault.window->before, steps.begin(), steps.end());
-    if (!fault.window->after && !fault.window->before) fault.window.reset();
-  }
-
-  // "D to T", "D, F".
-  std::string format_names(const std::set<std::string>& names) const {
-    const std::vector<std::string> masters = full_.master_names();
-    std::vector<std::string> out;
-    const auto is_listed = [&](const std::string& name) { return names.contains(name); };
-    for (auto first = masters.begin(); first != masters.end();) {
-      const auto end = std::find_if_not(first, masters.end(), is_listed);
-      if (end - first > 2) {
-        out.push_back(*first + " to " + *std::prev(end));
-      } else {
-        out.insert(out.end(), first, end);
-      }
-      first = std::find_if(end, masters.end(), is_listed);
-    }
-    return fmt::format("{}", fmt::join(out, ", "));
-  }
-
-  // Returns BystanderReduction::summary.
-  std::string prune_classes() {
-    const auto kept = static_cast<std::ptrdiff_t>(count_representatives());
-    std::vector<std::string> parts;
-    for (const auto& [signature, names] : classes_) {
-      if (std::ssize(names) <= kept) continue;
-      const auto middle = names.begin() + kept;
-      pruned_.insert(middle, names.end());
-      parts.push_back(fmt::format("{} (represented by {})", format_names({middle, names.end()}),
-                                  format_names({names.begin(), middle})));
-    }
-    return fmt::format("{}", fmt::join(parts, ", "));
-  }
-
-  using Names = std::vector<std::string>;
   const Scenario& full_;
-  const SystemLayout& layout_;
+  const bool has_votes_;
   std::map<std::string, Epoch> epochs_;  // by master
-  Epoch max_epoch_ = 0;
-  std::set<std::string> involved_;  // masters
-  std::vector<std::pair<BystanderSignature, Names>> classes_;
-  std::set<std::string> pruned_;
+  std::set<std::string> involved_;       // shards
+  std::set<std::string> kept_;           // nodes
 };
+
+// Returns "A to E, K, A1, B1": the nodes of `full` that `reduced` has.
+std::string format_kept_nodes(const Scenario& full, const Scenario& reduced) {
+  NodeNames parts;
+  const auto is_kept = [&](const NodeSpec& node) { return reduced.node(node.name.value); };
+  for (auto first = full.nodes.begin();
+       (first = std::find_if(first, full.nodes.end(), is_kept)) != full.nodes.end();) {
+    const auto end = std::find_if(first, full.nodes.end(), [&](const NodeSpec& node) {
+      return !is_kept(node) || node.replica_of;
+    });
+    if (end - first > 2) {
+      parts.push_back(first->name.value + " to " + std::prev(end)->name.value);
+      first = end;
+    } else {
+      parts.push_back((first++)->name.value);
+    }
+  }
+  return join(parts, ", ");
+}
 
 }  // namespace
 
-std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario,
-                                                    const std::string& dialect) {
-  const SystemLayout layout = make_layout(scenario, dialect, nullptr);
-  return BystanderReducer(scenario, layout).run();
+std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
+  SIM_ASSERT(!has_ranges(scenario));
+  if (!can_prune(scenario)) return std::nullopt;
+  Scenario full = scenario;
+  if (std::ranges::any_of(full.views, &ViewSpec::relies_on_epochs)) {
+    const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);  // They depend on positions.
+    for (std::size_t i = 0; i < epochs.size(); ++i) {
+      if (!full.nodes[i].replica_of) full.nodes[i].epoch = {.value = epochs[i]};
+    }
+  }
+  std::set<std::string> spare;
+  if (full.operators.size() == 1) spare = reduce_step_sources(full);
+  for (OperatorSpec& op : full.operators) {
+    if (op.selects_slots()) spare = reduce_tool_sources(scenario, *op.tool);
+  }
+  Scenario reduced = BystanderReducer(full).run();
+  const NodeNames pruned = filter_to_vector(
+      full.node_names(), [&](const std::string& name) { return reduced.node(name) == nullptr; });
+  if (pruned.empty()) return std::nullopt;
+  std::string summary = fmt::format("the search keeps {} of {} nodes: {}", reduced.nodes.size(),
+                                    full.nodes.size(), format_kept_nodes(full, reduced));
+  if (!spare.empty())
+    summary += fmt::format("; it omits the moves from {} of the sources", spare.size());
+  reduced.title += " (" + summary + ")";
+  return BystanderReduction{std::move(reduced), pruned, summary};
 }
 
 }  // namespace slotlab::scenario

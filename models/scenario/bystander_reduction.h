@@ -1,7 +1,7 @@
-// Bystander reduction. A scenario usually involves two or three nodes of a much larger cluster.
-// Masters that no command, fault or view mentions are bystanders: they matter only as
-// gossip relays and observers, and through their epochs. The reduction keeps representatives of
-// each class of equivalent bystanders. See docs/internals/search.md for the soundness argument.
+// Bystander reduction. A scenario usually involves two or three shards of a much larger cluster.
+// The others are bystanders: they matter only as voters, gossip relays and observers, and through
+// their epochs. The reduction keeps representatives of the shards that have the same role, and
+// enough voters to preserve the majorities. See docs/internals/search.md for the argument.
 #pragma once
 
 #include <optional>
@@ -13,14 +13,12 @@
 namespace slotlab::scenario {
 
 struct BystanderReduction {
-  Scenario scenario;                // without the pruned nodes
-  std::vector<std::string> pruned;  // in file order
-  std::string summary;              // "D to T (represented by C)"
+  Scenario scenario;                // Its title ends with `summary`.
+  std::vector<std::string> pruned;  // the missing nodes, in file order
+  std::string summary;              // "the search keeps 8 of 50 nodes: A to E, A1 to C1"
 };
 
-// Returns nullopt if no node can be pruned, which is always so if majorities matter.
-// ERRORS: throws InputError if the dialect is unknown.
-std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario,
-                                                    const std::string& dialect);
+// Returns nullopt if no node can be pruned. REQUIRES: the scenario has no ranges; see ranges.h.
+std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

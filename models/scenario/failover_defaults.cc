@@ -22,7 +22,18 @@ bool can_silence_node(const Scenario& scenario, const FaultSpec& fault) {
          std::any_of(second, fault.actors.end(), is_node);
 }
 
-// Returns an estimate of how often a master can be marked FAIL in one run.
+// Returns the greatest number of replicas that one master can have; at least 1.
+std::size_t count_candidates(const Scenario& scenario) {
+  std::map<std::string, std::size_t> replicas;
+  std::size_t max = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) max = std::max(max, ++replicas[node.replica_of->value]);
+  }
+  return std::max<std::size_t>(1, max + count_commands(scenario, {"CLUSTER", "REPLICATE"}));
+}
+
+}  // namespace
+
 std::size_t count_failures(const Scenario& scenario) {
   std::set<std::string> initially_failing;
   for (const ViewSpec& view : scenario.views) {
@@ -40,18 +51,6 @@ std::size_t count_failures(const Scenario& scenario) {
   }
   return count;
 }
-
-// Returns the greatest number of replicas that one master can have; at least 1.
-std::size_t count_candidates(const Scenario& scenario) {
-  std::map<std::string, std::size_t> replicas;
-  std::size_t max = 0;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (node.replica_of) max = std::max(max, ++replicas[node.replica_of->value]);
-  }
-  return std::max<std::size_t>(1, max + count_commands(scenario, {"CLUSTER", "REPLICATE"}));
-}
-
-}  // namespace
 
 bool has_failure_detection(const Scenario& scenario) {
   if (scenario.servers.failure_detection.has_value()) return *scenario.servers.failure_detection;

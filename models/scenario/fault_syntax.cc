@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+
 namespace slotlab::scenario {
 namespace {
 
@@ -25,6 +28,12 @@ constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
      "An operator aborts its procedure between any two commands."},
     {FaultKind::drop_reply, "drop-reply", "", "dropped reply", TargetKind::callers, "", {},
      "A command is executed, but its reply is lost."},
+    {FaultKind::failover, "failover", "", "manual failover", TargetKind::nodes, "", {},
+     "A replica of this master gets CLUSTER FAILOVER, as in a rolling update.",
+     "CLUSTER FAILOVER"},
+    {FaultKind::out_of_memory, "out-of-memory", "", "memory shortage", TargetKind::nodes, "", {},
+     "A node exceeds maxmemory. Until it restarts, it refuses new data, also from MIGRATE.",
+     "CONFIG SET maxmemory 1"},
     {FaultKind::delay, "delay", "end-delay", "delay", TargetKind::pairs, "",
      {"symmetric", "max-delay-ms"},
      "The links between two sides are temporarily slow in one or both directions. Injected only "
@@ -85,8 +94,42 @@ std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword) {
   return std::nullopt;
 }
 
+std::vector<std::string> make_fault_command(FaultKind kind) {
+  const auto words = split_whitespace(fault_syntax(kind).command);
+  return {words.begin(), words.end()};
+}
+
+std::vector<std::string> list_fault_targets(const Scenario& scenario, const FaultSpec& fault) {
+  if (fault.any && fault_syntax(fault.kind).targets_operators())
+    return map_to_vector(scenario.operators, [](const auto& op) { return op.name.value; });
+  const std::vector<std::string> named =
+      fault.any ? scenario.node_names() : map_to_vector(fault.actors, &Sourced<std::string>::value);
+  if (fault.kind != FaultKind::failover) return named;
+  std::vector<std::string> targets;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (!node.replica_of) continue;
+    const bool names_master = contains(named, node.replica_of->value);
+    if (names_master || contains(named, node.name.value)) targets.push_back(node.name.value);
+    // A later failover of the shard can promote its first master again.
+    const bool is_repeated = fault.max_count > 1 || std::ranges::count(scenario.faults, fault) > 1;
+    if (names_master && is_repeated) append_if_absent(targets, node.replica_of->value);
+  }
+  return targets;
+}
+
+std::string describe_missing_replica(const Scenario& scenario, const FaultSpec& fault) {
+  if (fault.kind != FaultKind::failover) return {};
+  for (const auto& name : fault.actors) {
+    if (!scenario.node(name.value)->replica_of &&
+        !contains(scenario.nodes, std::optional(name), &NodeSpec::replica_of))
+      return name.value + " has no replica to promote";
+  }
+  return scenario.has_replicas() ? "" : "the cluster has no replica to promote";
+}
+
 bool can_affect_model_nodes(const FaultSpec& fault) {
-  return sim::is_modelled(fault.kind) && !fault_syntax(fault.kind).targets_operators();
+  const FaultSyntax& syntax = fault_syntax(fault.kind);
+  return sim::is_modelled(fault.kind) && !syntax.targets_operators() && syntax.command.empty();
 }
 
 std::string format_fault_name(const FaultSpec& fault) {

@@ -25,6 +25,7 @@ struct FaultSyntax {
   // Its other keys in `faults`: "symmetric", "max-delay-ms", "power-loss" or "restart-binary".
   std::array<std::string_view, 2> option_keys;
   std::string_view description;
+  std::string_view command = {};  // if set, the fault consists in sending this to its target
 
   bool has_recovery() const { return !recovery_name.empty(); }
   bool has_delay() const { return std::ranges::count(option_keys, "max-delay-ms") > 0; }
@@ -43,7 +44,16 @@ std::string fault_keyword(const sim::Fault& fault);
 // The inverse of fault_keyword(). The result has no target yet. Returns nullopt for any other text.
 std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword);
 
-// Whether the model injects this fault into nodes or links, rather than into operators or clients.
+// Returns the words of FaultSyntax::command, if any.
+std::vector<std::string> make_fault_command(sim::FaultKind kind);
+
+// Returns the actors that the fault can occur at, with 'any' resolved. For a failover, these are
+// the nodes that can get the command: a master stands for its replicas.
+std::vector<std::string> list_fault_targets(const Scenario& scenario, const FaultSpec& fault);
+// Says that a failover has no replica to promote, or returns "".
+std::string describe_missing_replica(const Scenario& scenario, const FaultSpec& fault);
+
+// Whether the fault can stop a model node or break one of its links.
 bool can_affect_model_nodes(const FaultSpec& fault);
 
 // Returns the name printed with the bounds, such as "permanent partition between A and B".

@@ -5,6 +5,8 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/ranges.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -88,6 +90,13 @@ class InvolvementFinder {
   }
 
   void add_tool(const ToolSpec& tool) {
+    if (tool.kind == oper::ToolKind::rebalance && has_predictable_moves(scenario_)) {
+      for (const oper::SlotMove& move : list_planned_moves(scenario_, tool)) {
+        raise(scenario_.nodes[move.from].name.value, Involvement::source);
+        raise(scenario_.nodes[move.to].name.value, Involvement::full);
+      }
+      return;
+    }
     if (tool.kind != oper::ToolKind::reshard) return raise_all(Involvement::full);
     raise(tool.from.value, Involvement::source);
     for (const auto& source : tool.sources) raise(source.value, Involvement::source);
@@ -116,6 +125,31 @@ std::vector<Involvement> find_involvement(const Scenario& scenario) {
   return InvolvementFinder(scenario).run();
 }
 
+std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault) {
+  const std::vector<std::string> names = map_to_vector(fault.actors, &Sourced<std::string>::value);
+  const auto is_listed = [&](const NodeSpec& node) { return contains(fault.actors, node.name); };
+  if (!fault_syntax(fault.kind).targets_pairs() || !std::ranges::all_of(scenario.nodes, is_listed))
+    return names;
+  const auto middle = names.begin() + static_cast<std::ptrdiff_t>(fault.first_side_size);
+  if (2 * fault.first_side_size <= names.size()) return {names.begin(), middle};
+  return {middle, names.end()};
+}
+
+bool is_named_by_fault(const Scenario& scenario, const std::string& master) {
+  const auto find_shard = [&](const auto& name) { return find_initial_shard(scenario, name); };
+  return std::ranges::any_of(scenario.faults, [&](const FaultSpec& fault) {
+    return contains(list_named_targets(scenario, fault), master, find_shard);
+  });
+}
+
+bool has_predictable_moves(const Scenario& scenario) {
+  if (std::ranges::none_of(scenario.operators, &OperatorSpec::selects_slots)) return true;
+  const auto moves = [](const auto& op) { return op.tool || !list_step_slots(op.steps).empty(); };
+  return std::ranges::count_if(scenario.operators, moves) == 1 &&
+         std::ranges::none_of(scenario.nodes, &NodeSpec::anchor) &&
+         std::ranges::none_of(scenario.views, &ViewSpec::relies_on_epochs);
+}
+
 std::string find_command_action(const oper::Command& command) {
   const auto& args = command.args;
   if (args.size() < 2 || !equals_ignore_case(args[0].text, "CLUSTER"))
@@ -137,6 +171,23 @@ bool is_query(const oper::Command& command) {
   if (args.size() == 1) return equals_ignore_case(args[0].text, "PING");
   return args.size() > 1 && equals_ignore_case(args[0].text, "CLUSTER") &&
          kQueries.contains(to_upper(args[1].text));
+}
+
+bool is_notification(const oper::Step& step) {
+  if (!step.send) return false;
+  const std::string action = find_command_action(*step.send);
+  return is_query(*step.send) || action == "NODE" || action == "FORGET";
+}
+
+std::vector<std::string> list_named_nodes(const oper::Step& step) {
+  std::vector<std::string> names;
+  if (step.move) names = {step.move->from.value, step.move->to.value};
+  for (std::size_t i = 0; step.send && i < step.send->args.size(); ++i) {
+    if (step.send->args[i].is_node()) names.push_back(step.send->args[i].text);
+  }
+  for (const oper::Condition& condition : oper::list_conditions(step))
+    append_range(names, condition.nodes);
+  return names;
 }
 
 }  // namespace slotlab::scenario

@@ -14,6 +14,7 @@
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build_parts.h"
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -214,6 +215,11 @@ std::size_t count_commands(const Scenario& scenario, const std::vector<std::stri
     return std::ranges::equal(prefix, args, equals_ignore_case, &oper::CommandArg::text);
   };
   std::size_t count = 0;
+  for (const FaultSpec& fault : scenario.faults) {
+    const std::vector<std::string> command = make_fault_command(fault.kind);
+    if (has_prefix(oper::make_command_step("", {command.begin(), command.end()})))
+      count += fault.max_count;
+  }
   for (const OperatorSpec& op : scenario.operators) {
     count += static_cast<std::size_t>(std::ranges::count_if(op.steps, has_prefix));
     if (!op.tool || !oper::is_atomic(op.tool->version)) continue;
@@ -259,10 +265,6 @@ std::vector<std::pair<std::string, Slot>> anchor_slots(const Scenario& scenario)
   int slot = protocol::kSlots - 1;
   for (const NodeSpec& node : scenario.nodes) {
     if (!node.anchor) continue;
-    if (node.anchor_slot) {
-      anchors.emplace_back(node.name.value, *node.anchor_slot);
-      continue;
-    }
     while (slot >= 0 && contains_slot(named, static_cast<Slot>(slot))) --slot;
     if (slot < 0) break;  // no unnamed slot is left
     anchors.emplace_back(node.name.value, static_cast<Slot>(slot--));

@@ -137,6 +137,8 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
     read_targets(value, syntax.targets_operators() ? operators : scenario.node_names(),
                  syntax.targets_operators() ? "operator" : "node", fault);
   }
+  if (const std::string missing = describe_missing_replica(scenario, fault); !missing.empty())
+    value.fail(value.label() + ": " + missing);
   if (const auto when = map.find(syntax.recovery_key))
     fault.recovers = when->choice({"anytime", "never"}) == 0;
   map.read_flag("symmetric", fault.symmetric);

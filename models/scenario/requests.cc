@@ -7,6 +7,7 @@
 #include <set>
 
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/node_versions.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -22,8 +23,8 @@ void add_requests(const std::vector<ServerOption>& options, FeatureRequests& out
 
 void add_requests(const NodeSpec& node, FeatureRequests& out) {
   [[maybe_unused]] const auto& [name, id, replica_of, epoch, slots, anchor, keys, key_ranges,
-                                no_failover, joined, ip, hostname, dialect, upgrade, anchor_slot,
-                                port, binary, options] = node;
+                                no_failover, joined, ip, hostname, dialect, upgrade, port, binary,
+                                options] = node;
   add_requests(options, out);
   const bool needs_binary = dialect.value.empty() && !binary.value.empty();
   if (needs_binary) out.emplace(Feature::binaries, "binary " + binary.value);
@@ -81,7 +82,9 @@ std::vector<std::string> list_unhonoured(const Scenario& scenario,
 
 std::vector<std::string> list_unmodelled(const Scenario& scenario) {
   const Feature honoured[] = {Feature::clients, Feature::power_loss, Feature::full_sync};
-  const auto kinds = map_to_vector(scenario.faults, &FaultSpec::kind);
+  auto kinds = map_to_vector(scenario.faults, &FaultSpec::kind);
+  // The model's atomic migration does not look at the memory limit.
+  if (starts_atomic_migration(scenario)) std::erase(kinds, sim::FaultKind::out_of_memory);
   return list_unhonoured(scenario, honoured, filter_to_vector(kinds, sim::is_modelled));
 }
 

@@ -25,7 +25,8 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::size_t kMaxNodes = 100;  // per cluster
+inline constexpr std::size_t kMaxNodes = 100;        // per cluster
+inline constexpr std::size_t kMaxSizedMasters = 50;  // in a cluster that is given by its size
 
 struct RuleSetting {
   Sourced<protocol::Rule> rule;
@@ -69,10 +70,7 @@ struct NodeSpec {
   std::string hostname = {};  // cluster-announce-hostname
   Sourced<std::string> dialect = {};  // empty: that of the scenario
   bool upgrade = false;  // from its first restart on, it runs the default dialect and binary
-  // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
-  // format.
-  std::optional<protocol::Slot> anchor_slot;
-  std::optional<std::uint16_t> port;
+  std::optional<std::uint16_t> port;  // set by `serve`; not in the file format
   // Settings for real server binaries.
   Sourced<std::string> binary = {};            // a name that the caller binds; empty: the default
   std::vector<ServerOption> options = {};      // override ServerSpec::options
@@ -94,6 +92,10 @@ struct ViewSpec {
   std::vector<SlotEntry> owners, migrating, importing;
   std::vector<std::pair<std::string, std::string>> replicas;  // (replica, its master or "")
   std::vector<std::string> masters, suspects, failed, unknown;
+  // Whether it could be impossible with other config epochs than the default ones.
+  bool relies_on_epochs() const {
+    return !epochs.empty() || !owners.empty() || current_epoch || last_vote_epoch;
+  }
   bool operator==(const ViewSpec&) const = default;
 };
 
@@ -271,6 +273,9 @@ struct Scenario {
   // Ignores the file name and source positions.
   bool operator==(const Scenario& other) const;
 };
+
+// Returns the default name of a master: "A" for 0, "Z" for 25, and then "AA", "AB" and so on.
+std::string name_master(std::size_t number);
 
 // Returns whether nodes detect failures and hold elections. By default they do if a node can
 // crash, pause or be cut off from another, or if the cluster has or gets a replica.

@@ -18,7 +18,7 @@ namespace {
 using protocol::Slot;
 using protocol::SlotRange;
 
-constexpr std::size_t kMaxSizedMasters = 25, kMaxSizedReplicas = 3;
+constexpr std::size_t kMaxSizedReplicas = 3;
 
 bool is_sized_cluster(const Tree& cluster) {
   const auto entry = find_index(cluster.keys, "masters", &Key::text);
@@ -101,15 +101,16 @@ oper::Plan make_documented_steps(const Scenario& scenario, Slot slot, const std:
 
 }  // namespace
 
+std::string name_master(std::size_t number) {
+  return (number < 26 ? "" : name_master(number / 26 - 1)) + static_cast<char>('A' + number % 26);
+}
+
 std::optional<Tree> expand_sized_cluster(const Value& cluster) {
   if (!is_sized_cluster(cluster.tree())) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
   const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
   const auto replicas = map.find("replicas");
   const Position at = cluster.at();
-  const auto name = [](std::size_t master) {
-    return std::string(1, static_cast<char>('A' + master));
-  };
   Tree nodes = {.kind = Tree::Kind::map, .at = at};
   for (std::size_t master = 0; master < masters; ++master) {
     const SlotRange share = compute_share(master, masters);
@@ -118,13 +119,13 @@ std::optional<Tree> expand_sized_cluster(const Value& cluster) {
     Tree node = {.kind = Tree::Kind::map, .at = at};
     add_entry(node, "slots", std::move(slots));
     add_entry(node, "keys", select_own_keys(map, share));
-    add_entry(nodes, name(master), std::move(node));
+    add_entry(nodes, name_master(master), std::move(node));
   }
   for (std::size_t i = 1; replicas && i <= replicas->number(0, kMaxSizedReplicas); ++i) {
     for (std::size_t master = 0; master < masters; ++master) {
       Tree node = {.kind = Tree::Kind::map, .at = at};
-      add_entry(node, "replica-of", make_scalar(name(master), at));
-      add_entry(nodes, name(master) + std::to_string(i), std::move(node));
+      add_entry(node, "replica-of", make_scalar(name_master(master), at));
+      add_entry(nodes, name_master(master) + std::to_string(i), std::move(node));
     }
   }
   return nodes;

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "models/scenario/build.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -90,9 +91,12 @@ std::set<Slot> list_first_moved_slots(const Scenario& scenario) {
   std::set<Slot> slots = find_class_starts(list_moved_slots(remove_selecting_tools(scenario)));
   for (const OperatorSpec& op : scenario.operators) {
     if (!op.selects_slots()) continue;
-    std::set<std::uint8_t> sources;
+    std::set<std::uint8_t> sources, destinations;
     for (const auto& [slot, from, to] : list_planned_moves(scenario, *op.tool)) {
       if (sources.insert(from).second) slots.insert(slot);
+      if (destinations.insert(to).second &&
+          is_named_by_fault(scenario, scenario.nodes[to].name.value))
+        slots.insert(slot);
     }
   }
   return slots;
@@ -217,21 +221,6 @@ Reduced reduce_steps(const Scenario& whole) {
   return result;
 }
 
-// Makes the rebalance of the reduced cluster plan its `moves`, and so give each master as many
-// slots as they leave it with.
-void set_weights(const Scenario& reduced, const std::vector<oper::SlotMove>& moves,
-                 ToolSpec& tool) {
-  tool.weights.clear();
-  tool.threshold = 0;
-  for (std::uint8_t i = 0; i < reduced.nodes.size(); ++i) {
-    const NodeSpec& node = reduced.nodes[i];
-    const auto count = std::ssize(list_owned_slots(node)) -
-                       std::ranges::count(moves, i, &oper::SlotMove::from) +
-                       std::ranges::count(moves, i, &oper::SlotMove::to);
-    if (!node.replica_of) tool.weights.emplace_back(node.name.value, count);
-  }
-}
-
 // A tool moves the lowest slots of each source. For each source, this keeps the first move and
 // those of the slots in use. A reshard keeps the last too.
 std::vector<oper::SlotMove> select_moves(const std::vector<oper::SlotMove>& all,
@@ -254,6 +243,7 @@ Reduced reduce_for_tools(const Scenario& whole, Scenario scenario) {
   for (const NodeSpec& node : scenario.nodes) {
     if (!node.slots.empty()) used.set(list_owned_slots(node).back());
   }
+  for (const Slot slot : list_first_moved_slots(whole)) used.set(slot);
   SlotMask kept = used;
   for (const OperatorSpec& op : whole.operators) {
     if (!op.selects_slots()) continue;
@@ -267,11 +257,7 @@ Reduced reduce_for_tools(const Scenario& whole, Scenario scenario) {
     if (!op.selects_slots()) continue;
     const std::vector<oper::SlotMove> all = list_planned_moves(whole, *op.tool);
     const auto moves = filter_to_vector(all, [&](const auto& move) { return kept[move.slot]; });
-    if (op.tool->kind == oper::ToolKind::rebalance) {
-      set_weights(scenario, moves, *op.tool);
-    } else {
-      op.tool->count = static_cast<std::uint16_t>(std::max<std::size_t>(moves.size(), 1));
-    }
+    restrict_tool(scenario, moves, *op.tool);
     if (all.empty()) notes.emplace_back("as in the whole cluster, the tool moves no slot");
     if (moves.size() == all.size()) continue;
     notes.push_back(fmt::format("{} slots represent the {} that move", moves.size(),
@@ -285,6 +271,24 @@ Reduced reduce_for_tools(const Scenario& whole, Scenario scenario) {
 }
 
 }  // namespace
+
+// A rebalance gets, as the weight of each master, the slots that the moves leave it with.
+void restrict_tool(const Scenario& scenario, const std::vector<oper::SlotMove>& moves,
+                   ToolSpec& tool) {
+  if (tool.kind != oper::ToolKind::rebalance) {
+    tool.count = static_cast<std::uint16_t>(std::max<std::size_t>(moves.size(), 1));
+    return;
+  }
+  tool.weights.clear();
+  tool.threshold = 0;
+  for (std::uint8_t i = 0; i < scenario.nodes.size(); ++i) {
+    const NodeSpec& node = scenario.nodes[i];
+    const auto count = std::ssize(list_owned_slots(node)) -
+                       std::ranges::count(moves, i, &oper::SlotMove::from) +
+                       std::ranges::count(moves, i, &oper::SlotMove::to);
+    if (!node.replica_of) tool.weights.emplace_back(node.name.value, count);
+  }
+}
 
 std::optional<Scenario> reduce_slots(const Scenario& scenario) {
   if (!has_ranges(scenario) && !scenario.timing.keys && !has_too_many_selectable_slots(scenario))

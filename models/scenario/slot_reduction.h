@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "models/operator/slot_selection.h"
 #include "models/scenario/scenario.h"
 
 namespace slotlab::scenario {
@@ -15,5 +16,9 @@ namespace slotlab::scenario {
 // with a window is listed once for each slot that moves in turn, and can occur once for each.
 // ERRORS: throws InputError if a range overlaps one that has no representatives.
 std::optional<Scenario> reduce_slots(const Scenario& scenario);
+
+// Makes a tool that selects slots plan only `moves` in the cluster of `scenario`.
+void restrict_tool(const Scenario& scenario, const std::vector<oper::SlotMove>& moves,
+                   ToolSpec& tool);
 
 }  // namespace slotlab::scenario

@@ -5,8 +5,9 @@ description: The documented order, as a migration tool must implement it.
 dialect: redis-8
 
 cluster:    # anchor: a slot that never migrates
-  # `redis-cli --cluster reshard` takes the lowest slots first.
-  A: {slots: [0, 3300, anchor], keys: {0: ["{06S}1", "{06S}2"], 3300: ["{b}1", "{b}2"]}}
+  # `redis-cli --cluster reshard` takes the lowest slots first. Slot 0 needs several batches, even
+  # for a program that lists 100 keys at a time.
+  A: {slots: [0, 3300, anchor], keys: {0: 120, 3300: ["{b}1", "{b}2"]}}
   B: {slots: [anchor]}
   C: {slots: [anchor]}
 

@@ -281,15 +281,20 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
     EnabledFault item{.action = action, .effect = system.apply_fault(after, action)};
     item.env = intern(after);
     if (action.kind() == ActionKind::recovery) item.fairness = intern_fairness_class(action);
-    const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source) {
+    const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source,
+                               Id message = kUnknown) {
       if (actor == kNoActor) return;
       item.actor = actor;
-      item.input = cache.intern(actor, {kind, source, kUnknown});
+      item.input = cache.intern(actor, {kind, source, message});
     };
     set_input(item.effect.crashed, Input::Kind::crash,
               static_cast<std::uint32_t>(item.effect.crash));
     set_input(item.effect.restarted, Input::Kind::restart, 0);
     set_input(item.effect.aborted, Input::Kind::abort, 0);
+    if (item.effect.called != kNoActor) {
+      set_input(item.effect.called, Input::Kind::call, static_cast<std::uint32_t>(kNoActor),
+                cache.intern(system.spec().faults[action.rule()].request));
+    }
     faults.push_back(std::move(item));
   }
   fault_ids.emplace(key, static_cast<Id>(fault_sets.size()));

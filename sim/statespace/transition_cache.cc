@@ -88,11 +88,12 @@ std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id 
 }
 
 LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id input) {
-  Effects effects;
+  Effects effects(/*record_notes=*/false);
   LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)),
                              .outputs = {}};
   const auto self = static_cast<std::uint32_t>(index(actor));
   for (const Output& output : effects.outputs) {
+    if (output.to == kNoActor) continue;
     InternedOutput interned{.kind = output.kind, .to = output.to};
     if (output.kind == Output::Kind::send) {
       interned.link = system_->link(actor, output.to, output.stream);
@@ -119,7 +120,7 @@ LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id 
 }
 
 bool TransitionCache::is_no_op(ActorId actor, Id state, Id input) const {
-  Effects effects;
+  Effects effects(/*record_notes=*/false);
   const std::unique_ptr<Actor> next = run_handler(actor, state, input, effects);
   const bool no_output = std::ranges::all_of(effects.outputs, [&](const Output& output) {
     return output.kind == Output::Kind::send &&

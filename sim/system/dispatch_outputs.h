@@ -44,7 +44,7 @@ bool dispatch_outputs(Host& host, ActorId actor, const Outputs& outputs, ReplyLo
         }
         break;
       case Output::Kind::reply:
-        if (!host.is_alive(output.to)) break;
+        if (output.to == kNoActor || !host.is_alive(output.to)) break;
         if (loss.pending) {
           loss.pending = false;
           ok = host.fail_call(output.to, *loss.call, loss);

@@ -25,6 +25,9 @@ enum class FaultKind : std::uint8_t {
   pause,       // suspends the process; messages to it stay queued
   abort,       // the actor permanently abandons its work but keeps its state
   drop_reply,  // a call is executed, but its reply is dropped
+  // These two deliver FaultRule::request to their target, and have no recovery.
+  failover,       // a replica is asked to replace its master
+  out_of_memory,  // the actor refuses to store more data
   // The remaining kinds apply only to real programs (sim/process).
   delay,  // adds latency between two actors in one or both directions
   reset,  // resets the open connections between two actors; has no recovery
@@ -77,6 +80,7 @@ struct FaultRule {
   CrashKind crash = CrashKind::process_kill;
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254
   std::optional<Window> window = {};
+  MessagePtr request = {};  // arrives as a call from kNoActor, whose reply is discarded
 
   std::size_t target_count() const {
     return pairs.empty() ? actors.size() : single_target ? 1 : pairs.size();

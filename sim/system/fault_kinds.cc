@@ -86,6 +86,15 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
                                : "the link from " + a + " to " + b + one_way_suffix;
 }
 
+bool is_target_up(const FaultTarget& target, const Environment& environment, const CanAbort&) {
+  return target.system.is_up(environment, target.actor());
+}
+
+void inject_request(const FaultTarget& target, Environment&, FaultEffect& effect) {
+  SIM_ASSERT(target.rule.request != nullptr);
+  effect.called = target.actor();
+}
+
 constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
      .name = "crash",
@@ -136,8 +145,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::pause,
      .name = "pause",
      .recovery_name = "resume",
-     .can_inject = [](const FaultTarget& target, const Environment& environment,
-                      const CanAbort&) { return target.system.is_up(environment, target.actor()); },
+     .can_inject = is_target_up,
      .inject = [](const FaultTarget& target, Environment& environment,
                   FaultEffect&) { environment.status[index(target.actor())] = Status::paused; },
      .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
@@ -157,6 +165,17 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
      .can_inject = [](const FaultTarget&, const Environment&, const CanAbort&) { return false; },
      .inject = [](const FaultTarget&, Environment&, FaultEffect&) {},
      .describe = [](const FaultTarget&) { return std::string(); }},
+    {.kind = FaultKind::failover,
+     .name = "failover",
+     .can_inject = is_target_up,
+     .inject = inject_request,
+     .describe =
+         [](const FaultTarget& target) { return target.name() + " gets CLUSTER FAILOVER"; }},
+    {.kind = FaultKind::out_of_memory,
+     .name = "out-of-memory",
+     .can_inject = is_target_up,
+     .inject = inject_request,
+     .describe = [](const FaultTarget& target) { return target.name() + " runs out of memory"; }},
 }};
 
 constexpr bool are_fault_handlers_ordered() {

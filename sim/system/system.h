@@ -126,6 +126,7 @@ class System {
     CrashKind crash = CrashKind::process_kill;
     ActorId restarted = kNoActor;
     ActorId aborted = kNoActor;
+    ActorId called = kNoActor;  // receives FaultRule::request
     std::vector<LinkId> cleared_links;
   };
   FaultEffect apply_fault(Environment& env, Action action) const;

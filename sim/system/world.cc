@@ -285,6 +285,13 @@ void World::execute_fault(Action action, Event& event, Host& host) {
     mutable_process(effect.aborted).abort();
     event.touched.push_back(effect.aborted);
   }
+  if (effect.called != kNoActor) {
+    Effects effects = host.effects();
+    Host::Loss no_loss;
+    const Message& request = *system_->spec().faults[action.rule()].request;
+    mutable_process(effect.called).receive(kNoActor, /*stream=*/0, request, effects);
+    host.apply_effects(effect.called, effects, no_loss);
+  }
   if (effect.restarted != kNoActor) {
     Effects effects = host.effects();
     Host::Loss no_loss;

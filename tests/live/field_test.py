@@ -29,6 +29,28 @@ def test_report(slotlab, name, release, status, answer, evidence):
     assert text.startswith(answer) and evidence in text and "New" not in text
 
 
+@pytest.mark.parametrize(
+    "release, question",
+    [
+        (VALKEY, "tests/data/field/source-dies-among-five.yaml"),
+        (VALKEY, "--masters 20 --crash A --atomic --delays 1"),
+        (REDIS, "--masters 5 --crash A --atomic --delays 1"),  # replicates a snapshot and a trim
+        (REDIS, "--failover A"),
+        (VALKEY, "--failover B --delays 1"),
+        (REDIS, "tests/data/field/migrate-errors-ignored.yaml --delays 0 --runs 1"),
+    ],
+)
+def test_failure_is_confirmed(slotlab, release, question):
+    args = ["check", *question.split(), "--server", install_server(release)]
+    assert slotlab.expect(1, "Server: confirmed on", *args).startswith("FAIL")
+
+
+def test_first_line_says_that_the_binary_diverges(slotlab):
+    wrong_model = ["--dialect", "redis-8-bump-on-import", "--crash", "none"]
+    text = slotlab.output("check", *wrong_model, "--runs", 1, "--server", install_server(REDIS))
+    assert "diverges" in text.splitlines()[0]
+
+
 def test_promoted_replica_trims_a_completed_export(slotlab):
     trace = ROOT / "tests/data/field/promoted-replica-trims.trace"
     slotlab.expect(1, "confirmed on", "check", trace, "--server", install_server(REDIS))

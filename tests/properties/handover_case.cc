@@ -75,7 +75,8 @@ class ScenarioGenerator {
 
   std::string make_nodes() {
     std::string text = "cluster:\n";
-    shards_.resize(one_in(6) ? 4 : 3);
+    shards_.resize(one_in(4) ? random_.between(4, 5) : 3);
+    std::size_t free_nodes = textbook::handover::kMaxNodes - shards_.size();
     for (std::size_t i = 0; i < shards_.size(); ++i) {
       const std::string master(1, static_cast<char>('A' + i));
       std::string slots = i < kSlots ? fmt::format("[{}, anchor]", i) : "[anchor]";
@@ -85,7 +86,9 @@ class ScenarioGenerator {
       text += fmt::format("  {}: {{epoch: {}, id: {:f<40x}, slots: {}}}\n", master, epoch,
                           random_.bits(), slots);
       shards_[i] = {master};
-      for (int r = pick<int>(random_, {0, 1, 1, shards_.size() == 3 ? 2 : 1}); r > 0; --r) {
+      const std::size_t replicas = std::min(pick<std::size_t>(random_, {0, 1, 1, 2}), free_nodes);
+      free_nodes -= replicas;
+      for (std::size_t r = replicas; r > 0; --r) {
         shards_[i].push_back(master + std::to_string(r));
         text += fmt::format("  {}: {{replica-of: {}}}\n", shards_[i].back(), master);
       }

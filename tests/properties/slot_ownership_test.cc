@@ -166,12 +166,12 @@ std::string format_failure(const ClusterCase& cluster) {
 
 TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
   std::optional<ClusterCase> smallest;
-  int cases = 0, failovers = 0, delays = 0, equal_epochs = 0;
+  constexpr CaseLimits kLimits{.masters = 5, .replicas = 5};
+  int cases = 0, failovers = 0, delays = 0, equal_epochs = 0, five_masters = 0, two_replicas = 0;
   std::map<std::size_t, int> dialects;
   rc::detail::checkGTest([&] {
     const ClusterCase cluster = *rc::gen::map(
-        rc::gen::oneOf(generate_cluster_case({.masters = 4}),
-                       generate_failover_case({.masters = 4})),
+        rc::gen::oneOf(generate_cluster_case(kLimits), generate_failover_case(kLimits)),
         [](ClusterCase raw) { return enforce_preconditions(std::move(raw), std::nullopt); });
     const Outcome outcome = check_ownership(cluster, !has_failover_and_migration(cluster));
     if (outcome.verdict != sim::Verdict::bounded) {
@@ -184,6 +184,10 @@ TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
     failovers += outcome.has_failover;
     delays += outcome.has_delay;
     equal_epochs += outcome.has_equal_epochs;
+    five_masters += cluster.masters == 5;
+    two_replicas += std::ranges::any_of(cluster.replicas, [&](std::size_t master) {
+      return std::ranges::count(cluster.replicas, master) > 1;
+    });
   });
   if (smallest) {
     std::filesystem::create_directories(std::filesystem::path(kFailureFile).parent_path());
@@ -194,8 +198,9 @@ TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
   }
   fmt::print(
       "No slot is left without an owner in {} cases of {} server versions.\n"
-      "{} had a failover, {} a delay, and {} two masters with equal config epochs.\n",
-      cases, dialects.size(), failovers, delays, equal_epochs);
+      "{} had a failover, {} a delay, and {} two masters with equal config epochs.\n"
+      "{} had five masters, and {} a master with several replicas.\n",
+      cases, dialects.size(), failovers, delays, equal_epochs, five_masters, two_replicas);
 }
 
 // Returns the shrunk case that refutes the claim without one precondition.

@@ -55,12 +55,14 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
           .example = prints_all || options.trace};
 }
 
-// Loads the case, which is the documented migration if it has no file, and saves it for --out.
+// Loads the case, which is the documented migration if it has no file, and saves it for --out
+// if its size is known.
 Question make_question(const CheckOptions& options, SuiteCase given, Detail detail) {
   Question question{.search = options.search,
                     .property = options.property,
                     .goal = options.goal,
                     .keeps_all_nodes = options.all_nodes,
+                    .has_open_size = given.file.empty() && !options.variation.masters,
                     .runs = options.runs,
                     .seed = options.seed,
                     .servers = options.server.get(),
@@ -92,7 +94,9 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   question.target = load_varied_target(file, options.variation, given.dialect, options.search.kind);
   if (options.server && options.trace)
     require_writable_logs(*options.trace, question.target->scenario->node_names());
-  save_scenario(options.out, *question.target, options.search.max_delays);
+  if (options.out) require_writable("--out", *options.out, kScenarioFile);
+  if (!question.has_open_size)
+    save_scenario(options.out, *question.target, options.search.max_delays);
   return question;
 }
 
@@ -124,7 +128,13 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
   const bool prints_all = select_evidence(options, detail).advice;
   std::size_t printed = 0;
+  std::optional<std::string> out = options.out;
+  const auto save_if_open = [&](const CheckResult& searched) {
+    if (searched.question.has_open_size)
+      save_scenario(std::exchange(out, {}), searched.target(), options.search.max_delays);
+  };
   const auto print_failure = [&](const CheckResult& so_far) {
+    save_if_open(so_far);
     if (!prints_all) return;
     const std::string text = make_case_report(so_far, parts).result->text;
     progress.clear();
@@ -134,6 +144,7 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
   const CheckResult result = answer_question(make_question(options, given, detail),
                                              progress.make_context(prefix), print_failure);
   progress.clear();
+  save_if_open(result);
   if (options.property && !result.has_timed_damage() && !find_reported_property(*result.search))
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   CaseReport report = make_case_report(result, parts);

@@ -68,7 +68,9 @@ std::string format_commented_scenario(const scenario::Scenario& scenario) {
           "# The commands, in order. Node names stand for node IDs.\n"
           "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n",
       .faults =
-          "# What may go wrong, once each: crash, pause, partition, abort or drop-reply.\n"
+          "# What may go wrong, once each: crash, failover, pause, partition, out-of-memory, abort "
+          "or\n"
+          "# drop-reply.\n"
           "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n",
       .max_delays = "# How often in a run a link, timer or node may be held back.\n"};
   const std::string text =
@@ -209,22 +211,25 @@ void add_fault_options(CLI::App& command, Variation& variation) {
                  "The node crashes and stays down; --crash none asks without a fault");
   add_repeatable(command, "--restart", "NODE", variation.restart,
                  "The node crashes and restarts at any later time");
+  add_repeatable(command, "--failover", "NODE", variation.failover,
+                 "A replica of this master gets CLUSTER FAILOVER, as in a rolling update");
   add_repeatable(command, "--pause", "NODE", variation.pause, "The node stalls for a while");
   add_repeatable(command, "--partition", "NODE", variation.partition,
                  "The node is cut off for a while; with A,B only the link between these two fails");
   command.add_flag("--abort", variation.abort, "The operator stops and never resumes");
   add_value(command, "--between", "STEPS", variation.between,
             "Faults occur only between these steps, such as 4,5, start,1 or 6,end");
-  move_to_group(command, "Faults (these replace the scenario's; NODE can be A,B or any)",
-                {"--crash", "--restart", "--pause", "--partition", "--abort", "--between"});
+  move_to_group(
+      command, "Faults (these replace the scenario's; NODE can be A,B or any)",
+      {"--crash", "--restart", "--failover", "--pause", "--partition", "--abort", "--between"});
 }
 
 void add_scenario_options(CLI::App& command, Variation& variation,
                           std::optional<std::string>& out) {
   add_value(command, "--order", "STEPS", variation.order,
             "Run only these steps, such as 1,2,3,5,4,6");
-  add_count(command, "--masters", variation.masters, {.min = 2, .max = 25},
-            "Number of masters (default: 3)");
+  add_count(command, "--masters", variation.masters, {.min = 2, .max = scenario::kMaxSizedMasters},
+            "Number of masters (default: 3, and also 5 if no failure is found)");
   add_count(command, "--replicas", variation.replicas, {.min = 0, .max = 3},
             "Replicas per master (default: 1)");
   add_value(command, "--slots", "RANGE", variation.slots,

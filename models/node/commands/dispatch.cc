@@ -90,6 +90,18 @@ std::optional<Reply> check_replica(const Context& context, const CommandSpec& sp
                                   context.settings.dialect.text(ServerString::replica)));
 }
 
+// A full master refuses the commands that can add data, and queues none. Replicas ignore maxmemory.
+// SOURCE: Redis 7.0.15, processCommand in src/server.c, with the policy noeviction.
+std::optional<Reply> check_memory(const Context& context, const CommandSpec& spec,
+                                  const Connection& connection) {
+  if (!context.state.memory.is_out_of_memory || context.my_record().replica) return std::nullopt;
+  const auto adds_data = [&](const Args& args) { return find_command(context, args[0])->has('d'); };
+  const bool is_denied = spec.has('d') || (connection.in_multi && !spec.has('m')) ||
+                         (is_exec(spec) && std::ranges::any_of(connection.queue, adds_data));
+  if (!is_denied) return std::nullopt;
+  return Reply::error("OOM command not allowed when used memory > 'maxmemory'.");
+}
+
 // A RESP2 subscriber is limited to a few commands because it cannot distinguish other replies from
 // published messages.
 std::optional<Reply> check_subscriber(const CommandSpec& spec, const Connection& connection) {
@@ -215,6 +227,9 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   context.command = spec->name;
   if (auto rejection = check_routing(context, *spec, args, connection)) {
     return redirect(*spec, connection, *std::move(rejection));
+  }
+  if (auto rejection = check_memory(context, *spec, connection)) {
+    return reject_command(spec, connection, *std::move(rejection));
   }
   if (auto rejection = check_replica(context, *spec, connection)) {
     return reject_command(spec, connection, *std::move(rejection));

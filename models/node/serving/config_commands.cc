@@ -20,7 +20,12 @@ constexpr std::uint64_t kMaxOptionValue = 86'400'000;
 struct EditableConfig {
   NodeSettings settings;
   ServedSettings served;
-  bool no_failover = false;
+  bool no_failover = false, is_out_of_memory = false;
+};
+
+// The model does not count bytes, so its limit is either 0, which means none, or 1.
+struct MemoryLimit {
+  bool* is_exceeded;
 };
 
 struct DurationOption {
@@ -31,14 +36,14 @@ struct DurationOption {
 struct ConfigOption {
   std::string_view name;
   // A plain string is the only value that the model implements.
-  std::variant<std::string, std::string*, bool*, std::uint16_t*, DurationOption> value;
+  std::variant<std::string, std::string*, bool*, std::uint16_t*, DurationOption, MemoryLimit> value;
   Release since = Release::redis_3_0;
 };
 
 EditableConfig copy_config(Context& context) {
   const NodeSettings& settings = context.new_settings ? *context.new_settings : context.settings;
   return {settings, settings.served ? *settings.served : ServedSettings{},
-          context.my_record().no_failover};
+          context.my_record().no_failover, context.memory().is_out_of_memory};
 }
 
 // The result points into `config`.
@@ -67,7 +72,7 @@ std::vector<ConfigOption> list_options(EditableConfig& config, NodeId me) {
       {"cluster-require-full-coverage", &settings.full_coverage},
       {"cluster-slave-no-failover", &config.no_failover, k70},
       {"databases", "16"s},
-      {"maxmemory", "0"s},
+      {"maxmemory", MemoryLimit{&config.is_out_of_memory}},
       {"maxmemory-policy", "noeviction"s},
       {"min-replicas-to-write", "0"s, k70},
       {"notify-keyspace-events", ""s},
@@ -89,6 +94,7 @@ struct OptionFormatter {
   std::string operator()(const std::string* text) const { return *text; }
   std::string operator()(const bool* flag) const { return *flag ? "yes" : "no"; }
   std::string operator()(const std::uint16_t* number) const { return std::to_string(*number); }
+  std::string operator()(MemoryLimit limit) const { return *limit.is_exceeded ? "1" : "0"; }
   std::string operator()(DurationOption option) const {
     return std::to_string(option.value->us / option.unit.us);
   }
@@ -123,6 +129,10 @@ struct OptionSetter {
     *value = *number;
     return Reply::ok();
   }
+  Reply operator()(MemoryLimit limit) const {
+    *limit.is_exceeded = text == "1";
+    return text == "0" || text == "1" ? Reply::ok() : reject_value();
+  }
   Reply operator()(DurationOption option) const {
     const auto number = read_number<std::uint64_t>(text);
     if (!number) return fail("argument couldn't be parsed into an integer");
@@ -145,14 +155,16 @@ Reply config_set(Context& context, const Args& args) {
   for (std::size_t i = 2; i < args.size(); i += 2) {
     const std::string name = to_lower(args[i]);
     const auto option = std::ranges::find(options, name, &ConfigOption::name);
-    // This flag is the only option in the node's state, so a search cannot change another one.
-    const bool is_settable = context.settings.served || name.ends_with("-no-failover");
+    // Only these options are in the node's state, so a search cannot change another one.
+    const bool is_settable =
+        context.settings.served || name.ends_with("-no-failover") || name == "maxmemory";
     if (option == options.end() || !is_settable) {
       return not_modelled("CONFIG SET " + quote_input(name));
     }
     const Reply reply = std::visit(OptionSetter{name, args[i + 1]}, option->value);
     if (reply.is_error()) return reply;
   }
+  context.memory().is_out_of_memory = config.is_out_of_memory;
   // Other nodes learn the flag from the next heartbeat (clusterUpdateMyselfFlags).
   if (config.no_failover != before.no_failover) {
     context.my_record().no_failover = config.no_failover;

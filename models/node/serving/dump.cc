@@ -103,8 +103,8 @@ std::string make_dump_payload(const NodeSettings& settings, std::string_view val
 }
 
 std::vector<CommandSpec> dump_commands() {
-  return {one_key({"dump", 2, "r", dump}), one_key({"restore", -4, "w", restore}),
-          one_key({"restore-asking", -4, "wa", restore_asking})};
+  return {one_key({"dump", 2, "r", dump}), one_key({"restore", -4, "wd", restore}),
+          one_key({"restore-asking", -4, "wad", restore_asking})};
 }
 
 }  // namespace slotlab::node

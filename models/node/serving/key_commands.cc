@@ -169,8 +169,8 @@ std::vector<CommandSpec> key_commands() {
           one_key({"persist", 2, "w", persist}),
           many_keys({"rename", 3, "w", rename}, 2),
           many_keys({"renamenx", 3, "w", rename}, 2),
-          since(k70, many_keys({"copy", -3, "w", copy}, 2)),
-          one_key({"sort", -2, "w", sort}),  // no key holds a list
+          since(k70, many_keys({"copy", -3, "wd", copy}, 2)),
+          one_key({"sort", -2, "wd", sort}),  // no key holds a list
           since(k70, one_key({"sort_ro", -2, "r", sort})),
           with_args({"object|encoding", 3, "r", encoding}, ArgKind::keys, 2, 2)};
 }

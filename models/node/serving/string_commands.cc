@@ -173,19 +173,19 @@ Reply incr(Context& context, const Args& args) {
 
 std::vector<CommandSpec> string_commands() {
   return {one_key({"get", 2, "r", get}),
-          one_key({"set", -3, "w", set}),
-          one_key({"setnx", 3, "w", setnx}),
-          one_key({"getset", 3, "w", getset}),
+          one_key({"set", -3, "wd", set}),
+          one_key({"setnx", 3, "wd", setnx}),
+          one_key({"getset", 3, "wd", getset}),
           since(protocol::Release::redis_7_0, one_key({"getdel", 2, "w", getdel})),
           many_keys({"mget", -2, "r", mget}),
-          many_keys({"mset", -3, "w", mset}, -1, 2),
-          many_keys({"msetnx", -3, "w", mset}, -1, 2),
-          one_key({"append", 3, "w", append}),
+          many_keys({"mset", -3, "wd", mset}, -1, 2),
+          many_keys({"msetnx", -3, "wd", mset}, -1, 2),
+          one_key({"append", 3, "wd", append}),
           one_key({"strlen", 2, "r", strlen_command}),
-          one_key({"incr", 2, "w", incr}),
-          one_key({"decr", 2, "w", incr}),
-          one_key({"incrby", 3, "w", incr}),
-          one_key({"decrby", 3, "w", incr})};
+          one_key({"incr", 2, "wd", incr}),
+          one_key({"decr", 2, "wd", incr}),
+          one_key({"incrby", 3, "wd", incr}),
+          one_key({"decrby", 3, "wd", incr})};
 }
 
 }  // namespace slotlab::node

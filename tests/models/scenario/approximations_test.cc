@@ -28,7 +28,7 @@ BystanderReduction reduce_four_masters(int first_epoch, const std::string& rest)
       "cluster:\n  A: {slots: [7, anchor], epoch: " + std::to_string(first_epoch) + "}\n";
   for (const char* name : {"B", "C", "D"})
     text += std::string("  ") + name + ": {slots: [anchor]}\n";
-  return reduce_bystanders(load_with_invariant(text + rest, "unique-epochs"), "redis-7.0").value();
+  return reduce_bystanders(load_with_invariant(text + rest, "unique-epochs")).value();
 }
 
 TEST(Bystanders, CollideOnlyIfBothEpochsAreStated) {
@@ -48,14 +48,14 @@ TEST(Bystanders, KeepStepThatAnotherOperatorWaitsFor) {
   for (const char* second : {"  second: {wait-for: b, steps: [{step: a, to: A, send: PING}]}",
                              "  second: {steps: [{step: a, to: A, send: PING, wait-for: b}]}"}) {
     EXPECT_EQ(reduce_four_masters(1, kPingBystanders + second).pruned,
-              std::vector<std::string>{"C"});
+              std::vector<std::string>{"D"});
   }
 }
 
 TEST(Bystanders, RemoveFaultWindowWhoseOnlyBoundIsPruned) {
   const auto reduction = reduce_four_masters(
-      1,
-      kPingBystanders + "faults: [{crash: A, after-step: b}]\nservers: {failure-detection: false}");
+      1, kPingBystanders +
+             "faults: [{crash: A, before-step: d}]\nservers: {failure-detection: false}");
   EXPECT_FALSE(reduction.scenario.faults.at(0).window);
 }
 

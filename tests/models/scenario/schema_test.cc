@@ -54,8 +54,8 @@ void merge(SchemaNode& to, const SchemaNode& from) {
 // Adds each form of target for each kind of fault, so that a new kind needs no example file.
 void add_fault_targets(SchemaNode& schema_node) {
   const std::string start =
-      "title: A\ncluster: {A: {}, B: {}}\ncheck: {always: [one-owner]}\nexpect: {one-owner: "
-      "holds}\n"
+      "title: A\ncluster: {masters: 2, replicas: 1}\n"
+      "check: {always: [one-owner]}\nexpect: {one-owner: holds}\n"
       "operator: {steps: [{step: 1, to: A, send: PING}]}\nfaults:\n  - ";
   for (const FaultSyntax& syntax : fault_syntax_table()) {
     const char* const list = syntax.targets_operators() ? "[operator]" : "[A, B]";

@@ -190,7 +190,7 @@ def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status)
 
 def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
-    slotlab.expect(0, "No run with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
+    slotlab.expect(0, "no run with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
     slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
     args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--all-nodes")
     report = slotlab.json("check", *args)

@@ -55,6 +55,8 @@ CHECK_KEYS = [
     "states_left_estimate",
     "bounds_hit",
     "bounds",
+    "masters",
+    "needs_refusal",
     "pruned_nodes",
     "settings",
     "statistics",

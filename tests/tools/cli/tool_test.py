@@ -549,6 +549,13 @@ def test_missed_goal_shows_the_final_state(slotlab):
     expect_script(slotlab, 1, state, RESHARD, "--goal", "owner(1) = B")
 
 
+def test_tool_that_moves_one_batch_fails_on_the_scenario_of_the_guide(slotlab):
+    args = ["--goal", "owner(0) = B", "--seeds", 1, "--faults", 0, "--"]
+    args += ["sh", "tests/data/field/one-batch-only.sh", "{A.port}", "{B.port}"]
+    slotlab.expect(1, "is lost", "test", "serve/three-nodes", *args)
+    assert "keys per slot" in slotlab.output("test", THREE_NODES, *args).splitlines()[0]
+
+
 def test_changed_key_of_the_scenario_is_not_a_pass(slotlab):
     line = "Unchecked keys: '{06S}1' after EXPIRE"
     expect_script(slotlab, 3, line, f"{CLI} expire {{06S}}1 86400; {RESHARD}")

@@ -22,7 +22,8 @@ std::string describe_ignored_features(const scenario::Scenario& scenario) {
   using enum scenario::Feature;
   const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
   std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
-  faults.push_back(sim::FaultKind::abort);  // RandomFaults applies it to an operator
+  using enum sim::FaultKind;
+  faults.insert(faults.end(), {abort, failover, out_of_memory});  // RandomFaults applies these.
   const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
   if (ignored.empty()) return "";
   return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));

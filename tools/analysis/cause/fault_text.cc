@@ -39,6 +39,8 @@ std::string describe_fault(const RunHistory& history, std::size_t position) {
   const std::string duration = rule.recovers ? "" : " permanently";
   if (rule.kind == sim::FaultKind::abort) return "the operator stops";
   if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
+  if (rule.kind == sim::FaultKind::failover) return actor + " gets CLUSTER FAILOVER";
+  if (rule.kind == sim::FaultKind::out_of_memory) return actor + " exceeds maxmemory";
   const char* const fails = rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes";
   if (rule.kind == sim::FaultKind::crash) return actor + fails + duration;
   if (rule.kind != sim::FaultKind::partition) return event.label.text();

@@ -2,16 +2,81 @@
 
 #include <fmt/format.h>
 
+#include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/step_coverage.h"
 #include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/variation.h"
 #include "tools/analysis/search/violation.h"
 #include "tools/cluster/run/run_request.h"
 
 namespace slotlab {
 namespace {
+
+bool has_found_no_failure(const SearchResult& result) {
+  return result.answer != Answer::fail && result.status == Status::passed;
+}
+
+// With two more shards, the masters that a migration does not involve are a majority, and can elect
+// a replica that has heard from neither the source nor the destination.
+SearchResult search_larger_cluster(Question& question, SearchResult small,
+                                   const AnalysisContext& context) {
+  const CheckTarget& target = *question.target;
+  const auto masters = static_cast<std::uint32_t>(small.scope.masters + 2);
+  CheckTarget larger =
+      make_target(add_shards(target.whole(), masters), target.dialect, target.search);
+  if (!question.keeps_all_nodes) prune_bystanders(larger);
+  SearchOptions options = question.search;
+  options.max_delays = std::min(small.max_delays.value_or(kRequiredDelays), kRequiredDelays);
+  SearchResult large = search_target(larger, options, context);
+  if (large.answer == Answer::fail ||
+      (large.answer == Answer::documented_loss && small.answer != large.answer)) {
+    large.scope.other_masters = small.scope.masters;
+    question.target = std::move(larger);
+    return large;
+  }
+  if (large.status == Status::passed) {
+    small.scope.other_masters = masters;
+    small.scope.other_delays = *options.max_delays;
+    if (!larger.kept_nodes.empty())
+      small.assumptions.push_back(
+          {"larger-cluster", fmt::format("on {} masters, {}", masters, larger.kept_nodes)});
+    return small;
+  }
+  mark_inconclusive(
+      fmt::format("the search on {} masters has no result ({}); use --masters {} to accept that",
+                  masters, describe_inconclusive(large), small.scope.masters),
+      small);
+  draw_conclusions(target, small);
+  return small;
+}
+
+// Searches what the question states, and then what it leaves open. In this order, a failure needs
+// nothing that the user has not asked about unless there is no other. Updates the target to match.
+SearchResult search_question(Question& question, const AnalysisContext& context) {
+  CheckTarget& target = *question.target;
+  SearchResult result = search_target(target, question.search, context);
+  if (!target.scenario || question.goal || !has_found_no_failure(result)) return result;
+  if (const auto refusing = add_refusal(*target.scenario)) {
+    const bool has_expectations = target.has_expectations;
+    target = replace_searched_scenario(target, *refusing);
+    target.has_expectations = has_expectations;
+    result = search_target(target, question.search, context);
+    const auto is_refusal = [](sim::Action action) {
+      return action.kind() == sim::ActionKind::fault &&
+             action.fault_kind() == sim::FaultKind::out_of_memory;
+    };
+    const std::optional<std::size_t> shown = find_reported_property(result);
+    result.scope.needs_refusal =
+        shown && std::ranges::any_of(result.search.properties[*shown].run->actions, is_refusal);
+  }
+  if (!question.has_open_size || !has_found_no_failure(result)) return result;
+  return search_larger_cluster(question, std::move(result), context);
+}
 
 // Prepares the target as the question asks, searches it, and finds the causes.
 SearchResult search_and_explain(Question& question, const AnalysisContext& context) {
@@ -24,7 +89,7 @@ SearchResult search_and_explain(Question& question, const AnalysisContext& conte
   if (question.goal) selected = 0;  // The goal is then the only property.
   if (question.property)
     selected = find_property_index(*target.space, *question.property, "--property");
-  SearchResult result = search_target(target, question.search, context);
+  SearchResult result = search_question(question, context);
   result.selected_property = selected;
   if (result.status == Status::passed ? question.wants.expected_causes : question.wants.causes)
     explain_violations(target, question.search.budget, result);
@@ -136,6 +201,7 @@ CheckResult answer_question(Question question, const AnalysisContext& context,
 sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
                             const std::string& server, std::optional<sim::Severity> fail_on) {
   sim::Trace trace = make_trace(target, sim::kTimedRunDriver);
+  if (target.unreduced) trace.scenario_text = scenario::to_yaml(target.whole());
   trace.seed = run.seed;
   trace.events = run.events;
   if (is_failed_run(run, *target.scenario, fail_on)) trace.property = run.violation->property;

@@ -19,6 +19,7 @@ struct ServerEvidence;  // see ../confirm/server_check.h
 struct ServerResult {
   BriefAnswer verdict;  // It replaces that of the search.
   std::shared_ptr<const ServerEvidence> evidence;
+  bool has_diverged = false;  // The binary leaves a counterexample, so its other runs decide.
 };
 
 // The stages that need server binaries, which WebAssembly and the installed library cannot run.
@@ -59,6 +60,9 @@ struct Question {
   std::optional<std::string> property = {};  // whose run is reported
   std::optional<std::string> goal = {};      // a state to reach; replaces the properties
   bool keeps_all_nodes = false;              // in the search; see prune_bystanders()
+  // The user has not said how large the cluster is. If the search finds no failure, it is repeated
+  // with two more shards, and the result has that target if it is worse. See add_shards().
+  bool has_open_size = false;
   TimedRuns timed_runs = TimedRuns::usual;
   // The number of timed and of random runs, 1..frequency::kMaxRuns, and their first seed.
   std::optional<std::uint64_t> runs = {}, seed = {};

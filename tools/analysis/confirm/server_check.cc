@@ -299,6 +299,7 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
 BriefAnswer judge_servers(const ServerEvidence& found, const std::optional<SearchResult>& search) {
   BriefAnswer verdict{Answer::no_failure_found, found.status()};
   const BriefAnswer model = search ? make_brief_answer(*search) : BriefAnswer{Answer::pass};
+  verdict.scope = model.scope;
   if (!found.shows_runs) verdict.answer = model.answer;
   if (verdict.status == Status::inconclusive) verdict.answer = Answer::inconclusive;
   if (model.answer != Answer::fail || found.find_failure()) verdict.violation = model.violation;
@@ -347,7 +348,9 @@ class SimulatedServers final : public Servers {
     } else if (found.runs) {
       found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
     }
-    return {judge_servers(found, search), std::make_shared<const ServerEvidence>(found)};
+    return {judge_servers(found, search), std::make_shared<const ServerEvidence>(found),
+            found.shows_runs &&
+                contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }
 
   frequency::Backend make_backend() const override {

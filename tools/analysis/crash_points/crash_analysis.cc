@@ -31,7 +31,11 @@ std::vector<CrashSpec> list_crashes(const scenario::Scenario& scenario,
   std::vector<CrashSpec> crashes = {{op.name.value, CrashKind::abort}};
   std::vector<std::string> names = scenario.node_names();
   for (const std::string& node : names) {
-    for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart}) {
+    for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart, CrashKind::failover}) {
+      const std::optional master = Sourced<std::string>{node};
+      if (kind == CrashKind::failover &&
+          !contains(scenario.nodes, master, &scenario::NodeSpec::replica_of))
+        continue;
       crashes.push_back({node, kind, find_migration_role(op.steps, node)});
     }
   }
@@ -48,7 +52,8 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
   std::vector<std::string> unchecked;
   // Lists all that is not in these arrays. `kept` stays in the scenario, so the cells report on it.
   const scenario::Feature kept[] = {server_options, client_access, full_sync, clients};
-  const sim::FaultKind row_faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
+  const sim::FaultKind row_faults[] = {sim::FaultKind::crash, sim::FaultKind::abort,
+                                       sim::FaultKind::failover};
   const auto ignored = scenario::list_unhonoured(scenario, kept, row_faults);
   if (!ignored.empty()) {
     unchecked.push_back(
@@ -93,14 +98,16 @@ constexpr Method kMethods[] = {
     {"six steps", "handover"},
 };
 
-CheckTarget make_method_target(const Method& method, const char* crashed, Variation variation) {
-  variation.crash = {crashed};
+CheckTarget make_method_target(const Method& method, std::size_t column, Variation variation) {
+  if (column < 2) variation.crash = {column == 0 ? "A" : "B"};
+  if (column == 2) variation.failover = {"A,B"};
   variation.atomic = method.is_atomic;
   if (!method.scenario) return load_varied_target({}, variation, method.dialect, {});
   scenario::Scenario scenario = load_target(method.scenario, method.dialect, {}).whole();
   scenario.dialects = {{method.dialect, {}}};
   scenario.checks.clear();  // All methods are judged by the default properties.
   drop_expectations(scenario);
+  if (variation.masters) scenario = add_shards(std::move(scenario), *variation.masters);
   return make_varied_target(scenario, variation);
 }
 
@@ -143,6 +150,7 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell) {
   variation.abort = crash.kind == CrashKind::abort;
   if (crash.kind == CrashKind::permanent) variation.crash = {crash.process};
   if (crash.kind == CrashKind::restart) variation.restart = {crash.process};
+  if (crash.kind == CrashKind::failover) variation.failover = {crash.process};
   const oper::Plan& steps = grid.steps();
   const std::size_t column = grid.points[cell].column;
   const std::string after = column == 0 ? "start" : steps[column - 1].label.value;
@@ -152,9 +160,10 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell) {
 }
 
 Question make_cell_question(CheckTarget target, const SearchOptions& options,
-                            std::optional<std::uint64_t> runs) {
+                            std::optional<std::uint64_t> runs, bool has_open_size) {
   return {.target = std::move(target),
           .search = options,
+          .has_open_size = has_open_size,
           .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::always,
           .runs = runs,
           .wants = {.frequency = true}};
@@ -173,10 +182,19 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
     on_cell(i);
     CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, i));
     const CheckResult result =
-        answer_question(make_cell_question(std::move(target), options, runs));
+        answer_question(make_cell_question(std::move(target), options, runs, grid.has_open_size));
     cell = make_cell(result);
-    if (cell.answer.answer != Answer::fail)
-      merge_assumptions(result.search->assumptions, grid.assumptions);
+    std::vector<scenario::Assumption> assumed = result.search->assumptions;
+    std::erase_if(assumed, [](const auto& each) {  // These differ from row to row.
+      return each.name == "pruned-nodes" || each.name == "larger-cluster";
+    });
+    if (cell.answer.answer != Answer::fail) merge_assumptions(assumed, grid.assumptions);
+    if (assumed.size() < result.search->assumptions.size()) {
+      merge_assumptions({{"pruned-nodes",
+                          "the search of a cell keeps the involved shards, and up to a majority of "
+                          "other masters"}},
+                        grid.assumptions);
+    }
   }
 }
 
@@ -208,7 +226,7 @@ std::vector<CellLabel> label_cell(const Cell& cell) {
   const auto damage =
       brief.violation ? frequency::classify_damage(*brief.violation) : frequency::Damage::none;
   const bool is_measured = estimate.runs > 0 && damage != frequency::Damage::none &&
-                           !estimate.lacks_client_of(brief) &&
+                           !estimate.lacks_client_of(brief) && !brief.scope.needs_refusal &&
                            std::string_view(label_answer(brief).word) == label_damage(damage).word;
   if (!is_measured) return {label_answer(brief)};
   add(damage);
@@ -222,9 +240,9 @@ std::vector<MethodRow> compare_methods(const Variation& load, const SearchOption
   for (const Method& method : kMethods) {
     MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
-      CheckTarget target = make_method_target(method, i == 0 ? "A" : "B", load);
-      row.cells[i] =
-          make_cell(answer_question(make_cell_question(std::move(target), search, runs), context));
+      CheckTarget target = make_method_target(method, i, load);
+      row.cells[i] = make_cell(answer_question(
+          make_cell_question(std::move(target), search, runs, !load.masters), context));
     }
   }
   std::ranges::stable_sort(rows, {}, rank_method);

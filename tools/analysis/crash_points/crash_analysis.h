@@ -19,11 +19,12 @@ enum class CrashKind : std::uint8_t {
   abort,      // The operator stops and does not resume.
   permanent,  // A node crashes and stays down.
   restart,    // A node crashes and restarts at any later time.
+  failover,   // A replica of a master gets CLUSTER FAILOVER.
 };
 
 // Returns the word for a row, such as "crashes" in "B crashes".
 constexpr const char* crash_kind_name(CrashKind kind) {
-  constexpr const char* kNames[] = {"stops", "crashes", "restarts"};
+  constexpr const char* kNames[] = {"stops", "crashes", "restarts", "fails over"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -52,13 +53,15 @@ struct CrashGrid {
   std::vector<Cell> cells;             // Indexed like `points`.
   std::vector<std::string> unchecked;  // The faults of the scenario that no cell has.
   std::vector<scenario::Assumption> assumptions;  // Those of the cells without a failure.
+  bool has_open_size = false;                     // See Question.
 
   const oper::Plan& steps() const { return scenario.operators.front().steps; }
   const CrashSpec& row_of(std::size_t cell) const { return rows[points[cell].row]; }
 };
 
 // Returns the empty grid of the first operator's procedure. Its rows are the operator's abort,
-// and a permanent crash and a restart of each node, or only those of `process`.
+// a permanent crash and a restart of each node, and a manual failover of each master that has a
+// replica, or only those of `process`.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there is no operator, its tool has no fixed plan, or `process` is
 // unknown.
@@ -70,7 +73,7 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell);
 // Returns the question of a cell. Here and below, `runs` is the number of timed runs: 0 for none,
 // and nullopt for the default of `check`.
 Question make_cell_question(CheckTarget target, const SearchOptions& options,
-                            std::optional<std::uint64_t> runs);
+                            std::optional<std::uint64_t> runs, bool has_open_size = false);
 inline Cell make_cell(const CheckResult& result) {
   return {result.verdict, result.estimate.value_or(frequency::Estimate())};
 }
@@ -93,18 +96,19 @@ CellLabel label_answer(const BriefAnswer& answer);
 // Returns the failures of the timed runs, worst first. Without any, returns the cell's answer.
 std::vector<CellLabel> label_cell(const Cell& cell);
 
-// The table of `slotlab crash-points --methods`: the ways to move a slot, each with a crash of the
-// source and of the destination at any time of the migration.
+// The table of `slotlab crash-points --methods`: the ways to move a slot, each with a fault at any
+// time of the migration.
 
 struct MethodRow {
   std::string method, dialect;
-  std::array<Cell, 2> cells = {};  // for a permanent crash of the source, and of the destination
+  // For a permanent crash of the source, one of the destination, and a manual failover of either.
+  std::array<Cell, 3> cells = {};
 };
 
-// Returns the rows with the safest first. They are ranked by the time per slot during which a crash
+// Returns the rows with the safest first. They are ranked by the time per slot during which a fault
 // may do permanent damage: the upper end of its interval, or 0 if no failure is found. Ties are
 // broken by the time for unavailability, the failures, and the time for documented losses.
-// `load` has the keys per slot and the traffic.
+// `load` has the keys per slot, the traffic and, unless that is open, the number of masters.
 std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
                                        std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context);

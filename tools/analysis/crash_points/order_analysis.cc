@@ -64,7 +64,7 @@ std::vector<StepOrder> enumerate_orders(const scenario::Scenario& scenario,
 
 void check_order(const scenario::Scenario& scenario, const StepOrder& order,
                  const SearchOptions& options, std::optional<std::uint64_t> runs,
-                 OrderAnalysis& analysis) {
+                 bool has_open_size, OrderAnalysis& analysis) {
   OrderResult& result = analysis.orders.emplace_back();
   scenario::Scenario permuted = scenario;
   scenario::OperatorSpec& op = permuted.operators.front();
@@ -85,6 +85,7 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
   const CheckResult answer =
       answer_question({.target = make_target(permuted),
                        .search = options,
+                       .has_open_size = has_open_size,
                        .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::usual,
                        .runs = runs});
   const SearchResult& check = *answer.search;
@@ -119,14 +120,14 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
                              const SearchOptions& options, std::optional<std::uint64_t> runs,
-                             const AnalysisContext& context) {
+                             bool has_open_size, const AnalysisContext& context) {
   SIM_ASSERT(target.scenario);
   const scenario::Scenario scenario = make_procedure_scenario(target);  // Expands a tool to steps.
   const std::vector<StepOrder> orders = enumerate_orders(scenario, constraints);
   OrderAnalysis analysis;
   for (const StepOrder& order : orders) {
     context.on_progress(fmt::format("order {} of {}", analysis.orders.size() + 1, orders.size()));
-    check_order(scenario, order, options, runs, analysis);
+    check_order(scenario, order, options, runs, has_open_size, analysis);
   }
   if (std::ranges::all_of(analysis.orders, &OrderResult::omits_fault)) {
     analysis.unchecked.emplace_back("every order reverses the steps between which a fault occurs");

@@ -40,6 +40,6 @@ struct OrderAnalysis {
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
                              const SearchOptions& options, std::optional<std::uint64_t> runs,
-                             const AnalysisContext& context = {});
+                             bool has_open_size, const AnalysisContext& context = {});
 
 }  // namespace slotlab::crash_points

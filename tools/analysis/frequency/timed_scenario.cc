@@ -53,7 +53,7 @@ std::vector<std::string> list_independent_operators(const scenario::Scenario& sc
 
 TimedScenario::TimedScenario(const CheckTarget& target)
     : with_ranges_(apply_keys_and_batch(target.whole())),
-      id_chooser_(make_target(*target.scenario, target.dialect)),  // where no node is a bystander
+      id_chooser_(make_target(target.whole(), target.dialect)),  // where no node is a bystander
       varies_epochs_(InitialOrders(target).varies_epochs()) {
   with_ranges_.dialects = {{target.dialect, {}}};
   scenario_ = scenario::expand_ranges(with_ranges_);

@@ -1,5 +1,7 @@
 #include "tools/analysis/search/brief_answer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -26,7 +28,7 @@ SearchResult search_pruned_target(CheckTarget& target, const SearchOptions& opti
 }
 
 BriefAnswer make_brief_answer(const SearchResult& result) {
-  BriefAnswer brief{.answer = result.answer, .status = result.status};
+  BriefAnswer brief{.answer = result.answer, .status = result.status, .scope = result.scope};
   if (result.status == Status::inconclusive) brief.unchecked = describe_inconclusive(result);
   const auto reported = find_reported_property(result);  // the index of the worst violation
   if (result.answer == Answer::fail) {
@@ -53,13 +55,24 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
   }
 }
 
+std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays) {
+  const std::string own = format_count(scope.masters, "master");
+  if (scope.other_masters <= scope.masters) return own;
+  if (delays == scope.other_delays)
+    return fmt::format("{} and {} masters", scope.masters, scope.other_masters);
+  return fmt::format("{} (and on {} with up to {})", own, scope.other_masters,
+                     format_count(scope.other_delays, "delay"));
+}
+
 std::string describe_answer(const BriefAnswer& brief) {
   if (brief.answer == Answer::inconclusive)
     return brief.unchecked.empty() ? "it has no answer" : brief.unchecked;
-  if (brief.answer == Answer::pass) return "all runs were searched";
+  const std::string sizes =
+      brief.scope.masters == 0 ? "" : " on " + describe_sizes(brief.scope, brief.delays);
+  if (brief.answer == Answer::pass) return "all runs were searched" + sizes;
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {
-    return brief.delays ? "all runs with up to " + delays + " were searched"
+    return brief.delays ? "all runs with up to " + delays + " were searched" + sizes
                         : "a sample of the runs was searched";
   }
   if (!brief.violation) return "a property does not have its expected verdict";
@@ -67,6 +80,8 @@ std::string describe_answer(const BriefAnswer& brief) {
   if (brief.violation->severity == sim::Severity::transient) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }
+  if (brief.scope.needs_more_masters()) text += sizes;
+  if (brief.scope.needs_refusal) text += " if the destination refuses MIGRATE";
   if (brief.answer == Answer::fail && brief.delays)  // A timed run has no such number.
     text += (brief.may_need_more ? " (at least " : " (") + delays + ")";
   return brief.unchecked.empty() ? text : text + "; inconclusive: " + brief.unchecked;

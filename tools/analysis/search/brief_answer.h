@@ -21,6 +21,7 @@ struct BriefAnswer {
   bool may_need_more = false;  // For a failure, `delays` is only a lower bound.
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
   bool has_client = false;     // The failure was found in a scenario with a client.
+  AnswerScope scope = {};
 };
 
 // Calls search_target() as `slotlab check` does: without the uninvolved masters.
@@ -33,6 +34,10 @@ std::string describe_inconclusive(const SearchResult& result);  // Why a verdict
 // Appends each of `more` whose text is not yet in `list`.
 void merge_assumptions(const std::vector<scenario::Assumption>& more,
                        std::vector<scenario::Assumption>& list);
+
+// Returns the clusters of an all-clear: "5 masters", "3 and 5 masters" or, if `delays` is not the
+// bound of both, "3 masters (and on 5 with up to 1 delay)".
+std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays);
 
 // Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
 std::string describe_answer(const BriefAnswer& brief);

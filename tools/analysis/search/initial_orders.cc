@@ -80,11 +80,6 @@ std::pair<NodeIndices, NodeIndices> select_permuted(const scenario::Scenario& sc
   return {permuted, others};
 }
 
-// A node's initial view that lists an epoch or a slot owner could be impossible with other epochs.
-bool relies_on_default_epochs(const scenario::ViewSpec& view) {
-  return !view.epochs.empty() || !view.owners.empty() || view.current_epoch || view.last_vote_epoch;
-}
-
 // Returns the sorted union of the `own` pairs of all MPI ranks. `ranks` is null without MPI.
 std::vector<IdPair> unite_across_ranks(const std::vector<IdPair>& own, sim::Communicator* ranks) {
   std::vector<std::vector<IdPair>> by_rank(ranks == nullptr ? 1 : ranks->size());
@@ -138,7 +133,7 @@ InitialOrders::InitialOrders(const CheckTarget& target)
   orders_.push_back({scenario::list_initial_epochs(scenario_.nodes), ids});
   const auto has_open_epoch = [](const auto& node) { return !node.replica_of && !node.epoch; };
   varies_epochs_ = std::ranges::any_of(scenario_.nodes, has_open_epoch) &&
-                   std::ranges::none_of(scenario_.views, relies_on_default_epochs);
+                   std::ranges::none_of(scenario_.views, &scenario::ViewSpec::relies_on_epochs);
   if (varies_epochs_) {
     const EpochOrders others = list_other_epoch_orders(scenario_);
     for (const NodeEpochs& epochs : others.orders) orders_.push_back({epochs, ids});
@@ -165,7 +160,7 @@ CheckTarget InitialOrders::compile(std::size_t index) const {
     if (has_other_epochs && !node.replica_of)
       node.epoch = {.value = order.epochs[i], .at = node.name.at};
   }
-  CheckTarget target = make_pruned_like(original_, ordered, original_.search);
+  CheckTarget target = make_target_like(original_, ordered, original_.search);
   target.name = original_.name;
   if (index == 0) target.scenario_text = original_.scenario_text;  // as the user has written it
   // Properties that are not in the scenario, such as that of --goal, must be copied.
@@ -178,12 +173,9 @@ CheckTarget InitialOrders::compile(std::size_t index) const {
 std::vector<IdPair> InitialOrders::list_compared_ids(const Order& order,
                                                      const CheckTarget& searched) const {
   const protocol::Directory& directory = searched.roles->directory;
-  const auto find_node = [&](protocol::NodeId id) {  // Returns its index in the full cluster.
-    return protocol::index(original_.roles->directory.by_name(directory[id].name));
-  };
   std::set<IdPair> pairs;
   for (const auto& [first, second] : directory.comparisons->pairs()) {
-    const std::size_t a = find_node(first), b = find_node(second);
+    const std::size_t a = protocol::index(first), b = protocol::index(second);
     // An index beyond the nodes stands for the new ID after CLUSTER RESET HARD.
     if (a == b || std::max(a, b) >= order.ids.size()) continue;
     pairs.insert(order.ids[a] < order.ids[b] ? IdPair{a, b} : IdPair{b, a});
@@ -197,7 +189,7 @@ std::vector<IdPair> InitialOrders::list_compared_ids(const Order& order,
 //   a second new order   A < B, D < C
 void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
   Order& order = orders_.at(index);
-  const std::vector<IdPair> compared = list_compared_ids(order, searched_target(index));
+  const std::vector<IdPair> compared = list_compared_ids(order, *target(index));
   for (const IdPair pair : unite_across_ranks(compared, ranks)) {
     std::vector<IdPair> branch = order.fixed_pairs;
     branch.push_back({.smaller = pair.greater, .greater = pair.smaller});
@@ -212,10 +204,10 @@ void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
 std::vector<IdPair> InitialOrders::list_ids_compared_in(std::size_t index,
                                                         const sim::Run& run) const {
   const CheckTarget fresh = compile(index);
-  Continuation replay(fresh.after_pruning());
+  Continuation replay(fresh);
   for (const sim::Action action : run.actions) replay.take(action);
   replay.finish(/*is_fair_only=*/false, [](sim::Action) {});
-  return list_compared_ids(orders_[index], fresh.after_pruning());
+  return list_compared_ids(orders_[index], fresh);
 }
 
 std::string InitialOrders::describe(std::size_t index, const sim::Run& run) const {

@@ -49,8 +49,6 @@ class InitialOrders {
 
   // Returns the target in that order. Compiles it on first use.
   const std::shared_ptr<CheckTarget>& target(std::size_t index);
-  // The same as it is searched: "pruned" of most uninvolved nodes, if the original target is.
-  const CheckTarget& searched_target(std::size_t index) { return target(index)->after_pruning(); }
   // Call it after each search of target(index). Under MPI, all `ranks` must call it together.
   void add_id_orders(std::size_t index, sim::Communicator* ranks);
   // For example "config epochs B 1, A 2; node IDs A1 < B", or "" if the scenario states them all.

@@ -14,6 +14,27 @@ bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id)
   });
 }
 
+// Whether the scenario may treat this replica differently from the others of its master.
+bool is_special_replica(const scenario::Scenario& scenario, const scenario::NodeSpec& replica) {
+  const std::string& name = replica.name.value;
+  const auto singles_out = [&](const scenario::FaultSpec& fault) {
+    const std::vector<std::string> named = list_named_targets(scenario, fault);
+    const auto is_left_out = [&](const scenario::NodeSpec& other) {
+      return other.replica_of == replica.replica_of && !contains(named, other.name.value);
+    };
+    return contains(named, name) && (fault.kind == sim::FaultKind::partition ||
+                                     std::ranges::any_of(scenario.nodes, is_left_out));
+  };
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.to.value == name || contains(scenario::list_named_nodes(step), name)) return true;
+    }
+  }
+  return !scenario.views.empty() || !replica.keys.empty() || !replica.dialect.value.empty() ||
+         contains(scenario.clients.sessions, name, &scenario::SessionSpec::reads_from) ||
+         std::ranges::any_of(scenario.faults, singles_out);
+}
+
 // Returns the next hexadecimal number of the same length, or zero after the last.
 std::string increment_id(std::string id) {
   for (auto digit = id.rbegin(); digit != id.rend(); ++digit) {
@@ -40,19 +61,23 @@ NodeIdChooser::NodeIdChooser(const CheckTarget& target) {
 // In replica migration, the largest shards give their replica with the least ID to an orphaned
 // master. If C and D are bystanders without keys, and have two replicas each, it makes no
 // difference which of the four moves. So C1 always gets a smaller ID than C2, D1 and D2. This holds
-// only among shards with the same number of replicas.
+// only among shards with the same number of replicas. In any other shard, the replicas that the
+// scenario treats alike can at least be exchanged for each other, so A1 has a smaller ID than A2.
 void NodeIdChooser::find_interchangeable_replicas(const CheckTarget& target) {
   const std::vector<scenario::NodeSpec>& nodes = target.scenario->nodes;
   const auto involvement = scenario::find_involvement(*target.scenario);
-  std::map<std::ptrdiff_t, std::size_t> first_by_replica_count;
+  // By the number of replicas, and by the master unless that is such a bystander.
+  std::map<std::pair<std::ptrdiff_t, std::string>, std::size_t> first_of_kind;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const scenario::NodeSpec& node = nodes[i];
     if (!node.replica_of || has_stated_id_[i] || node.no_failover) continue;
     const auto master = protocol::index(target.roles->directory.by_name(node.replica_of->value));
-    if (involvement[master] != scenario::Involvement::bystander || !nodes[master].keys.empty())
-      continue;
+    const bool is_bystander =
+        involvement[master] == scenario::Involvement::bystander && nodes[master].keys.empty();
+    if (!is_bystander && is_special_replica(*target.scenario, node)) continue;
     const auto count = std::ranges::count(nodes, node.replica_of, &scenario::NodeSpec::replica_of);
-    const auto [first, is_new] = first_by_replica_count.try_emplace(count, i);
+    const auto [first, is_new] =
+        first_of_kind.try_emplace({count, is_bystander ? "" : node.replica_of->value}, i);
     if (!is_new) interchangeable_.push_back({.smaller = first->second, .greater = i});
   }
 }

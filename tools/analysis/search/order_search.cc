@@ -140,7 +140,7 @@ OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_state
 }
 
 sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t max_states) {
-  const CheckTarget& searched = orders_.searched_target(order);
+  const CheckTarget& searched = *orders_.target(order);
   // A step need not be reached in every order, so the caller checks the merged coverage instead.
   ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
   request.options.max_states = max_states;
@@ -233,7 +233,7 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   request.options.progress = [&](const std::string& text) {
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
-  SearchResult found = search(orders_.searched_target(order), request);
+  SearchResult found = search(*orders_.target(order), request);
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
     PropertyEvidence& evidence = evidence_[request.properties[i]];
     evidence.add_gap(found.gaps[i]);

@@ -49,8 +49,7 @@ std::vector<sim::ActorId> list_initial_shard(const CheckTarget& target, const st
   });
 }
 
-// Tests whether a state of `target` shows an effect. `target` may lack the uninvolved nodes of the
-// user's scenario, together with their steps.
+// Tests whether a state of `target` shows an effect.
 class EffectPredicate {
  public:
   EffectPredicate(const StepEffect& effect, const CheckTarget& target)
@@ -67,9 +66,8 @@ class EffectPredicate {
   bool operator()(const sim::SystemView& view) const {
     const auto& op = properties::get_operator(view, roles_->operators[effect_.operator_index]);
     const auto step_index = find_index(op.plan(), effect_.step.label, &oper::Step::label);
-    if (!step_index) return true;  // A step on a removed node must not make the check inconclusive.
     const std::size_t completed_steps = op.phase();
-    if (completed_steps <= *step_index) return false;
+    if (completed_steps <= step_index.value()) return false;
     // The operator remembers only its latest step. That suffices, as a goal needs only one state.
     if (effect_.kind == StepEffect::Kind::succeeds) return op.state().succeeded_step == step_index;
     return std::ranges::any_of(shard_, [&](sim::ActorId id) {
@@ -105,12 +103,12 @@ class EffectPredicate {
 std::vector<StepEffect> list_doubtful_effects(const CheckTarget& original) {
   std::vector<StepEffect> unseen = list_step_effects(*original.scenario);
   if (unseen.empty()) return {};
-  const CheckTarget& trial = original.after_pruning();  // without most uninvolved nodes
   const auto erase_seen = [&](const sim::SystemView& view) {
-    std::erase_if(unseen, [&](const auto& effect) { return EffectPredicate(effect, trial)(view); });
+    std::erase_if(unseen,
+                  [&](const auto& effect) { return EffectPredicate(effect, original)(view); });
   };
   // Run from the initial state to the end, including optional steps, and inspect each new state.
-  Continuation run(trial);
+  Continuation run(original);
   run.finish(/*is_fair_only=*/false, [&](sim::Action) { run.visit(erase_seen); });
   return unseen;
 }
@@ -136,7 +134,6 @@ void ProcedureGoals::add_to(CheckTarget& variant) const {
                        .then = nullptr});
   }
   set_properties(std::move(checked), variant);
-  if (variant.pruned) add_to(*variant.pruned);
 }
 
 std::string find_conditional_destination(const oper::Step& step) {

@@ -31,7 +31,7 @@ std::optional<ProcedureStop> describe_stop(const std::optional<FoundRun>& found,
   if (!found) return std::nullopt;
   const sim::Run& run = *found->result.run;
   // The run replays only with the initial config epochs and node IDs with which it was found.
-  const CheckTarget& target = orders.searched_target(found->order);
+  const CheckTarget& target = *orders.target(found->order);
   sim::World world(target.system);
   sim::execute_actions(world, run.actions);
   // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps

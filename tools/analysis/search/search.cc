@@ -1,8 +1,5 @@
-// Runs the search, and makes its runs ready for a report. A run passes through three targets:
-//   target             the user's scenario;
-//   run_target         a copy with the initial config epochs and node IDs that the run needs;
-//   run_target.pruned  if not null, that copy without most nodes that no step or fault involves.
-// The run is found and shrunk in the last of these, and then mapped to the full `run_target`.
+// Runs the search, and makes its runs ready for a report. Each run belongs to a copy of the target
+// with the initial config epochs and node IDs that it needs; see find_run_target().
 #include "tools/analysis/search/search.h"
 
 #include <fmt/format.h>
@@ -11,9 +8,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/run_verdicts.h"
 #include "tools/analysis/search/stages.h"
-#include "tools/analysis/search/validation.h"
 #include "tools/analysis/search/violation.h"
 
 namespace slotlab {
@@ -31,35 +26,6 @@ std::optional<Timeline> make_property_timeline(const CheckTarget& target,
   return timeline;
 }
 
-// Maps the run of property `index` from the pruned cluster to the full one. Returns false if it
-// does not reproduce there, which means that a pruned node affects the result.
-bool map_run_to_full_cluster(const CheckTarget& run_target, std::size_t index,
-                             sim::PropertyResult& property) {
-  const std::size_t events = property.run->actions.size();
-  const Timeline timeline = *make_property_timeline(*run_target.pruned, property);
-  property.run = validate_counterexample(run_target, timeline, index);
-  if (!property.run) return false;
-  // Validation has inserted the operators' commands to the pruned nodes, which changes the depth.
-  if (property.modality == sim::Modality::always) {
-    property.depth = static_cast<std::uint32_t>(
-        evaluate_property(run_target, index, *property.run).event.value());
-  } else if (property.depth) {
-    *property.depth += static_cast<std::uint32_t>(property.run->actions.size() - events);
-  }
-  return true;
-}
-
-// Returns false if a run of the pruned cluster does not reproduce on the full one.
-bool map_runs_to_full_cluster(const CheckTarget& target, SearchResult& result) {
-  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    sim::PropertyResult& property = result.search.properties[i];
-    const CheckTarget& run_target = find_run_target(target, result, i);
-    if (!property.run || !run_target.pruned) continue;
-    if (!map_run_to_full_cluster(run_target, i, property)) return false;
-  }
-  return true;
-}
-
 SearchResult run_search(const CheckTarget& target, const SearchOptions& options,
                         const AnalysisContext& context) {
   if (!target.is_textbook()) return search_in_stages(target, options, context);
@@ -71,19 +37,16 @@ SearchResult run_search(const CheckTarget& target, const SearchOptions& options,
   return search(target, ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
-// Shrinks the runs, and adds their outcomes and timelines. Returns false if one does not reproduce
-// on the full cluster.
-bool prepare_runs(const CheckTarget& target, std::optional<sim::Severity> fail_on,
+// Shrinks the runs, and adds their outcomes and timelines.
+void prepare_runs(const CheckTarget& target, std::optional<sim::Severity> fail_on,
                   const sim::Budget& budget, SearchResult& result) {
   if (fail_on || has_default_checks(target))
     tolerate_mild_violations(target, fail_on.value_or(sim::Severity::permanent), result);
   shrink_counterexamples(target, budget.scale_time(kSearchShare), result);
-  if (!map_runs_to_full_cluster(target, result)) return false;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     result.timelines.push_back(
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
-  return true;
 }
 
 // Returns a result without verdicts, since the runs in `found` could not be replayed in time.
@@ -123,7 +86,7 @@ bool is_needless_assumption(const scenario::Assumption& assumption, const Search
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                                      const SearchResult& result) {
   if (target.is_textbook()) return {};
-  std::vector<scenario::Assumption> list = target.after_pruning().assumptions;
+  std::vector<scenario::Assumption> list = target.assumptions;
   append_range(list, result.assumptions);
   std::erase_if(list, [&](const auto& each) { return is_needless_assumption(each, result); });
   if (target.system->link_count() > 0 && !result.search.bounds.empty()) {
@@ -138,10 +101,9 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
-  if (target.pruned) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
+  if (!target.kept_nodes.empty()) list.push_back({"pruned-nodes", target.kept_nodes});
   // A bounded search does not delay the gossip of the bystanders that remain after pruning.
-  if (result.bounded && !result.search.complete &&
-      !make_bounded_model(target.after_pruning()).bystanders.empty()) {
+  if (result.bounded && !result.search.complete && !make_bounded_model(target).bystanders.empty()) {
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
   }
   return list;
@@ -166,7 +128,7 @@ void add_search_limits(const CheckTarget& target, const SearchOptions& options,
 
 }  // namespace
 
-SearchResult search_target(CheckTarget& target, const SearchOptions& options,
+SearchResult search_target(const CheckTarget& target, const SearchOptions& options,
                            const AnalysisContext& context) {
   // Under MPI, only the search has limits, because the ranks would reach others at different
   // points, and then report different runs.
@@ -174,15 +136,12 @@ SearchResult search_target(CheckTarget& target, const SearchOptions& options,
   SearchResult result;
   const auto stop = sim::finish_within(budget, [&] {
     result = run_search(target, options, context);
-    if (prepare_runs(target, options.fail_on, budget, result)) return;
-    target.pruned = nullptr;  // A pruned node matters after all, so search the full cluster.
-    target.pruned_nodes.clear();
-    result = run_search(target, options, context);
     prepare_runs(target, options.fail_on, budget, result);
   });
   if (stop) result = make_stopped_result(target, result.search, *stop);
-  if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
   add_search_limits(target, options, result);
+  if (target.scenario) result.scope.masters = target.whole().master_names().size();
+  result.scope.kept_nodes = target.kept_nodes;
   draw_conclusions(target, result);
   return result;
 }

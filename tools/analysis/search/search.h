@@ -113,12 +113,26 @@ struct ViolationSummary {
   std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
 };
 
+// The clusters to which an answer applies.
+struct AnswerScope {
+  std::size_t masters = 0;      // Before the reduction; 0 for a textbook model.
+  std::string kept_nodes = {};  // See CheckTarget.
+  // If the size is open: the other one that was searched and has nothing worse, or 0.
+  std::size_t other_masters = 0;
+  std::uint32_t other_delays = 0;  // The bound of that search, if its cluster is the larger.
+  bool needs_refusal = false;      // The damage needs a full destination, which no fault lists.
+
+  bool needs_more_masters() const { return other_masters > 0 && other_masters < masters; }
+};
+
 // Adds the conclusions, and the material for a report, to what the search has found.
 struct SearchResult : SearchFindings {
   // An expected violation has the answer `fail`, but the status `passed`.
   sim::Verdict verdict = sim::Verdict::inconclusive;  // The worst verdict of any property.
   Answer answer = Answer::inconclusive;
   Status status = Status::inconclusive;  // Determines the exit status.
+
+  AnswerScope scope;
 
   // These have one element per property.
   std::vector<bool> unexpected;  // The verdict is conclusive, but not the expected one.
@@ -145,10 +159,8 @@ std::optional<std::size_t> find_reported_property(const SearchResult& result);
 // answered by the witness of its first one.
 std::optional<std::size_t> find_reported_property_or_witness(const SearchResult& result);
 
-// Explores the target and evaluates its properties. If `target.pruned` (the cluster without its
-// uninvolved nodes) is set, explores that instead and validates its traces on the full cluster. If
-// validation fails, resets `target.pruned` and explores the full cluster.
-SearchResult search_target(CheckTarget& target, const SearchOptions& options,
+// Explores the target and evaluates its properties.
+SearchResult search_target(const CheckTarget& target, const SearchOptions& options,
                            const AnalysisContext& context = {});
 
 // The last step of search_target(): sets `verdict`, `answer`, `status` and `unexpected`.

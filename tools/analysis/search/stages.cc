@@ -41,7 +41,7 @@ bool prove_recovery(OrderSearch& search) {
     if (each.severity() != sim::Severity::transient) return false;
     scenario::add_check(relaxed, sim::Modality::eventually_always, each.name);
   }
-  const CheckTarget target = make_pruned_like(search.target(), relaxed);
+  const CheckTarget target = make_target_like(search.target(), relaxed);
   OrderSearch proof = search.make_variant(target, {.ends_at_first_failure = false});
   proof.search_exhaustively(search.progress().exhaustive_state_limit);
   search.adopt_cancellation(proof);
@@ -120,7 +120,7 @@ SearchResult conclude_search(OrderSearch& search,
   SearchResult result = search.make_result();
   result.stop = stop;
   result.coverage.add(earlier_coverage);
-  require_coverage(search.target().after_pruning(), result);
+  require_coverage(search.target(), result);
   const std::string gap = describe_procedure_gap(search, stop);
   if (!gap.empty()) mark_inconclusive(gap, result);
   return result;
@@ -131,7 +131,7 @@ std::optional<SearchResult> search_probes(OrderSearch& search, const std::vector
   const CheckTarget& original = search.target();
   for (const Probe& probe : probes) {
     if (search.is_cancelled() || search.needs_longer_links()) break;
-    const CheckTarget target = make_pruned_like(original, add_probe(*original.scenario, probe));
+    const CheckTarget target = make_target_like(original, add_probe(*original.scenario, probe));
     OrderSearch probed =
         search.make_variant(target, {.ends_at_first_failure = true,
                                      .ends_at_overflow = search.settings().ends_at_overflow,
@@ -187,7 +187,7 @@ SearchResult search_in_stages(const CheckTarget& target, const SearchOptions& op
     if (!search.needs_longer_links() || search.is_cancelled()) return result;
     scenario.network.max_messages_in_flight =
         std::min<int>(8 * capacity, scenario::kMaxLinkCapacity);
-    with_longer_links = make_pruned_like(target, scenario, target.search);
+    with_longer_links = make_target_like(target, scenario, target.search);
     if (target.has_replaced_properties) set_properties(target.properties, *with_longer_links);
   }
 }

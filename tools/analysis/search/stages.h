@@ -14,7 +14,7 @@ inline constexpr std::uint32_t kRequiredDelays = 1;
 // Returns the verdicts for all orders together. With a requested delay bound, runs only the levels.
 // If a counterexample overflows a link whose capacity the scenario leaves open, starts again with
 // longer links.
-// The run of property p replays on result.origins[p].target, without its pruned nodes.
+// The run of property p replays on result.origins[p].target.
 // REQUIRES: `target` is a scenario.
 SearchResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
                               const AnalysisContext& context);

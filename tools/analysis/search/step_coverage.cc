@@ -34,7 +34,7 @@ bool can_be_suspected_wrongly(const scenario::Scenario& scenario, const std::str
     return contains(view.suspects, node) || contains(view.failed, node);
   };
   const auto can_isolate = [&](const scenario::FaultSpec& fault) {
-    if (scenario::fault_syntax(fault.kind).targets_operators()) return false;
+    if (!scenario::can_affect_model_nodes(fault)) return false;
     if (fault.kind == sim::FaultKind::crash && !fault.recovers) return false;
     return fault.any || contains(fault.actors, node, &Sourced<std::string>::value);
   };

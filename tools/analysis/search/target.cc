@@ -165,10 +165,9 @@ bool has_default_checks(const CheckTarget& target) {
          scenario::has_default_checks(*target.scenario);
 }
 
-CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
+CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenario& variant,
                              std::optional<SearchKind> search) {
   CheckTarget target = make_target(variant, original.dialect, search);
-  if (original.pruned) prune_bystanders(target);
   target.simplifies_bystanders = original.simplifies_bystanders;
   return target;
 }
@@ -205,15 +204,23 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
   target.has_expectations = false;
 }
 
+CheckTarget replace_searched_scenario(const CheckTarget& target,
+                                      const scenario::Scenario& searched) {
+  CheckTarget result = make_target_like(target, searched, target.search);
+  result.unreduced = target.whole();
+  result.pruned_nodes = target.pruned_nodes;
+  result.kept_nodes = target.kept_nodes;
+  return result;
+}
+
 void prune_bystanders(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full) return;
   target.simplifies_bystanders = true;
-  auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
+  auto reduction = scenario::reduce_bystanders(*target.scenario);
   if (!reduction) return;
-  target.pruned = std::make_unique<CheckTarget>(
-      compile_target(reduction->scenario, target.dialect, target.search));
+  target = replace_searched_scenario(target, reduction->scenario);
   target.pruned_nodes = std::move(reduction->pruned);
-  target.pruned_description = std::move(reduction->summary);
+  target.kept_nodes = std::move(reduction->summary);
 }
 
 void require_dialect(const std::string& name) {

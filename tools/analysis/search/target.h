@@ -27,7 +27,7 @@ struct CheckTarget : scenario::CompiledScenario {
   // A textbook model leaves all members from here on empty.
   std::optional<scenario::Scenario> scenario;   // As it is searched; see scenario::reduce_slots().
   std::optional<scenario::Scenario> unreduced;  // As it was given, if that is larger.
-  std::string scenario_text;                    // Of whole(): the YAML to embed in traces.
+  std::string scenario_text;                    // The YAML that a trace of the search embeds.
   bool has_replaced_properties = false;         // Whether set_properties() has been called.
   std::vector<scenario::Assumption> assumptions;
 
@@ -38,17 +38,13 @@ struct CheckTarget : scenario::CompiledScenario {
   // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
   std::string expected_dialect;
 
-  // A bystander is a node that neither the migration nor a fault involves. prune_bystanders() makes
-  // a copy of this target with fewer of them, which is searched instead. The members above still
-  // describe the full cluster.
+  // A bystander is a node that neither the migration nor a fault involves; see prune_bystanders().
   bool simplifies_bystanders = false;     // If true, a search never delays a bystander's gossip.
-  std::unique_ptr<CheckTarget> pruned;    // The smaller copy; null if no node was removed.
-  std::vector<std::string> pruned_nodes;  // The names of the removed nodes.
-  std::string pruned_description;         // For example "D to T (represented by C)".
+  std::vector<std::string> pruned_nodes;  // The nodes of whole() that `scenario` lacks.
+  std::string kept_nodes;                 // If there are any, BystanderReduction::summary.
 
   bool is_textbook() const { return system == nullptr; }
   const scenario::Scenario& whole() const { return unreduced ? *unreduced : scenario.value(); }
-  const CheckTarget& after_pruning() const { return pruned ? *pruned : *this; }
 };
 
 // Whether a property, or its result, is about a state that some run should reach.
@@ -83,18 +79,21 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // Whether the target has the default properties, which fail only on a permanent violation.
 bool has_default_checks(const CheckTarget& target);
 
-// Sets target.pruned if a node can be removed. Ignores textbook models and SearchKind::full.
+// Returns the target for the same question, but with `searched` as the scenario of its search.
+CheckTarget replace_searched_scenario(const CheckTarget& target,
+                                      const scenario::Scenario& searched);
+
+// Removes most bystanders from the search. Ignores textbook models and SearchKind::full.
 void prune_bystanders(CheckTarget& target);
 
 // Compiles `variant` in the dialect of `original`, and treats its bystanders in the same way.
-CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
+CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenario& variant,
                              std::optional<SearchKind> search = {});
 
 // Frees the transitions that a scenario's `space` has cached.
 void reset_space(const CheckTarget& target);
 
-// Replaces a scenario's properties, and rebuilds `space`. It changes neither `pruned` nor the
-// expectations, so a caller that uses those must update them too.
+// Replaces a scenario's properties, and rebuilds `space`. It does not change the expectations.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties and expectations with a `sometimes` property that is named

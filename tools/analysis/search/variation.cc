@@ -12,6 +12,8 @@
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/write.h"
@@ -28,6 +30,11 @@ protocol::SlotRange parse_slots_option(const std::string& slots) {
                    " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
 }
 
+std::string describe_cluster(std::size_t masters, std::size_t replicas_each) {
+  return format_count(masters, "master") + " and " +
+         format_count(masters * replicas_each, "replica");
+}
+
 // Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
 // that is "Slots 0-99 move from A to B, on 4 masters and 4 replicas", with a crash of any node.
 scenario::Scenario make_manual_migration(const Variation& variation) {
@@ -35,6 +42,10 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   const protocol::SlotRange range = parse_slots_option(slots);
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
+  if (masters * (1 + replicas) > scenario::kMaxNodes) {
+    throw InputError(fmt::format("--masters: {} are more than {} nodes",
+                                 describe_cluster(masters, replicas), scenario::kMaxNodes));
+  }
   const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
                                           protocol::kDefaultDialect, masters, replicas);
   // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
@@ -50,12 +61,11 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   const std::string subject =
       range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move";
   return scenario::load_text(
-      fmt::format("title: {} from {} to {}, on {} and {}\n{}"
+      fmt::format("title: {} from {} to {}, on {}\n{}"
                   "operator: {{migrate: {}, to: {}}}\n"
                   "faults: [{{crash: any, restart: never}}]\n",
                   subject, fmt::join(sources, " and "), others.front(),
-                  format_count(masters, "master"), format_count(masters * replicas, "replica"),
-                  cluster, slots, others.front()),
+                  describe_cluster(masters, replicas), cluster, slots, others.front()),
       "the documented migration");
 }
 
@@ -86,6 +96,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
     if (dialect.has(protocol::Rule::slot_records)) poll.error_policy.max_retries = 1;
   }
   oper::number_steps(steps);
+  for (std::size_t i = 2; i < steps.size(); ++i) steps[i].repeats = steps[i % 2].label.value;
   scenario.title += ", by atomic migration";
 }
 
@@ -110,27 +121,27 @@ std::vector<std::string> split_option(const char* option, const std::string& lis
   return names;
 }
 
-// Names a master (A to Z, then M26 and so on), or a replica of the master `prefix` (A1, A2).
+// Names a master, or a replica of the master `prefix` (A1, A2).
 std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
-  for (int i = 0;; ++i) {
-    std::string name =
-        i < 26 ? std::string(1, static_cast<char>('A' + i)) : "M" + std::to_string(i);
-    if (!prefix.empty()) name = prefix + std::to_string(i + 1);
+  for (std::size_t i = 0;; ++i) {
+    std::string name = prefix.empty() ? scenario::name_master(i) : prefix + std::to_string(i + 1);
     if (scenario.node(name) == nullptr) return name;
   }
 }
 
 // Returns the longest range of at least three slots whose last slot is not `used`, or null.
+// It prefers one without used slots, so that a source does not give away the last that it keeps.
 protocol::SlotRange* find_spare_range(scenario::Scenario& scenario,
                                       const protocol::SlotRanges& used) {
   protocol::SlotRange* longest = nullptr;
-  int longest_size = 2;
+  std::pair<bool, int> best_rank;
   for (scenario::NodeSpec& node : scenario.nodes) {
     for (auto& range : node.slots) {
       const int size = range.value.last - range.value.first + 1;
-      if (size <= longest_size || contains_slot(used, range.value.last)) continue;
+      const std::pair rank(protocol::intersect_ranges({range.value}, used).empty(), size);
+      if (size < 3 || rank <= best_rank || contains_slot(used, range.value.last)) continue;
       longest = &range.value;
-      longest_size = size;
+      best_rank = rank;
     }
   }
   return longest;
@@ -258,6 +269,11 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
   }
   for (const auto& list : variation.restart) add("--restart", list, sim::FaultKind::crash);
   for (const auto& list : variation.pause) add("--pause", list, sim::FaultKind::pause);
+  for (const auto& list : variation.failover) {
+    const std::string missing =
+        describe_missing_replica(scenario, add("--failover", list, sim::FaultKind::failover));
+    if (!missing.empty()) reject_option("--failover", missing);
+  }
   for (const auto& list : variation.partition) {
     auto& actors = add("--partition", list, sim::FaultKind::partition).actors;
     if (actors.size() > 2 || nodes.size() < 2) {
@@ -322,7 +338,84 @@ void validate_windows(const scenario::Scenario& scenario) {
   }
 }
 
+// Returns the last master whose shard the steps only notify, or "".
+std::string find_notified_master(const scenario::Scenario& scenario, const oper::Plan& steps) {
+  std::vector<std::string> masters = scenario.master_names();
+  for (const oper::Step& step : steps) {
+    std::vector<std::string> named = scenario::list_named_nodes(step);
+    if (!scenario::is_notification(step)) named.push_back(step.to.value);
+    for (const std::string& name : named) std::erase(masters, find_initial_shard(scenario, name));
+  }
+  for (const protocol::SlotRange range : scenario::list_step_slots(steps)) {
+    if (const auto* owner = scenario.find_owner(range.first))
+      std::erase(masters, owner->name.value);
+  }
+  return masters.empty() ? "" : masters.back();
+}
+
+// Returns the destination of a MIGRATE whose refusal does not end the procedure, or "".
+std::string find_unchecked_destination(const oper::Step& step) {
+  constexpr std::string_view kRefusal =
+      "ERR Target instance replied with error: OOM command not allowed";
+  const auto matches = [&](const std::string& prefix) { return kRefusal.starts_with(prefix); };
+  if (step.error_policy.on_error != oper::OnError::proceed &&
+      std::ranges::none_of(step.ignored_errors, matches))
+    return {};
+  if (step.move) return step.move->to.value;
+  const auto* const node = find_first_if(step.send->args, &oper::CommandArg::is_node);
+  return node && scenario::find_command_action(*step.send) == "MIGRATE" ? node->text : "";
+}
+
 }  // namespace
+
+scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters) {
+  const std::size_t old_nodes = scenario.nodes.size(), old_masters = scenario.master_names().size();
+  SIM_ASSERT(old_nodes % old_masters == 0);
+  const auto replicas = static_cast<std::uint32_t>(old_nodes / old_masters - 1);
+  oper::Plan& steps = require_steps("--masters", scenario).steps;
+  const std::string notified = find_notified_master(scenario, steps);
+  add_masters(masters, scenario);
+  add_replicas(replicas, scenario);
+  const auto added = std::span(scenario.nodes).subspan(old_nodes);
+  for (const oper::Step& step : std::exchange(steps, {})) {
+    steps.push_back(step);
+    if (find_initial_shard(scenario, step.to.value) != notified) continue;
+    for (const scenario::NodeSpec& node : added) {
+      if (node.replica_of.has_value() == (step.to.value == notified)) continue;
+      steps.emplace_back(step).to = node.name;
+      scenario::qualify_label(steps.back(), node.name.value);
+    }
+    for (scenario::FaultSpec& fault : scenario.faults) {
+      if (fault.window && fault.window->before == step.label)
+        fault.window->before = steps.back().label;
+    }
+  }
+  for (scenario::FaultSpec& fault : scenario.faults) {
+    if (fault.kind != sim::FaultKind::partition || fault.actors.size() != old_nodes) continue;
+    for (const scenario::NodeSpec& node : added) fault.actors.push_back(node.name);
+  }
+  std::ranges::stable_partition(scenario.nodes, [](const auto& node) { return !node.replica_of; });
+  replace_all(scenario.title, describe_cluster(old_masters, replicas),
+              describe_cluster(masters, replicas));
+  return scenario;
+}
+
+std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario) {
+  scenario::FaultSpec refusal;
+  refusal.kind = sim::FaultKind::out_of_memory;
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      const Sourced<std::string> node{find_unchecked_destination(step)};
+      const bool is_listed = std::ranges::any_of(scenario.faults, [&](const auto& fault) {
+        return fault.kind == refusal.kind && (fault.any || contains(fault.actors, node));
+      });
+      if (!node.value.empty() && !is_listed) append_if_absent(refusal.actors, node);
+    }
+  }
+  if (refusal.actors.empty()) return std::nullopt;
+  scenario.faults.push_back(std::move(refusal));
+  return scenario;
+}
 
 scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect) {
   scenario::Scenario scenario = make_manual_migration(variation);

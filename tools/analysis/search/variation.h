@@ -14,7 +14,7 @@ namespace slotlab {
 struct Variation {
   // Each element is one fault, on one of the listed nodes or on "any". Together they replace the
   // scenario's faults. A crash of "none" only removes those.
-  std::vector<std::string> crash = {}, restart = {}, pause = {};
+  std::vector<std::string> crash = {}, restart = {}, pause = {}, failover = {};
   std::vector<std::string> partition = {};  // "B" (from all other nodes), "A,B" or "any"
   bool abort = false;
   std::optional<std::string> between = {};  // "4,5" or "start,2": when the faults may occur
@@ -41,6 +41,15 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
 // The last part of load_varied_target(): applies what make_default_scenario() does not.
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search = {});
+
+// Returns the scenario with further uninvolved shards, up to `masters` in all. Each gets the steps,
+// such as step 6, of one that is already there. The same slots move between the same nodes.
+// REQUIRES: all masters have the same number of replicas. ERRORS: throws InputError for too few.
+scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters);
+
+// Returns the scenario in which a destination can be out of memory, if an operator goes on after a
+// MIGRATE that it refuses. Returns nullopt if none does, or if the scenario has that fault.
+std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario);
 
 // Returns the modelled tool version that is closest to the one shipped with `dialect`.
 oper::ToolVersion select_tool_version(const std::string& dialect);

@@ -134,8 +134,8 @@ void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
-    const properties::Violation violation = select_reported_violation(
-        find_run_target(target, result, i).after_pruning(), i, *property.run);
+    const properties::Violation violation =
+        select_reported_violation(find_run_target(target, result, i), i, *property.run);
     if (violation.severity >= fail_on) continue;
     result.tolerated.push_back(violation);
     property = judge_permanent_violations(result, i);
@@ -228,7 +228,7 @@ void shrink_counterexamples(const CheckTarget& target, const sim::Budget& budget
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::violated && property.run) {
       // The run replays only with the config epochs and node IDs with which it was found.
-      const CheckTarget& searched = find_run_target(target, result, i).after_pruning();
+      const CheckTarget& searched = find_run_target(target, result, i);
       result.violations[i] = shrink_and_summarize(searched, i, budget, property);
     } else {
       property.severity.reset();  // Left over if search() has dropped a run that overflows a link.

@@ -29,6 +29,8 @@ struct CrashPointsOptions {
   bool json = false;
   bool permutes_steps = false;           // Check step orders instead of crashes.
   std::vector<std::string> constraints;  // Ordering constraints, such as "1<2<4,3<5".
+
+  bool has_open_size() const { return !file && !variation.masters; }
 };
 
 // A file takes precedence over a tool of the same name.
@@ -57,7 +59,8 @@ CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
 // Returns the `check` command for the same cluster and steps, or nullopt if no file has the steps.
 std::optional<std::string> make_check_command(const CrashPointsOptions& options,
                                               const CheckTarget& loaded) {
-  if (options.out) return "slotlab check " + shell_quote(*options.out);
+  if (options.out && (options.repair || !options.has_open_size()))
+    return "slotlab check " + shell_quote(*options.out);
   if (options.repair || loaded.scenario->operators.front().tool) return std::nullopt;
   std::string text = "slotlab check" + (options.file ? " " + shell_quote(*options.file) : "");
   const auto add = [&](const char* flag, const auto& value) {
@@ -113,13 +116,14 @@ void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& sea
 
 ExitStatus run_methods(const CrashPointsOptions& options) {
   constexpr std::uint32_t kKeys = 100;
-  SearchOptions search = options.search;
-  if (!search.max_delays) search.max_delays = 1;
+  if (options.variation.masters == 2u)
+    throw InputError("--masters: a failover needs at least 3 masters");
   const Interrupt interrupt;
-  const Variation load{.keys = options.variation.keys.value_or(kKeys),
+  const Variation load{.masters = options.variation.masters,
+                       .keys = options.variation.keys.value_or(kKeys),
                        .traffic = options.variation.traffic};
-  const auto rows =
-      crash_points::compare_methods(load, search, options.runs, ProgressLine().make_context());
+  const auto rows = crash_points::compare_methods(load, options.search, options.runs,
+                                                  ProgressLine().make_context());
   return write_report(make_methods_report(rows), {.json = options.json});
 }
 
@@ -137,12 +141,13 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   Report report;
   if (options.permutes_steps) {
     // The progress line is a temporary, so it is cleared before the report is written.
-    const auto analysis =
-        crash_points::analyze_orders(target, parse_order_constraints(options.constraints), search,
-                                     options.runs, ProgressLine().make_context());
+    const auto analysis = crash_points::analyze_orders(
+        target, parse_order_constraints(options.constraints), search, options.runs,
+        options.has_open_size(), ProgressLine().make_context());
     report = make_order_report(target, analysis);
   } else {
     crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
+    grid.has_open_size = options.has_open_size();
     check_and_draw_grid(grid, search, options.runs);
     report = make_grid_report(
         target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
@@ -187,11 +192,10 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   add_scenario_options(command, options.variation, options.out);
   command
       .add_flag("--methods", options.compares_methods,
-                "Instead rank the ways to move a slot, by what a crash at any time does (default: "
-                "--keys 100 --delays 1)")
+                "Instead rank the ways to move a slot, by what a fault at any time does (default: "
+                "--keys 100)")
       ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--verbose",
-                 "--order", "--masters", "--replicas", "--slots", "--atomic", "--out",
-                 "--no-frequency");
+                 "--order", "--replicas", "--slots", "--atomic", "--out", "--no-frequency");
   move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);

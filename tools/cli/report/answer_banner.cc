@@ -15,6 +15,7 @@
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
@@ -142,7 +143,10 @@ std::string describe_shown_violation(const CheckTarget& target, const SearchResu
   const ViolationSummary& violation = *result.violations[index];
   const bool is_documented = property.severity == sim::Severity::documented;
   const std::string severity = is_documented ? kDocumentedRisk : severity_name(*property.severity);
-  const auto headline = make_sentence(violation.headline + format_version(target, {severity}));
+  const char* const condition =
+      result.scope.needs_refusal ? " if the destination refuses MIGRATE" : "";
+  const auto headline =
+      make_sentence(violation.headline + condition + format_version(target, {severity}));
   std::string text = join_headline_and_cause(headline, violation.cause, parts.comparison);
   if (!result.ignored_input.empty() && !parts.is_confirmed_failure)
     text += "\n" + make_sentence(result.ignored_input);
@@ -165,12 +169,17 @@ std::string format_shown_run_table(const CheckTarget& target, const SearchResult
   return format_run_table(tabulate_witness(start, index, *result.search.properties[index].run));
 }
 
-// Returns the subject of a sentence on all searched runs, such as "No run with up to 1 delay".
+// Returns the start of a sentence on all searched runs: "On 5 masters, no run with up to 1 delay".
 std::string format_no_run(const SearchResult& result) {
-  if (!result.has_bounded_verdict()) return "No run";
-  const std::string bound = sim::format_delay_bound(*result.bounded);
-  if (result.bounded->walks == 0) return "No run " + bound;
-  return fmt::format("No run {}, and none of {} with more,", bound,
+  const bool is_bounded = result.has_bounded_verdict(),
+             has_walks = is_bounded && result.bounded->walks > 0;
+  const auto delays = is_bounded && !has_walks ? result.completed_delays() : std::nullopt;
+  std::string text = result.scope.masters == 0
+                         ? "No run"
+                         : "On " + describe_sizes(result.scope, delays) + ", no run";
+  if (is_bounded) text += " " + sim::format_delay_bound(*result.bounded);
+  if (!has_walks) return text;
+  return fmt::format("{}, and none of {} with more,", text,
                      format_count(result.bounded->walks, "random run"));
 }
 
@@ -222,7 +231,7 @@ std::string describe_default_pass(const CheckTarget& target, const SearchResult&
 std::string describe_passed_properties(const CheckTarget& target, const SearchResult& result) {
   const std::string version = format_version(target);
   if (std::ranges::all_of(result.search.properties, is_goal))
-    return fmt::format("No run reaches the goal, as expected{}.", version);
+    return fmt::format("{} reaches the goal, as expected{}.", format_no_run(result), version);
   std::string text = fmt::format("{} violates these properties{}.", format_no_run(result), version);
   for (const sim::PropertyResult& property : result.search.properties) {
     if (is_goal(property)) continue;

@@ -146,6 +146,11 @@ std::string format_run_origin(const SearchResult& result, std::size_t property) 
   } else if (shows_violation(result) && origin.has_exact_delays) {
     needs = "0 delays. No link, timer or node has to be held back.";
   }
+  if (result.scope.needs_more_masters()) {
+    needs = join_answer_parts({fmt::format("{} masters. No failure was found on {}.",
+                                           result.scope.masters, result.scope.other_masters),
+                               needs});
+  }
   return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
 }
 

@@ -11,6 +11,7 @@
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 
@@ -32,6 +33,7 @@ Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
   question["status"] = result_status_name(brief.status);
   question["outcome"] = describe_answer(brief);
   question["delays"] = value_or_null(brief.delays);
+  question["masters"] = sizes_to_json(brief.scope);
   return question;
 }
 
@@ -46,6 +48,10 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
     scope = fmt::format("{} of {}", count, scope);
   }
   std::string text = fmt::format("In {} {}.", scope, subject);
+  if (worst.answer <= Answer::no_failure_found)
+    text =
+        fmt::format("On {}, in {} {}.", describe_sizes(worst.scope, worst.delays), scope, subject);
+  worst.scope = {};  // It has been said.
   if (worst.answer == Answer::no_failure_found) text += " " + make_sentence(describe_answer(worst));
   const auto unknown = std::ranges::count(answers, Status::inconclusive, &BriefAnswer::status);
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
@@ -71,6 +77,7 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
     if (brief.answer == Answer::fail && brief.violation)
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
+    if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;
     if (!each.frequency.empty()) text += "; " + each.frequency;
     lines.push_back({colour_answer(brief, answer_name(brief.answer)),
                      each.dialect + format_stand_in(each.dialect), text});

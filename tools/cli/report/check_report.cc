@@ -173,6 +173,16 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   return report;
 }
 
+// The answer of a binary that has left a counterexample says nothing about that run, so the first
+// line has that. `report` starts with a banner, whose text moves to the next line.
+std::string announce_divergence(std::string report, const CheckResult& check) {
+  const std::size_t start = report.find("  ") + 2;
+  const std::size_t indent = strip_colours(report.substr(0, start)).size();
+  return report.insert(
+      start, fmt::format("On {}, the binary diverges from the model's counterexample.\n{:{}}",
+                         format_count(check.search->scope.masters, "master"), "", indent));
+}
+
 }  // namespace
 
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
@@ -183,6 +193,8 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
       check.server ? make_server_report(check, parts) : make_search_report(check, parts);
   CaseReport report =
       check.is_decided_by_timed_runs() ? make_timed_report(check, untimed) : untimed;
+  if (check.search && check.server && check.server->has_diverged)
+    report.result->text = announce_divergence(report.result->text, check);
   report.brief = check.verdict;
   report.status = to_exit_status(check.verdict.status);
   report.result->status = check.verdict.status;

@@ -47,7 +47,11 @@ std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& sea
       searched.violation ? frequency::classify_damage(*searched.violation) : Damage::none;
   // A run counts only for its worst damage, which may hide the one found. And the search calls the
   // slots of an unavailable shard ownerless.
-  if (estimate.lacks_client_of(searched)) {
+  if (searched.scope.needs_refusal) {
+    lines.push_back(
+        "the failure above needs a full destination, which these runs lack; list the fault "
+        "'out-of-memory' to measure it");
+  } else if (estimate.lacks_client_of(searched)) {
     lines.push_back("the failure above needs a client, which these runs lack; see --traffic");
   } else if (estimate.worst().damage < found && estimate.count(Damage::unavailable) == 0) {
     add(describe_damage(found).clause, 0);

@@ -188,6 +188,12 @@ std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
   return format_table(rows);
 }
 
+Json sizes_to_json(const AnswerScope& scope) {
+  std::vector sizes = {scope.masters, scope.other_masters};
+  std::erase(sizes, 0u);
+  return sizes;
+}
+
 Report summarize_check(const CheckTarget& target, const SearchResult& result) {
   const sim::ExploreResult& search = result.search;
   Report report = make_target_report(target, kCheckFormat, result.status);
@@ -224,6 +230,8 @@ Report summarize_check(const CheckTarget& target, const SearchResult& result) {
     if (bound.hit) json["bounds_hit"].push_back(bound.name);
     json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
   }
+  json["masters"] = sizes_to_json(result.scope);
+  json["needs_refusal"] = result.scope.needs_refusal;
   json["pruned_nodes"] = target.pruned_nodes;
   json["settings"] = Json::object();
   for (const auto& [name, value] : target.settings) json["settings"][name] = value;

@@ -30,4 +30,7 @@ inline constexpr const char* kCheckFormat = "slotlab-check/4";
 // violated or contradicts its expectation.
 Report summarize_check(const CheckTarget& target, const SearchResult& result);
 
+// Returns the numbers of masters that were searched. That of the reported runs comes first.
+Json sizes_to_json(const AnswerScope& scope);
+
 }  // namespace slotlab::cli

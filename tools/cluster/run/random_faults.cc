@@ -19,15 +19,6 @@ std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   return count;
 }
 
-std::vector<std::string> list_targets(const scenario::Scenario& scenario,
-                                      const scenario::FaultSpec& rule) {
-  std::vector<std::string> names = map_to_vector(rule.actors, &Sourced<std::string>::value);
-  if (!rule.any) return names;  // otherwise the rule applies to every possible target
-  if (!scenario::fault_syntax(rule.kind).targets_operators()) return scenario.node_names();
-  for (const scenario::OperatorSpec& spec : scenario.operators) names.push_back(spec.name.value);
-  return names;
-}
-
 }  // namespace
 
 sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
@@ -108,7 +99,7 @@ void RandomFaults::before_step(const std::string& actor) {
     const bool closes_window = rule.window && rule.window->operator_name == actor &&
                                op.phase() == injection.window.last && !op.plan()[op.phase()].move;
     const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
-                           contains(list_targets(context_.scenario, rule), actor);
+                           contains(list_fault_targets(context_.scenario, rule), actor);
     if (closes_window || (is_target && is_last_step)) inject(injection);
   }
 }
@@ -145,7 +136,13 @@ void RandomFaults::trigger(Injection& injection) {
 // Returns one fault or, if the rule names two groups of nodes, one for each link between them.
 std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
   const scenario::FaultSpec& rule = injection.rule;
-  std::vector<std::string> targets = list_targets(context_.scenario, rule);
+  std::vector<std::string> targets = list_fault_targets(context_.scenario, rule);
+  if (rule.kind == sim::FaultKind::failover) {
+    std::erase_if(targets, [&](const std::string& node) {
+      const auto view = context_.cluster.snapshot_node(node).view;
+      return !context_.is_up(node) || !view || !view->myself().replica;
+    });
+  }
   if (targets.empty()) return {};
   sim::Fault fault{.kind = rule.kind,
                    .actor = sample(injection.random, targets),
@@ -189,6 +186,16 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
   return true;
 }
 
+void RandomFaults::send_command(const InjectedFault& injection) {
+  const sim::Fault& fault = injection.fault;
+  ++scheduled_;
+  context_.call("fault", fault.actor, scenario::make_fault_command(fault.kind),
+                context_.loop.allocate_connection(), [this, injection](const auto& reply) {
+                  --scheduled_;
+                  if (reply && !reply->is_error()) injected_.push_back(injection);
+                });
+}
+
 sim::Duration RandomFaults::sample_length(Injection& injection) const {
   if (context_.request.ordinary) {
     const scenario::TimingSpec& timing = context_.scenario.timing;
@@ -207,6 +214,7 @@ void RandomFaults::inject(Injection& injection) {
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
   const sim::Duration duration = sample_length(injection);
   for (const sim::Fault& fault : choose_faults(injection)) {
+    if (!scenario::fault_syntax(rule.kind).command.empty()) return send_command({rule, fault});
     const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
     if (!is_injected) continue;
     injected_.push_back({rule, fault});

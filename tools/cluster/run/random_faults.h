@@ -59,6 +59,7 @@ class RandomFaults {
   sim::Duration sample_length(Injection& injection) const;  // until its recovery
   std::vector<sim::Fault> choose_faults(Injection& injection) const;
   bool inject_into_actor(const sim::Fault& fault);  // an abort or a lost reply; false if impossible
+  void send_command(const InjectedFault& injection);  // It counts only if the node accepts it.
 
   RunContext& context_;
   ActorGroup& actors_;

@@ -11,6 +11,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/search/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
@@ -34,7 +35,8 @@ bool is_pending_cell(const Cell& cell) {
 
 std::string format_grid_cell(const Cell& cell) {
   if (is_pending_cell(cell)) return {};
-  return colour_answer(cell.answer, join(map_to_vector(label_cell(cell), &CellLabel::text), ", "));
+  return colour_answer(cell.answer, join(map_to_vector(label_cell(cell), &CellLabel::text), ", ") +
+                                        (cell.answer.scope.needs_more_masters() ? "*" : ""));
 }
 
 // Returns the share of each step in the time of the procedure, or nothing without timed runs.
@@ -111,6 +113,12 @@ std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
     lines.push_back({"0 %", "the search finds it, but no timed run has it, so less than " +
                                 frequency::format_percentage(bound, frequency::Rounding::up)});
   }
+  const auto is_larger = [](const Cell& cell) { return cell.answer.scope.needs_more_masters(); };
+  if (const Cell* const cell = find_first_if(cells, is_larger)) {
+    const AnswerScope& scope = cell->answer.scope;
+    lines.push_back(
+        {"*", fmt::format("on {} masters; not found on {}", scope.masters, scope.other_masters)});
+  }
   return lines;
 }
 
@@ -130,12 +138,15 @@ Json cell_to_json(const Cell& cell, Json question, Report& report) {
   return json;
 }
 
-// Adds the time per slot: "KEYS 58 % (13 ms)".
-std::string format_method_cell(const Cell& cell) {
-  double share = 0;
-  for (const CellLabel& label : label_cell(cell)) share += label.share.value_or(0);
-  return format_grid_cell(cell) +
-         (share == 0 ? "" : " (" + format_time(cell.estimate.scale_window(share)) + ")");
+// Returns the longest time per slot during which one of the faults does what its cell says.
+std::string format_method_window(std::span<const Cell> cells) {
+  sim::Duration longest;
+  for (const Cell& cell : cells) {
+    double share = 0;
+    for (const CellLabel& label : label_cell(cell)) share += label.share.value_or(0);
+    if (share > 0) longest = std::max(longest, cell.estimate.scale_window(share));
+  }
+  return longest.us == 0 ? "" : format_time(longest);
 }
 
 // Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
@@ -144,6 +155,7 @@ std::string format_cell_options(const CrashGrid& grid, std::size_t cell) {
   std::string fault = "--abort";
   if (!variation.crash.empty()) fault = "--crash " + shell_quote(variation.crash.front());
   if (!variation.restart.empty()) fault = "--restart " + shell_quote(variation.restart.front());
+  if (!variation.failover.empty()) fault = "--failover " + shell_quote(variation.failover.front());
   return fault + " --between " + shell_quote(*variation.between);
 }
 
@@ -239,13 +251,16 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
 
 Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
   Report report{.format = "slotlab-methods/1"};
-  std::vector<TableRow> table = {{"safest first", "", "source crashes", "destination crashes"}};
+  std::vector<TableRow> table = {{"", "source", "destination", "manual failover"},
+                                 {"safest first", "crashes", "crashes", "of either", "window"}};
+  constexpr std::array kRoles = {"source", "destination", "failover"};
   std::vector<Cell> cells;
   for (const auto& [method, dialect, own] : rows) {
-    table.push_back(
-        {method, format_dialect(dialect), format_method_cell(own[0]), format_method_cell(own[1])});
+    table.push_back({method + ", " + format_dialect(dialect), format_grid_cell(own[0]),
+                     format_grid_cell(own[1]), format_grid_cell(own[2]),
+                     format_method_window(own)});
     for (const Cell& cell : own) {
-      const char* const role = &cell == &own[0] ? "source" : "destination";
+      const char* const role = kRoles.at(static_cast<std::size_t>(&cell - own.data()));
       report.details["cells"].push_back(
           cell_to_json(cell, {{"method", method}, {"dialect", dialect}, {"role", role}}, report));
       cells.push_back(cell);
@@ -254,10 +269,14 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
   const std::uint64_t keys = cells.front().estimate.size.keys;
   conclude_answers(
       map_to_vector(cells, &Cell::answer), "case",
-      fmt::format("of a permanent crash while a slot with {} moves", format_count(keys, "key")),
+      fmt::format("of a crash or a failover while a slot with {} moves", format_count(keys, "key")),
       report);
   std::vector<TableRow> legend = list_meanings(cells);
-  legend.push_back({"( )", "the time per slot during which a crash does that"});
+  legend.push_back(
+      {"window", "the time per slot during which the worst of these faults does that"});
+  if (const AnswerScope& scope = cells.front().answer.scope;
+      scope.other_masters == 0 && !scope.kept_nodes.empty())
+    legend.push_back({make_sentence(scope.kept_nodes)});
   report.text += "\n" + format_table(table, kCellGap) + "\n" + format_table(legend, kCellGap);
   return report;
 }

@@ -192,7 +192,7 @@ std::string describe_campaign(const run::CampaignResult& result) {
 
 Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<FindingCommands>& commands, const std::string& lines,
-                            const std::vector<std::string>& doubts) {
+                            const std::vector<std::string>& doubts, const std::string& sizes) {
   const bool is_in_doubt = result.status == Status::passed && !doubts.empty();
   Report report{.format = "slotlab-fuzz-server/3",
                 .status = is_in_doubt ? Status::inconclusive : result.status,
@@ -202,7 +202,7 @@ Report make_campaign_report(const run::CampaignResult& result,
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<std::string> clauses = report.unchecked;
   if (report.status == Status::passed) {
-    clauses = {fmt::format("no {}failure in {}", result.known.empty() ? "" : "new ",
+    clauses = {fmt::format("{}no {}failure in {}", sizes, result.known.empty() ? "" : "new ",
                            describe_campaign(result))};
   } else if (result.stopped_by) {
     clauses.push_back("only " + describe_campaign(result));

@@ -14,10 +14,12 @@ namespace slotlab::cli {
 // checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
 // which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
 // finding.
+// An all-clear starts with `sizes`, such as "on 5 masters, ".
 Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<FindingCommands>& commands,
                             const std::string& lines = {},
-                            const std::vector<std::string>& doubts = {});
+                            const std::vector<std::string>& doubts = {},
+                            const std::string& sizes = {});
 
 // Returns a phrase such as "50 runs with random timing on Redis 8.8.0".
 std::string describe_campaign(const run::CampaignResult& result);

@@ -143,6 +143,14 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
   return prefix + describe_answer(brief);
 }
 
+std::string describe_server_sizes(const AnswerScope& scope) {
+  if (scope.masters == 0) return {};
+  const std::string larger = scope.other_masters > scope.masters
+                                 ? fmt::format(" (and {} on the model)", scope.other_masters)
+                                 : "";
+  return fmt::format("on {}{}, ", format_count(scope.masters, "master"), larger);
+}
+
 std::vector<std::string> list_doubts(const ServerAnswer& answer) {
   std::vector<std::string> doubts;
   for (const Confirmation& each : answer.result.replays) {
@@ -223,10 +231,13 @@ CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts
     if (shown && answer.model)
       report.trace = make_trace(answer.check.target(), *answer.model, *shown->index);
   } else {
+    const AnswerScope scope = answer.model ? answer.model->scope : AnswerScope();
     const std::string lines = format_answer_line("Model:", describe_model(answer, has_failed_run)) +
+                              format_answer_line("Nodes:", scope.kept_nodes) +
                               format_replays(answer, shown);
     worded = make_campaign_report(*result.runs, list_finding_commands(answer), lines,
-                                  list_doubts(answer));
+                                  list_doubts(answer),
+                                  check.server->has_diverged ? "" : describe_server_sizes(scope));
     if (answer.model && answer.parts.verbose)
       worded.text += "\n" + format_verdict_table(answer.check.target(), *answer.model);
     if (has_failed_run) {

@@ -16,6 +16,7 @@
 
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
+#include "models/scenario/ranges.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -418,13 +419,27 @@ std::string describe_test_damage(const CampaignResult& result, const Report& rep
   return "";
 }
 
+// A program that moves only one batch of keys passes on slots that have no more.
+std::string describe_tested_size(const scenario::Scenario& scenario) {
+  std::set<std::uint32_t> counts;
+  for (const auto& [slot, count] : scenario::count_keys(scenario)) counts.insert(count);
+  const std::string masters = "on " + format_count(scenario.master_names().size(), "master");
+  if (counts.empty()) return masters + " without keys";
+  return fmt::format("{}, with {}{} per slot in {}", masters,
+                     counts.size() > 1 ? format_number(*counts.begin()) + " to " : "",
+                     format_count(*counts.rbegin(), "key"),
+                     format_count(scenario::count_keys(scenario).size(), "slot"));
+}
+
 // `report` must have its findings and what was not checked.
-std::string format_test_banner(const CampaignResult& result, const Report& report) {
+std::string format_test_banner(const ToolTestOptions& options, const CampaignResult& result,
+                               const Report& report) {
   std::vector<std::string> clauses;  // The first says why the result is incomplete, if it is.
   if (result.status == Status::inconclusive && !report.unchecked.empty())
     clauses = {report.unchecked.front()};
   if (result.status == Status::failed && result.missing > 0)
     clauses = {describe_missing_runs(result)};
+  if (result.status == Status::passed) clauses = {describe_tested_size(options.scenario)};
   clauses.push_back(fmt::format("tested {} without faults and {} with faults",
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
@@ -561,7 +576,7 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
     unchecked_keys.insert(run->outcome.unchecked_keys.begin(), run->outcome.unchecked_keys.end());
   }
   append_range(report.unchecked, list_unchecked(options, result));
-  report.text = format_test_banner(result, report);
+  report.text = format_test_banner(options, result, report);
   report.text += add_unchecked_keys(report, unchecked_keys) + format_campaign(options, result);
   return report;
 }

@@ -1,0 +1,93 @@
+"""The size that a question leaves open, and the reduction of large clusters."""
+
+import itertools
+import json
+
+import pytest
+
+from harness import SEED, Slotlab
+from questions import generate_question
+
+# Valkey 9.1.0 confirms a loss on five masters; see tests/live/field_test.py.
+SOURCE_CRASH = ("--dialect", "valkey-9", "--crash", "A", "--between", "4,5", "--delays", 1)
+HARMLESS = ("--crash", "C", "--between", "1,2", "--delays", 0)
+
+
+def check(slotlab, *args):
+    return json.loads(slotlab.run("check", *args, "--json").stdout)
+
+
+def test_failure_on_five_masters_is_found_and_saved(slotlab, tmp_path):
+    scenario, trace = tmp_path / "a.yaml", tmp_path / "a.trace"
+    files = ("--out", scenario, "--trace", trace)
+    slotlab.expect(1, "keeps 8 of 10 nodes", "check", *SOURCE_CRASH, *files)
+    assert slotlab.json("check", scenario, status=1)["masters"] == [5]
+    assert "A1" in slotlab.run("show", trace).stdout
+
+
+def test_all_clear_names_its_sizes_and_saves_the_smaller(slotlab, tmp_path):
+    text = slotlab.output("check", *HARMLESS, "--out", tmp_path / "a.yaml")
+    assert text.startswith("NO FAILURE FOUND  On 3 and 5 masters,")
+    text = slotlab.output("check", tmp_path / "a.yaml")
+    assert text.startswith("NO FAILURE FOUND  On 3 masters,")
+
+
+def test_larger_cluster_moves_the_same_slots(slotlab):
+    """Of five equal shares, slot 5000 would be in that of B."""
+    slotlab.expect(1, "moves from A to B, on 5 masters", "check", *SOURCE_CRASH, "--slots", 5000)
+
+
+def test_timed_runs_have_all_nodes(slotlab):
+    timed = Slotlab(slotlab.path, makes_timed_runs=True)
+    small, large = (check(timed, *HARMLESS, "--masters", n, "--runs", 1) for n in (8, 30))
+    assert small["states"] == large["states"]
+    # Step 6 goes to one master after the other.
+    windows = [
+        check(timed, "--abort", "--masters", n, "--delays", 0, "--runs", 1)["timed_runs"]
+        for n in (8, 30)
+    ]
+    assert windows[1]["window_us"] > 2 * windows[0]["window_us"]
+
+
+def test_control_with_too_few_shards_misses_the_failure(slotlab):
+    """With one shard less than the reduction keeps, the bystanders are no majority."""
+    reduced = check(slotlab, *SOURCE_CRASH, "--masters", 6)
+    assert "F" in reduced["pruned_nodes"] and "E" not in reduced["pruned_nodes"]
+    whole = check(slotlab, *SOURCE_CRASH, "--masters", 6, "--all-nodes")
+    control = check(slotlab, *SOURCE_CRASH, "--masters", 4)
+    assert whole["pruned_nodes"] == []
+    assert [each["status"] for each in (reduced, whole, control)] == ["failed", "failed", "passed"]
+
+
+@pytest.mark.parametrize("node", ("K", "K1", "AX"))
+def test_target_of_a_fault_is_kept(slotlab, node):
+    report = slotlab.json("check", "--masters", 50, "--crash", node, *HARMLESS[2:])
+    assert node not in report["pruned_nodes"] and len(report["pruned_nodes"]) > 85
+
+
+def test_sources_of_a_rebalance_have_representatives(slotlab, write_file):
+    path = write_file(
+        "title: t\ncluster: {masters: 12, replicas: 1}\n"
+        "operator: {tool: rebalance 7.0, weights: {D: 3}}\n"
+    )
+    text = slotlab.expect(1, "omits the moves from 9 of the sources", "check", path, "--crash", "H")
+    assert "H crashes" in " ".join(text.split())
+
+
+def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, pytestconfig):
+    wanted, statuses = pytestconfig.getoption("scenarios") or 2, []
+    for seed in itertools.count(SEED):
+        dialect, args = generate_question(seed, tmp_path, masters=(6, 7, 8), replicas=[1])
+        args += ["--dialect", dialect, "--delays", 1]
+        reduced = check(slotlab, *args)
+        has_lost_shard = any(name.isalpha() for name in reduced["pruned_nodes"])
+        if not has_lost_shard or 2 * statuses.count(reduced["status"]) >= wanted:
+            continue  # Half of the questions are to be all-clears.
+        whole = check(slotlab, *args, "--all-nodes")
+        assert reduced["status"] != "inconclusive", args
+        if whole["status"] == "inconclusive":
+            continue
+        assert reduced["answer"] == whole["answer"], args
+        statuses.append(reduced["status"])
+        if len(statuses) == wanted:
+            break

@@ -1,0 +1,56 @@
+"""The faults that send a command to a node: a manual failover, and a lack of memory.
+
+tests/live/field_test.py confirms their failures on servers.
+"""
+
+import pytest
+
+from harness import ROOT, Slotlab
+
+IGNORES_ERRORS = (
+    (ROOT / "tests/data/field/migrate-errors-ignored.yaml").read_text().replace("0-4095", "7")
+)
+
+
+@pytest.fixture(name="timed")
+def make_timed(slotlab):
+    return Slotlab(slotlab.path, makes_timed_runs=True)
+
+
+def count_damaged_runs(report):
+    return report["timed_runs"]["damage"]["permanent"]["runs"]
+
+
+def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
+    args = ("--failover", "B", "--between", "2,3", "--keys", 100, "--runs", 10)
+    report = timed.json("check", *args, "--out", tmp_path / "a.yaml", status=1)
+    assert count_damaged_runs(report) > 0
+    slotlab.expect(1, "B1 gets CLUSTER FAILOVER", "check", tmp_path / "a.yaml")
+
+
+def test_failover_of_another_shard_is_harmless(timed):
+    timed.output("check", "--failover", "C", "--between", "1,2", "--delays", 0, "--runs", 3)
+
+
+def test_failover_needs_a_replica(slotlab):
+    slotlab.expect_error("replica", "check", "--failover", "A", "--replicas", 0)
+
+
+@pytest.mark.no_sanitize
+def test_failover_is_a_row_of_crash_points(slotlab):
+    slotlab.expect(1, "fails over", "crash-points", "--process", "B", "--delays", 0)
+
+
+def test_ignored_refusal_is_searched_but_not_timed(timed, write_file):
+    report = timed.json("check", write_file(IGNORES_ERRORS), "--delays", 0, "--runs", 10, status=1)
+    assert report["needs_refusal"] and count_damaged_runs(report) == 0
+
+
+def test_listed_refusal_is_timed(timed, write_file):
+    path = write_file(IGNORES_ERRORS + "faults: [{out-of-memory: B, before-step: 2}]\n")
+    assert count_damaged_runs(timed.json("check", path, "--runs", 10, status=1)) == 10
+
+
+def test_procedure_that_stops_survives_a_refusal(slotlab, write_file):
+    stops = IGNORES_ERRORS.replace(", on-error: continue, on-no-reply: skip", "")
+    slotlab.output("check", write_file(stops + "faults: [{out-of-memory: B}]\n"), "--delays", 0)

@@ -246,7 +246,7 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(lack_demotion, unknown, ", unaware that {peer} has replaced it"),
   ROW(lack_demotion, disk, ", unaware after its restart that {peer} has replaced it"),
   ROW(lack_demotion, claim, ", as it has not heard that {peer} has taken the slot"),
-  ROW(lack_demotion, replica, ", but its own replica {peer} does not follow"),
+  ROW(lack_demotion, replica, ", but {peer} does not follow"),
   ROW(lack_reply, unknown, ", so that neither can answer the other"),
   ROW(lack_close, unknown, ", and nothing clears that state"),
 

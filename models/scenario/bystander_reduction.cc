@@ -111,19 +111,27 @@ void erase_steps(Scenario& scenario, const std::function<bool(const oper::Step&)
   for (OperatorSpec& op : scenario.operators) std::erase_if(op.steps, is_erased);
 }
 
-// Whether a fault names the shard, or a client uses one of its keys.
-bool is_singled_out(const Scenario& scenario, const std::string& shard) {
-  const auto find_owner = [&](const auto& key) {
-    return scenario.find_owner(protocol::key_slot(key));
-  };
-  return is_named_by_fault(scenario, shard) ||
-         contains(list_client_keys(scenario), scenario.node(shard), find_owner);
-}
-
-// Returns the `sources` that the search can do without. It keeps the `needed` ones, and at least
-// two, since one move can disturb the next. Where it can, it keeps the first and the last.
-std::set<std::string> list_spare_sources(const NodeNames& sources, std::set<std::string> needed) {
+// Returns the owners of `moved` slots that the search can do without. It keeps the `needed` ones,
+// representatives of the others, and at least two, since one move can disturb the next.
+std::set<std::string> list_spare_sources(const Scenario& scenario,
+                                         const std::vector<protocol::Slot>& moved,
+                                         std::set<std::string> needed) {
+  NodeNames sources;
+  for (const protocol::Slot slot : moved)
+    append_if_absent(sources, scenario.find_owner(slot)->name.value);
   if (sources.size() <= 2) return {};
+  for (const auto& key : list_client_keys(scenario)) {
+    const protocol::Slot slot = protocol::key_slot(key);
+    if (contains(moved, slot)) needed.insert(scenario.find_owner(slot)->name.value);
+  }
+  const auto is_emptied = [&](const std::string& name) {  // It then becomes a replica.
+    const NodeSpec& node = *scenario.node(name);
+    const auto moves = [&](protocol::Slot slot) { return contains(moved, slot); };
+    return !node.anchor && std::ranges::all_of(list_owned_slots(node), moves);
+  };
+  needed.merge(select_representatives(scenario, filter_to_vector(sources, is_emptied)));
+  needed.merge(
+      select_representatives(scenario, filter_to_vector(sources, std::not_fn(is_emptied))));
   if (needed.size() < 2) needed.insert(sources.front());
   if (needed.size() < 2) needed.insert(sources.back());
   std::set<std::string> spare(sources.begin(), sources.end());
@@ -135,15 +143,14 @@ std::set<std::string> list_spare_sources(const NodeNames& sources, std::set<std:
 std::set<std::string> reduce_tool_sources(const Scenario& scenario, ToolSpec& tool) {
   std::vector<oper::SlotMove> moves = list_planned_moves(scenario, tool);
   const auto name = [&](std::uint8_t node) { return scenario.nodes[node].name.value; };
-  NodeNames sources;
-  std::set<std::string> needed, destinations;
+  NodeNames destinations;
+  for (const oper::SlotMove& move : moves) append_if_absent(destinations, name(move.to));
+  std::set<std::string> needed, missing = select_representatives(scenario, destinations);
   for (const auto& [slot, from, to] : moves) {
-    append_if_absent(sources, name(from));
-    const bool is_first = destinations.insert(name(to)).second;
-    if (is_singled_out(scenario, name(from)) || (is_first && is_named_by_fault(scenario, name(to))))
-      needed.insert(name(from));
+    if (missing.erase(name(to)) > 0) needed.insert(name(from));
   }
-  const std::set<std::string> spare = list_spare_sources(sources, needed);
+  const std::set<std::string> spare =
+      list_spare_sources(scenario, map_to_vector(moves, &oper::SlotMove::slot), needed);
   std::erase_if(moves, [&](const auto& move) { return spare.contains(name(move.from)); });
   std::erase_if(tool.sources, [&](const auto& source) { return spare.contains(source.value); });
   restrict_tool(scenario, moves, tool);
@@ -158,16 +165,16 @@ std::set<std::string> reduce_step_sources(Scenario& scenario) {
     const NodeSpec* owner = slots.size() == 1 ? scenario.find_owner(slots.begin()->first) : nullptr;
     return owner ? owner->name.value : "";
   };
-  NodeNames sources;
+  std::vector<protocol::Slot> moved;
   std::set<std::string> needed;
   for (const oper::Step& step : steps) {
     const std::string source = find_source(step);
     if (step.only_if) return {};
     if (source.empty()) continue;
-    append_if_absent(sources, source);
-    if (!step.repeats || is_singled_out(scenario, source)) needed.insert(source);
+    append_if_absent(moved, list_step_slots({step}).begin()->first);
+    if (!step.repeats) needed.insert(source);
   }
-  const std::set<std::string> spare = list_spare_sources(sources, needed);
+  const std::set<std::string> spare = list_spare_sources(scenario, moved, needed);
   const auto is_spare = [&](const oper::Step& step) { return spare.contains(find_source(step)); };
   std::erase_if(scenario.faults, [&](const FaultSpec& fault) {  // the copies for those slots
     if (!fault.window || !fault.window->after) return false;
@@ -222,6 +229,9 @@ class BystanderReducer {
     involve_by_faults(groups);
     for (const std::string& shard : involved_) keep(shard, kMaxNodes);
     keep_representatives(groups);
+    for (const FaultSpec& fault : full_.faults) {
+      if (fault.window) keep_first_step(*fault.window);
+    }
     if (has_votes_ && can_start_election(full_)) keep_voters(groups);
     return make_reduced_scenario();
   }
@@ -349,13 +359,9 @@ class BystanderReducer {
   }
 
   NodeRole find_role(const std::string& name) const {
-    NodeRole role{*full_.node(name)};
-    NodeSpec& node = role.node;
-    role.has_slots = !std::exchange(node.slots, {}).empty() || node.anchor;
-    const bool has_keys = !std::exchange(node.keys, {}).empty();
-    node.name.value = node.ip = node.hostname = "";
-    node.id = node.replica_of = std::nullopt;
-    if (node.epoch) node.epoch->value = 0;
+    const NodeSpec& node = *full_.node(name);
+    NodeRole role{.node = remove_identity(node), .has_slots = !node.slots.empty() || node.anchor};
+    const bool has_keys = !node.keys.empty();
     const ViewSpec* const view = find_by(full_.views, &ViewSpec::node, Sourced<std::string>{name});
     if (view != nullptr) role.view = *view;
     role.view.node = {};
@@ -456,6 +462,14 @@ class BystanderReducer {
       for (const std::string& shard : group.shards | std::views::take(count))
         keep(shard, needs_all ? kMaxNodes : 1);
     }
+  }
+
+  // A fault of an operator cannot occur in a window without a step.
+  void keep_first_step(const WindowSpec& window) {
+    const oper::Plan& steps = full_.get_operator(window.operator_name).steps;
+    const std::size_t first = make_window(full_, window, sim::kNoActor).first;
+    if (first >= steps.size() || !is_pruned(steps[first].to.value)) return;
+    kept_.insert({steps[first].to.value, find_initial_shard(full_, steps[first].to.value)});
   }
 
   // Once the bystanders outnumber the involved masters, they are a majority by themselves, and the

@@ -142,6 +142,55 @@ bool is_named_by_fault(const Scenario& scenario, const std::string& master) {
   });
 }
 
+NodeSpec remove_identity(NodeSpec node) {
+  node.name.value = node.ip = node.hostname = "";
+  node.id = node.replica_of = std::nullopt;
+  node.slots.clear();
+  node.keys.clear();
+  node.key_ranges.clear();
+  if (node.epoch) node.epoch->value = 0;
+  return node;
+}
+
+std::set<std::string> select_representatives(const Scenario& scenario,
+                                             std::vector<std::string> masters) {
+  // These can single out a shard without naming it, as a stale current epoch does.
+  if (std::ranges::any_of(scenario.views, &ViewSpec::relies_on_epochs) ||
+      !scenario.network.suppressed_heartbeats.empty())
+    return {masters.begin(), masters.end()};
+  std::set<protocol::Epoch> epochs;
+  for (const std::string& name : masters) {
+    if (const auto& epoch = scenario.node(name)->epoch) epochs.insert(epoch->value);
+  }
+  const auto is_special = [&](const std::string& name) {
+    const auto is_about = [&](const ViewSpec& view) {
+      return scenario.node(view.node.value)->joined &&
+             (find_initial_shard(scenario, view.node.value) == name ||
+              contains(view.unknown, name) || contains(view.suspects, name) ||
+              contains(view.failed, name));
+    };
+    const auto& epoch = scenario.node(name)->epoch;
+    return is_named_by_fault(scenario, name) || std::ranges::any_of(scenario.views, is_about) ||
+           (epoch && (epoch->value == *epochs.begin() || epoch->value == *epochs.rbegin() ||
+                      std::ranges::count(scenario.nodes, epoch, &NodeSpec::epoch) > 1));
+  };
+  std::ranges::stable_partition(masters, is_special);
+  using Configuration = std::vector<std::tuple<NodeSpec, bool, bool>>;  // by member
+  std::vector<Configuration> known;
+  std::set<std::string> selected;
+  for (const std::string& name : masters) {
+    Configuration shard;
+    for (const NodeSpec& node : scenario.nodes) {
+      if (find_initial_shard(scenario, node.name.value) != name) continue;
+      shard.emplace_back(remove_identity(node), node.slots.empty(),
+                         node.keys.empty() && node.key_ranges.empty());
+    }
+    if (is_special(name) || !contains(known, shard)) selected.insert(name);
+    append_if_absent(known, shard);
+  }
+  return selected;
+}
+
 bool has_predictable_moves(const Scenario& scenario) {
   if (std::ranges::none_of(scenario.operators, &OperatorSpec::selects_slots)) return true;
   const auto moves = [](const auto& op) { return op.tool || !list_step_slots(op.steps).empty(); };

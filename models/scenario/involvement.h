@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "models/scenario/scenario.h"
@@ -25,6 +26,12 @@ std::vector<Involvement> find_involvement(const Scenario& scenario);
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault);
 // Whether one of those, for any fault, is in the shard of `master`.
 bool is_named_by_fault(const Scenario& scenario, const std::string& master);
+// Returns a node without its name, addresses, master, slots and keys. A stated epoch becomes 0.
+NodeSpec remove_identity(NodeSpec node);
+// Of `masters`, which have the same part in a procedure, returns those that can stand for all: the
+// ones that a fault names, one shard of each configuration, and the ends of the stated epochs.
+std::set<std::string> select_representatives(const Scenario& scenario,
+                                             std::vector<std::string> masters);
 // Whether list_planned_moves() tells what the tools will do: none selects slots, or nothing else
 // can have changed the owners by then.
 bool has_predictable_moves(const Scenario& scenario);

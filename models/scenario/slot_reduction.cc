@@ -91,12 +91,15 @@ std::set<Slot> list_first_moved_slots(const Scenario& scenario) {
   std::set<Slot> slots = find_class_starts(list_moved_slots(remove_selecting_tools(scenario)));
   for (const OperatorSpec& op : scenario.operators) {
     if (!op.selects_slots()) continue;
-    std::set<std::uint8_t> sources, destinations;
-    for (const auto& [slot, from, to] : list_planned_moves(scenario, *op.tool)) {
+    const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, *op.tool);
+    std::vector<std::string> destinations;
+    for (const auto& move : moves)
+      append_if_absent(destinations, scenario.nodes[move.to].name.value);
+    std::set<std::string> missing = select_representatives(scenario, destinations);
+    std::set<std::uint8_t> sources;
+    for (const auto& [slot, from, to] : moves) {
       if (sources.insert(from).second) slots.insert(slot);
-      if (destinations.insert(to).second &&
-          is_named_by_fault(scenario, scenario.nodes[to].name.value))
-        slots.insert(slot);
+      if (missing.erase(scenario.nodes[to].name.value) > 0) slots.insert(slot);
     }
   }
   return slots;

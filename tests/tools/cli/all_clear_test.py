@@ -2,6 +2,8 @@
 
 import pytest
 
+from harness import THREE_NODES
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-5460], keys: {3300: [b]}}
@@ -201,4 +203,4 @@ def test_blocked_read_does_not_let_a_write_hide_a_value(slotlab, live_options):
     script = f"{cli} client pause 100; sleep 1; {cli} del {{06S}}3; {cli} set {{06S}}1 garbage"
     options = ["--server", live_options.server, "--traffic", "--faults=0", "--seeds=1"]
     program = ["--goal", "owner(0) = A", "--", "sh", "-c", f"{script}; {cli} ping"]
-    slotlab.expect(1, "returned 'garbage'", "test", "serve/three-nodes", *options, *program)
+    slotlab.expect(1, "returned 'garbage'", "test", THREE_NODES, *options, *program)

@@ -67,9 +67,9 @@ def test_properties_that_have_nothing_to_check_are_flagged(slotlab, write_file, 
 
 def test_report_says_which_nodes_are_kept(slotlab, write_file):
     cluster = TWO_MASTERS + "  C: {slots: [anchor]}\n"
-    slotlab.expect(0, "keeps 1 of 3 nodes: A", "check", "--quiet", write_file(cluster + CHECK_OWNER))
+    slotlab.expect(0, "1 of 3 nodes: A", "check", "--quiet", write_file(cluster + CHECK_OWNER))
     cluster += "  B1: {replica-of: B}\n  C1: {replica-of: C}\n"
-    assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == ["C", "C1"]
+    assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == []
 
 
 @pytest.mark.parametrize("name", ("replicas-that-disagree", "the-stale-observer"))

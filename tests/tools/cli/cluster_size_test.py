@@ -65,6 +65,10 @@ def test_target_of_a_fault_is_kept(slotlab, node):
     assert node not in report["pruned_nodes"] and len(report["pruned_nodes"]) > 85
 
 
+def test_fault_can_occur_at_the_step_of_any_bystander(slotlab):
+    slotlab.output("crash-points", "--masters", 8, "--process", "operator", "--delays", 0)
+
+
 def test_sources_of_a_rebalance_have_representatives(slotlab, write_file):
     path = write_file(
         "title: t\ncluster: {masters: 12, replicas: 1}\n"
@@ -72,6 +76,48 @@ def test_sources_of_a_rebalance_have_representatives(slotlab, write_file):
     )
     text = slotlab.expect(1, "omits the moves from 9 of the sources", "check", path, "--crash", "H")
     assert "H crashes" in " ".join(text.split())
+
+
+MIDDLE_SOURCE = """title: B is the second of three sources
+dialect: redis-8
+cluster:
+  A: {slots: [0-9], keys: {9: 1}}
+  B: {slots: [10, 9000], keys: {10: 1}}
+  C: {slots: [11-99], keys: {11: 1}}
+  D: {slots: [100]}
+  E: {slots: [101]}
+  F: {slots: [102]}
+operator: {migrate: 9-11, to: D}
+"""
+
+
+@pytest.mark.parametrize(
+    "old, new",
+    [
+        ("B: {", "B: {dialect: redis-7.2, "),
+        ("B: {", "B: {epoch: 9, "),
+        ("[10, 9000]", "[10]"),  # It loses its last slot.
+        ("operator", "  B1: {replica-of: B}\noperator"),
+        ("operator", "views: {D: {epochs: {B: 0}}}\noperator"),
+    ],
+)
+def test_source_that_differs_from_the_others_keeps_its_moves(slotlab, write_file, old, new):
+    def moves_slot_10(text):
+        args = ("--delays", 0, "--property", "procedure-terminates")
+        checks = "check: {sometimes: [procedure-terminates]}\n"
+        return "SETSLOT 10 " in slotlab.run("check", write_file(text + checks), *args).stdout
+
+    assert not moves_slot_10(MIDDLE_SOURCE)
+    assert moves_slot_10(MIDDLE_SOURCE.replace(old, new))
+
+
+def test_destination_with_an_older_release_gets_a_key(slotlab, write_file):
+    path = write_file(
+        "title: t\ndialect: redis-8\noperator: {tool: rebalance 7.0, weights: {D: 0}}\ncluster:\n"
+        "  A: {slots: [0-999]}\n  B: {slots: [1000-1999], dialect: redis-7.2}\n"
+        "  C: {slots: [2000-2999]}\n  D: {slots: [3000-3299], keys: {3000-3299: 1}}\n"
+    )
+    assert "DUMP payload" in " ".join(slotlab.run("check", path, "--delays", 0).stdout.split())
 
 
 def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, pytestconfig):

@@ -46,6 +46,22 @@ def test_ignored_refusal_is_searched_but_not_timed(timed, write_file):
     assert report["needs_refusal"] and count_damaged_runs(report) == 0
 
 
+@pytest.mark.parametrize("length", (3, 39, 100))
+def test_refusal_is_searched_if_its_text_is_ignored(slotlab, write_file, length):
+    reply = (  # of Redis 8.8.0
+        "ERR Target instance replied with error: "
+        "OOM command not allowed when used memory > 'maxmemory'."
+    )
+    policy = f'true, ignore-errors: ["{reply[:length]}"]'
+    path = write_file(IGNORES_ERRORS.replace("true, on-error: continue", policy))
+    slotlab.expect(1, "if the destination refuses MIGRATE", "check", path, "--delays", 0)
+
+
+def test_crash_points_says_that_a_cell_needs_a_refusal(slotlab, write_file):
+    args = (write_file(IGNORES_ERRORS), "--process", "operator", "--delays", 0)
+    slotlab.expect(1, "+ if the destination refuses MIGRATE", "crash-points", *args)
+
+
 def test_listed_refusal_is_timed(timed, write_file):
     path = write_file(IGNORES_ERRORS + "faults: [{out-of-memory: B, before-step: 2}]\n")
     assert count_damaged_runs(timed.json("check", path, "--runs", 10, status=1)) == 10

@@ -35,7 +35,7 @@ UNHONOURED = {
     "password": PLAIN + "servers: {password: x}\n",
     "delay": PLAIN + "faults: [{delay: [A, B]}]\n",
     "reset": PLAIN + "faults: [{reset: [A, B]}]\n",
-    "CONFIG SET maxmemory 1": PLAIN.replace("A, send: PING", "A, send: CONFIG SET maxmemory 1"),
+    "CONFIG SET maxmemory 1mb": PLAIN.replace("A, send: PING", "A, send: CONFIG SET maxmemory 1mb"),
 }
 
 

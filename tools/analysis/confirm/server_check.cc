@@ -223,7 +223,8 @@ ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& mod
     mark_old_failures(confirm_on_old_binary(*target.scenario, options), result.replays);
 
   CampaignOptions campaign = options.campaign;
-  campaign.scenario = target.scenario;
+  // Unlike the search, these runs have all nodes.
+  campaign.scenario = scenario::reduce_slots(target.whole()).value_or(target.whole());
   if (options.replay.stop_at) campaign.breakpoint.reset();
   // Only the random runs can judge what the model lacks.
   campaign.checks_goals = !model.describe_unmodelled().empty();

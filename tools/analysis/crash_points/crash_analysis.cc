@@ -209,7 +209,7 @@ CellLabel label_answer(const BriefAnswer& brief) {
   if (brief.answer == Answer::documented_loss)
     return label_damage(frequency::Damage::documented_loss);
   if (brief.answer == Answer::pass) return {"pass", "no run fails; the search was exhaustive"};
-  return {"none", "no failure found, which is not a proof"};
+  return {"none", "no failure found, but no proof"};
 }
 
 std::vector<CellLabel> label_cell(const Cell& cell) {

@@ -356,7 +356,8 @@ std::string find_notified_master(const scenario::Scenario& scenario, const oper:
 // Returns the destination of a MIGRATE whose refusal does not end the procedure, or "".
 std::string find_unchecked_destination(const oper::Step& step) {
   constexpr std::string_view kRefusal =
-      "ERR Target instance replied with error: OOM command not allowed";
+      "ERR Target instance replied with error: "
+      "OOM command not allowed when used memory > 'maxmemory'.";
   const auto matches = [&](const std::string& prefix) { return kRefusal.starts_with(prefix); };
   if (step.error_policy.on_error != oper::OnError::proceed &&
       std::ranges::none_of(step.ignored_errors, matches))
@@ -407,7 +408,8 @@ std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario) {
     for (const oper::Step& step : op.steps) {
       const Sourced<std::string> node{find_unchecked_destination(step)};
       const bool is_listed = std::ranges::any_of(scenario.faults, [&](const auto& fault) {
-        return fault.kind == refusal.kind && (fault.any || contains(fault.actors, node));
+        return fault.kind == refusal.kind && !fault.window &&
+               (fault.any || contains(fault.actors, node));
       });
       if (!node.value.empty() && !is_listed) append_if_absent(refusal.actors, node);
     }

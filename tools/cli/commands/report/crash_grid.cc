@@ -36,7 +36,8 @@ bool is_pending_cell(const Cell& cell) {
 std::string format_grid_cell(const Cell& cell) {
   if (is_pending_cell(cell)) return {};
   return colour_answer(cell.answer, join(map_to_vector(label_cell(cell), &CellLabel::text), ", ") +
-                                        (cell.answer.scope.needs_more_masters() ? "*" : ""));
+                                        (cell.answer.scope.needs_more_masters() ? "*" : "") +
+                                        (cell.answer.scope.needs_refusal ? "+" : ""));
 }
 
 // Returns the share of each step in the time of the procedure, or nothing without timed runs.
@@ -97,6 +98,8 @@ std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
     if (is_pending_cell(cell)) continue;
     for (const CellLabel& label : label_cell(cell)) {
       meanings[label.word] = label.meaning;
+      if (cell.answer.answer <= Answer::no_failure_found && !label.share)
+        meanings[label.word] += ", on " + describe_sizes(cell.answer.scope, cell.answer.delays);
       if (!label.share) continue;
       has_zero = has_zero || *label.share == 0;
       runs = runs == 0 ? cell.estimate.runs : std::min(runs, cell.estimate.runs);
@@ -119,6 +122,9 @@ std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
     lines.push_back(
         {"*", fmt::format("on {} masters; not found on {}", scope.masters, scope.other_masters)});
   }
+  if (std::ranges::any_of(cells, [](const Cell& cell) { return cell.answer.scope.needs_refusal; }))
+    lines.push_back(
+        {"+", "if the destination refuses MIGRATE, which may be enough without the fault"});
   return lines;
 }
 

@@ -148,7 +148,7 @@ std::string describe_server_sizes(const AnswerScope& scope) {
   const std::string larger = scope.other_masters > scope.masters
                                  ? fmt::format(" (and {} on the model)", scope.other_masters)
                                  : "";
-  return fmt::format("on {}{}, ", format_count(scope.masters, "master"), larger);
+  return fmt::format("On {}{}, ", format_count(scope.masters, "master"), larger);
 }
 
 std::vector<std::string> list_doubts(const ServerAnswer& answer) {

@@ -90,14 +90,15 @@ std::optional<Reply> check_replica(const Context& context, const CommandSpec& sp
                                   context.settings.dialect.text(ServerString::replica)));
 }
 
-// A full master refuses the commands that can add data, and queues none. Replicas ignore maxmemory.
-// SOURCE: Redis 7.0.15, processCommand in src/server.c, with the policy noeviction.
+// A full master refuses the commands that can add data. Replicas ignore maxmemory.
+// SOURCE: Redis 8.8.0, processCommand in src/server.c, with the policy noeviction. Redis 7.0 also
+// refuses to queue a read, which is not modelled.
 std::optional<Reply> check_memory(const Context& context, const CommandSpec& spec,
                                   const Connection& connection) {
   if (!context.state.memory.is_out_of_memory || context.my_record().replica) return std::nullopt;
   const auto adds_data = [&](const Args& args) { return find_command(context, args[0])->has('d'); };
-  const bool is_denied = spec.has('d') || (connection.in_multi && !spec.has('m')) ||
-                         (is_exec(spec) && std::ranges::any_of(connection.queue, adds_data));
+  const bool is_denied =
+      spec.has('d') || (is_exec(spec) && std::ranges::any_of(connection.queue, adds_data));
   if (!is_denied) return std::nullopt;
   return Reply::error("OOM command not allowed when used memory > 'maxmemory'.");
 }

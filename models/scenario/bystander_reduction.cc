@@ -230,7 +230,7 @@ class BystanderReducer {
     for (const std::string& shard : involved_) keep(shard, kMaxNodes);
     keep_representatives(groups);
     for (const FaultSpec& fault : full_.faults) {
-      if (fault.window) keep_first_step(*fault.window);
+      if (fault.window) keep_window(*fault.window);
     }
     if (has_votes_ && can_start_election(full_)) keep_voters(groups);
     return make_reduced_scenario();
@@ -464,12 +464,14 @@ class BystanderReducer {
     }
   }
 
-  // A fault of an operator cannot occur in a window without a step.
-  void keep_first_step(const WindowSpec& window) {
-    const oper::Plan& steps = full_.get_operator(window.operator_name).steps;
-    const std::size_t first = make_window(full_, window, sim::kNoActor).first;
-    if (first >= steps.size() || !is_pruned(steps[first].to.value)) return;
-    kept_.insert({steps[first].to.value, find_initial_shard(full_, steps[first].to.value)});
+  // Without its first and last step, a window could be empty, or extend into the next step.
+  void keep_window(const WindowSpec& spec) {
+    const oper::Plan& steps = full_.get_operator(spec.operator_name).steps;
+    const sim::Window window = make_window(full_, spec, sim::kNoActor);
+    for (const std::size_t i : {window.first, window.last}) {
+      if (i < steps.size() && is_pruned(steps[i].to.value))
+        kept_.insert({steps[i].to.value, find_initial_shard(full_, steps[i].to.value)});
+    }
   }
 
   // Once the bystanders outnumber the involved masters, they are a majority by themselves, and the

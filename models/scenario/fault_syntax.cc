@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "models/scenario/build_parts.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -105,16 +107,15 @@ std::vector<std::string> list_fault_targets(const Scenario& scenario, const Faul
   const std::vector<std::string> named =
       fault.any ? scenario.node_names() : map_to_vector(fault.actors, &Sourced<std::string>::value);
   if (fault.kind != FaultKind::failover) return named;
-  std::vector<std::string> targets;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (!node.replica_of) continue;
-    const bool names_master = contains(named, node.replica_of->value);
-    if (names_master || contains(named, node.name.value)) targets.push_back(node.name.value);
-    // A later failover of the shard can promote its first master again.
-    const bool is_repeated = fault.max_count > 1 || std::ranges::count(scenario.faults, fault) > 1;
-    if (names_master && is_repeated) append_if_absent(targets, node.replica_of->value);
-  }
-  return targets;
+  // After another failover, any node of the shard can be a replica.
+  const bool can_swap_roles =
+      count_commands(scenario, {"CLUSTER", "FAILOVER"}) > 1 || count_failures(scenario) > 0;
+  const auto find_shard = [&](const auto& name) { return find_initial_shard(scenario, name); };
+  return filter_to_vector(scenario.node_names(), [&](const std::string& name) {
+    const std::string shard = find_shard(name);
+    if (can_swap_roles) return contains(named, shard, find_shard);
+    return name != shard && (contains(named, shard) || contains(named, name));
+  });
 }
 
 std::string describe_missing_replica(const Scenario& scenario, const FaultSpec& fault) {

@@ -52,11 +52,12 @@ TEST(Bystanders, KeepStepThatAnotherOperatorWaitsFor) {
   }
 }
 
-TEST(Bystanders, RemoveFaultWindowWhoseOnlyBoundIsPruned) {
+TEST(Bystanders, KeepStepThatEndsAFaultWindow) {
   const auto reduction = reduce_four_masters(
       1, kPingBystanders +
              "faults: [{crash: A, before-step: d}]\nservers: {failure-detection: false}");
-  EXPECT_FALSE(reduction.scenario.faults.at(0).window);
+  EXPECT_EQ(reduction.pruned, std::vector<std::string>{"C"});
+  EXPECT_EQ(reduction.scenario.faults.at(0).window.value().before.value().value, "d");
 }
 
 // Each delete of the pipeline may have removed any of its writes.

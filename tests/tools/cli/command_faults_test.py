@@ -10,6 +10,7 @@ from harness import ROOT, Slotlab
 IGNORES_ERRORS = (
     (ROOT / "tests/data/field/migrate-errors-ignored.yaml").read_text().replace("0-4095", "7")
 )
+STOPS = IGNORES_ERRORS.replace(", on-error: continue, on-no-reply: skip", "")
 
 
 @pytest.fixture(name="timed")
@@ -30,6 +31,15 @@ def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
 
 def test_failover_of_another_shard_is_harmless(timed):
     timed.output("check", "--failover", "C", "--between", "1,2", "--delays", 0, "--runs", 3)
+
+
+def test_failover_follows_the_roles_that_the_procedure_has_changed(slotlab, write_file):
+    promotion = """steps:
+    - {step: f, to: B1, send: CLUSTER FAILOVER}
+    - {step: w, to: A, send: CLUSTER NODES, until: master B1, retries: unlimited}"""
+    path = write_file(STOPS.replace(" B", " B1").replace("steps:", promotion))
+    args = ("--failover", "B1", "--between", "2,4", "--delays", 0)
+    slotlab.expect(1, "B gets CLUSTER FAILOVER", "check", path, *args)
 
 
 def test_failover_needs_a_replica(slotlab):
@@ -68,5 +78,4 @@ def test_listed_refusal_is_timed(timed, write_file):
 
 
 def test_procedure_that_stops_survives_a_refusal(slotlab, write_file):
-    stops = IGNORES_ERRORS.replace(", on-error: continue, on-no-reply: skip", "")
-    slotlab.output("check", write_file(stops + "faults: [{out-of-memory: B}]\n"), "--delays", 0)
+    slotlab.output("check", write_file(STOPS + "faults: [{out-of-memory: B}]\n"), "--delays", 0)

@@ -118,7 +118,10 @@ Json answer_crashes(const Json& request) {
   const crash_points::CrashGrid grid = crash_points::make_crash_grid(
       make_target(scenario, read_page_dialect(request)), request.value("process", ""));
   const std::size_t cell = request.value("cell", std::size_t{0});
-  if (cell >= grid.cells.size()) throw InputError("the crash map has no such cell");
+  const auto is_on_map = [&](std::size_t i) {  // The row of a manual failover is the last.
+    return i < grid.cells.size() && grid.row_of(i).kind != crash_points::CrashKind::failover;
+  };
+  if (!is_on_map(cell)) throw InputError("the crash map has no such cell");
 
   const crash_points::CrashKind kind = grid.row_of(cell).kind;
   SearchOptions options;  // A low bound keeps the page responsive.
@@ -134,7 +137,7 @@ Json answer_crashes(const Json& request) {
   const BriefAnswer& brief = answer.answer;
   const std::vector<crash_points::CellLabel> labels = crash_points::label_cell(answer);
   return {{"kind", crash_kind_name(kind)},
-          {"last", cell + 1 == grid.cells.size()},
+          {"last", !is_on_map(cell + 1)},
           {"answer", answer_name(brief.answer)},
           {"label", join(map_to_vector(labels, &crash_points::CellLabel::text), ", ")},
           {"meaning", labels.front().meaning},

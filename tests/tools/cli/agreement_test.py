@@ -330,9 +330,11 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
         name, text = generate_procedure(random.Random(f"{SEED}/{index}"), live_options.dialect)
         path = write_file(text)
         server = ["--server", live_options.server, "--dialect", live_options.dialect]
-        (result,) = report_of(slotlab, "check", path, *server)["properties"]  # confirmed, or 3
+        report = report_of(slotlab, "check", path, *server)  # confirmed, or 3
+        (result,) = report["properties"]
         model = ORDER.index(result["severity"])
-        is_likely = model > 1 and not result["delays"]
+        # Only the replay has a refused MIGRATE, since the scenario does not list that fault.
+        is_likely = model > 1 and not result["delays"] and not report["needs_refusal"]
         # The search may leave out the crash, but every random run has it.
         no_fault = write_file(re.sub("faults: .*", "", text), "no-fault.yaml")
         for runs in (8, 64, 512):

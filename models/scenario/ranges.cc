@@ -254,6 +254,29 @@ std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const T
   return oper::compute_reshard_moves(masters, to, tool.count);
 }
 
+std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const OperatorSpec& op) {
+  std::vector<const OperatorSpec*> chain = {&op};  // Each waits for the next.
+  while (chain.back()->wait_for && chain.size() < scenario.operators.size()) {
+    const auto* earlier = find_by(scenario.operators, &OperatorSpec::name, *chain.back()->wait_for);
+    if (earlier == nullptr) break;
+    chain.push_back(earlier);
+  }
+  if (chain.size() == 1) return list_planned_moves(scenario, *op.tool);
+  Scenario later = scenario;
+  for (const OperatorSpec* earlier : chain | std::views::drop(1) | std::views::reverse) {
+    if (!earlier->selects_slots()) continue;
+    std::vector<std::set<Slot>> owned;
+    for (const auto& slots : map_to_vector(later.nodes, list_owned_slots))
+      owned.emplace_back(slots.begin(), slots.end());
+    for (const auto& [slot, from, to] : list_planned_moves(later, *earlier->tool))
+      owned[to].insert(owned[from].extract(slot));
+    for (std::size_t i = 0; i < owned.size(); ++i)
+      later.nodes[i].slots =
+          map_to_vector(owned[i], [](Slot s) { return Sourced<SlotRange>{{s, s}}; });
+  }
+  return list_planned_moves(later, *op.tool);
+}
+
 SlotRanges list_moved_slots(const Scenario& scenario) {
   SlotRanges moved;
   for (const OperatorSpec& op : scenario.operators) {
@@ -264,7 +287,7 @@ SlotRanges list_moved_slots(const Scenario& scenario) {
     if (op.tool && !op.selects_slots()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
     if (!op.selects_slots()) continue;
     std::optional<oper::SlotMove> next;  // the move that would extend the last range
-    for (oper::SlotMove move : list_planned_moves(scenario, *op.tool)) {
+    for (oper::SlotMove move : list_planned_moves(scenario, op)) {
       if (move != next) moved.push_back({move.slot, move.slot});
       moved.back().last = move.slot++;
       next = move;

@@ -32,6 +32,8 @@ std::set<protocol::SlotRange> list_step_slots(const oper::Plan& steps);
 // Returns the moves that `tool` would plan in the initial cluster. Nodes are indices into
 // Scenario::nodes. REQUIRES: the tool selects slots.
 std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const ToolSpec& tool);
+// Likewise, but after the moves of the tools for which the operator waits.
+std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const OperatorSpec& op);
 // Returns the slots of each SETSLOT, key migration, atomic migration and tool. The ranges are
 // sorted and distinct, but can overlap.
 protocol::SlotRanges list_moved_slots(const Scenario& scenario);

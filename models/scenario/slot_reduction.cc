@@ -91,7 +91,7 @@ std::set<Slot> list_first_moved_slots(const Scenario& scenario) {
   std::set<Slot> slots = find_class_starts(list_moved_slots(remove_selecting_tools(scenario)));
   for (const OperatorSpec& op : scenario.operators) {
     if (!op.selects_slots()) continue;
-    const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, *op.tool);
+    const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
     std::vector<std::string> destinations;
     for (const auto& move : moves)
       append_if_absent(destinations, scenario.nodes[move.to].name.value);
@@ -250,15 +250,29 @@ Reduced reduce_for_tools(const Scenario& whole, Scenario scenario) {
   SlotMask kept = used;
   for (const OperatorSpec& op : whole.operators) {
     if (!op.selects_slots()) continue;
-    for (const oper::SlotMove& move :
-         select_moves(list_planned_moves(whole, *op.tool), *op.tool, used))
+    for (const oper::SlotMove& move : select_moves(list_planned_moves(whole, op), *op.tool, used))
       kept.set(move.slot);
+  }
+  // After a fault, a rebalance has other shares. It must not drain a master that keeps thousands.
+  const SlotRanges moved = list_moved_slots(whole);
+  const auto rebalances = [](auto& op) {
+    return op.tool && op.tool->kind == oper::ToolKind::rebalance;
+  };
+  for (const NodeSpec& node : scenario.nodes) {
+    if (whole.faults.empty() || std::ranges::none_of(whole.operators, rebalances)) break;
+    const std::vector<Slot> slots = list_owned_slots(node);
+    if (slots.size() > 1 && !contains_slot(moved, slots.end()[-2]) &&
+        kept.count() < kMaxSelectableSlots)
+      kept.set(slots.end()[-2]);
   }
   keep_slots(kept, scenario);
   std::vector<std::string> notes;
   for (OperatorSpec& op : scenario.operators) {
     if (!op.selects_slots()) continue;
-    const std::vector<oper::SlotMove> all = list_planned_moves(whole, *op.tool);
+    // The weights of a rebalance are relative to the initial cluster.
+    const std::vector<oper::SlotMove> all = op.tool->kind == oper::ToolKind::rebalance
+                                                ? list_planned_moves(whole, *op.tool)
+                                                : list_planned_moves(whole, op);
     const auto moves = filter_to_vector(all, [&](const auto& move) { return kept[move.slot]; });
     restrict_tool(scenario, moves, *op.tool);
     if (all.empty()) notes.emplace_back("as in the whole cluster, the tool moves no slot");

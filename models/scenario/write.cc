@@ -413,7 +413,7 @@ std::string format_checks(const Scenario& scenario) {
     const auto unwritten = by_modality.extract(check.modality);
     if (unwritten) map.add_list(sim::modality_name(check.modality), unwritten.mapped());
   }
-  return "check:\n" + map.format_block("  ");
+  return scenario.checks.empty() ? "" : "check:\n" + map.format_block("  ");
 }
 
 std::string format_expects(const Scenario& scenario) {

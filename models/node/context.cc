@@ -16,6 +16,8 @@ void Context::add_reason(Effect effect, Trigger trigger, const ReasonFacts& fact
                           .value = std::string(facts.value),
                           .epoch = facts.epoch,
                           .rival_epoch = facts.rival_epoch,
+                          .count = facts.count,
+                          .total = facts.total,
                           .command = to_upper(facts.command.empty() ? command : facts.command),
                           .message = std::string(facts.message)};
   if (facts.key) reason.keys.emplace_back(*facts.key);

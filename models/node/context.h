@@ -44,6 +44,7 @@ struct ReasonFacts {
   std::optional<std::string_view> key = {};
   std::string_view value = {};
   Epoch epoch = 0, rival_epoch = 0;
+  std::size_t count = 0, total = 0;
   std::string_view command = {};  // by default, Context::command
   std::string_view message = {};
 };

@@ -48,8 +48,8 @@
   X(unreachable_write, "clients cannot reach the last write of the key {key} on {nodes}") \
   X(lost_write, "the last write of the key {key} is lost: {copies}") \
   X(lost_deletion, "the deletion of the key {key} is lost: {copies}") \
-  X(stale_reply, "client {0}'s {1} {key} returns {2}, not the latest value {3}") \
-  X(revived_key, "client {0}'s {1} {key} returns {2}, although the key should be gone") \
+  X(stale_reply, "a client's {1} {key} returns {2}, not the latest value {3}") \
+  X(revived_key, "a client's {1} {key} returns {2}, although the key should be gone") \
   X(nil_read, "GET {key} returned nil, expected {1}") \
   X(wrong_read, "GET {key} returned {0}, expected {1}") \
   X(lost_element, "{key}: write {0}, acknowledged by {node}, is lost") \

@@ -27,15 +27,16 @@
   /* Failure detection and elections. */ \
   X(suspect) X(mark_failed) X(clear_failure) X(request_votes) X(vote) X(deny_vote) X(count_vote) \
   X(forget_vote) X(skip_election) X(abort_failover) X(start_serving) X(stop_serving) \
+  X(miss_quorum) \
   /* The atomic migration of `slots`, to or from `peer`. */ \
   X(start_job) X(pause_writes) X(resume_writes) X(abort_job) \
   /* A `command` of a client or an operator. */ \
   X(serve) X(redirect) X(refuse) X(postpone) \
   /* Added by the scheduler, or for a binary by the script and the log. */ \
-  X(crash) X(restart) X(stall) X(partition) X(miss_messages) X(edit_config) X(log) \
+  X(crash) X(restart) X(stall) X(partition) X(miss_messages) X(miss_gossip) X(edit_config) X(log) \
   /* Never recorded. A chain adds them to compare the reasons of two nodes. */ \
   X(lack_slot) X(lack_key) X(lack_import) X(lack_migration) X(lack_claim) X(lack_sync) \
-  X(lack_demotion) X(lack_reply) X(lack_close) \
+  X(lack_demotion) X(lack_reply) X(lack_votes) X(lack_close) \
   /* Why a handler has done nothing, and its bookkeeping. See is_detail(). */ \
   X(ignore) X(ignore_gossip) X(ignore_role) X(keep_state) X(wait) X(retry) X(handshake) \
   X(end_handshake) X(add_node) X(send_update) X(drop_report) X(schedule_election) X(end_election) \
@@ -85,8 +86,9 @@ struct Reason {
   std::vector<std::string> keys = {};
   std::string value = {};
   Epoch epoch = 0, rival_epoch = 0;
-  std::string command = {};  // its name, in upper case
-  std::string message = {};  // the server's own words: an error, or a line of its log
+  std::size_t count = 0, total = 0;  // its votes so far, or the masters that it reaches, of all
+  std::string command = {};          // its name, in upper case
+  std::string message = {};          // the server's own words: an error, or a line of its log
 };
 
 }  // namespace slotlab::protocol

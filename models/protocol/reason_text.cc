@@ -175,6 +175,8 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(suspect, unknown, "suspects {peer}, which has been silent too long"),
   ROW(mark_failed, unknown, "declares {peer} failed, because most masters cannot reach it"),
   ROW(mark_failed, gossip, "learns from {former} that {peer} has failed"),
+  ROW(miss_quorum, unknown, "reaches only {count} of {total} masters, but a failover needs a "
+      "majority"),
   ROW(clear_failure, unknown, "sees that {peer} is back"),
   ROW(request_votes, unknown, "asks the masters to let it replace {peer}"),
   ROW(vote, unknown, "votes for {peer}[ in epoch {epoch}]"),
@@ -222,13 +224,17 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(restart, unknown, "restarts"),
   ROW(stall, unknown, "stalls"),
   ROW(partition, unknown, "is cut off from {peer}"),
-  ROW(miss_messages, lost, ", because {peer}'s last messages are lost"),
-  ROW(miss_messages, unknown, ", because {peer}'s last messages are still in flight"),
+  ROW(miss_messages, unknown, ", because {peer}'s last writes have not arrived"),
+  ROW(miss_messages, permanent, ", with writes that {peer} has not received"),
+  ROW(miss_gossip, unknown, ", because {peer}'s gossip has not arrived"),
+  ROW(miss_gossip, permanent, ", before its gossip reaches {peer}"),
+  ROW(miss_gossip, timeout, ", because {peer} has not sent its claim yet"),
+  ROW(miss_gossip, claim, ", before it has sent {peer} its claim"),
   ROW(edit_config, unknown, "has its nodes.conf edited by the script"),
   ROW(log, unknown, "logs \"{message}\""),
 
   ROW(lack_slot, unknown, ", but without {slots}"),
-  ROW(lack_slot, late, ", but without {slots}: it has not heard that {peer} owns {it}"),
+  ROW(lack_slot, late, ", unaware that {peer} owns {slots}"),
   ROW(lack_slot, command, ", but not {slots}"),
   ROW(lack_key, unknown, ", but lacks {keys}"),
   ROW(lack_key, command, ", but lacks the last write of {keys}"),
@@ -246,8 +252,10 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(lack_demotion, unknown, ", unaware that {peer} has replaced it"),
   ROW(lack_demotion, disk, ", unaware after its restart that {peer} has replaced it"),
   ROW(lack_demotion, claim, ", as it has not heard that {peer} has taken the slot"),
+  ROW(lack_demotion, failover, ", unaware that {slots} moved to {peer}"),
   ROW(lack_demotion, replica, ", but {peer} does not follow"),
   ROW(lack_reply, unknown, ", so that neither can answer the other"),
+  ROW(lack_votes, unknown, ", by counting two votes of {peer}, one from an earlier election"),
   ROW(lack_close, unknown, ", and nothing clears that state"),
 
   ROW(ignore, unknown, "ignores a message that it does not expect"),
@@ -322,23 +330,9 @@ bool is_one_slot(const SlotRanges& slots) {
   return slots.size() == 1 && slots[0].first == slots[0].last;
 }
 
-// Returns "slot 7", "slots 0-5460, 5470" or, for none, "its slots".
-std::string describe_slots(SlotRanges slots) {
-  constexpr std::size_t kMax = 4;
-  if (slots.empty()) return "its slots";
-  std::ranges::sort(slots, {}, &SlotRange::first);
-  SlotRanges joined;
-  for (const SlotRange range : slots) {
-    if (joined.empty() || joined.back().last + 1 < range.first) joined.push_back(range);
-    joined.back().last = std::max(joined.back().last, range.last);
-  }
-  const auto shown = map_to_vector(joined | std::views::take(kMax), format_slot_range);
-  return fmt::format("{} {}{}", is_one_slot(joined) ? "slot" : "slots", fmt::join(shown, ", "),
-                     joined.size() > kMax ? " and more" : "");
-}
-
 std::string describe_keys(const std::vector<std::string>& keys, const Wording& wording) {
   const auto name = [&](std::size_t i) { return wording.key(printable(keys[i])); };
+  if (keys.empty()) return "the keys";
   if (keys.size() == 1) return "the key " + name(0);
   if (keys.size() == 2) return "the keys " + name(0) + " and " + name(1);
   return fmt::format("{} keys", keys.size());
@@ -358,6 +352,8 @@ std::string expand_reason_member(std::string_view name, const Reason& reason,
   if (name == "keys") return describe_keys(reason.keys, wording);
   if (name == "epoch") return std::to_string(reason.epoch);
   if (name == "rival_epoch") return std::to_string(reason.rival_epoch);
+  if (name == "count") return std::to_string(reason.count);
+  if (name == "total") return std::to_string(reason.total);
   if (name == "command") return reason.command.empty() ? "a command" : printable(reason.command);
   SIM_ASSERT(name == "message");
   return printable(reason.message);
@@ -371,6 +367,20 @@ bool shares_clause(const Reason& a, const Reason& b) {
 }
 
 }  // namespace
+
+std::string describe_slots(SlotRanges slots) {
+  constexpr std::size_t kMax = 4;
+  if (slots.empty()) return "its slots";
+  std::ranges::sort(slots, {}, &SlotRange::first);
+  SlotRanges joined;
+  for (const SlotRange range : slots) {
+    if (joined.empty() || joined.back().last + 1 < range.first) joined.push_back(range);
+    joined.back().last = std::max(joined.back().last, range.last);
+  }
+  const auto shown = map_to_vector(joined | std::views::take(kMax), format_slot_range);
+  return fmt::format("{} {}{}", is_one_slot(joined) ? "slot" : "slots", fmt::join(shown, ", "),
+                     joined.size() > kMax ? " and more" : "");
+}
 
 std::string describe_reason(const Reason& reason, const Wording& wording) {
   const std::string_view pattern = find_reason_text(reason);
@@ -398,7 +408,7 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
       clauses.push_back(reason);
       continue;
     }
-    append_range(same->slots, reason.slots);
+    for (const SlotRange range : reason.slots) append_if_absent(same->slots, range);
     for (const std::string& key : reason.keys) append_if_absent(same->keys, key);
   }
   std::string text = wording.node(reasons.front().node);
@@ -409,7 +419,10 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
     } else if (is_main(clause)) {
       text += &clause == find_last_if(clauses, is_main) ? ", and " : ", ";
     }
-    text += describe_reason(clause, wording);
+    std::string words = describe_reason(clause, wording);
+    if (&clause != &clauses.front() && !is_main((&clause)[-1]))
+      replace_all(words, ", but ", ", and ");
+    text += words;
   }
   return text + ".";
 }

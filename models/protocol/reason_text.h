@@ -15,6 +15,9 @@ struct Wording {
   bool shows_epochs = true;
 };
 
+// Returns "slot 7", "slots 0-5460, 5470" or, for none, "its slots".
+std::string describe_slots(std::vector<SlotRange> slots);
+
 // Returns a clause without its subject: "takes slot 7 on SETSLOT NODE".
 std::string describe_reason(const Reason& reason, const Wording& wording = {});
 

@@ -1,6 +1,8 @@
 """Plays the page as a learner does, on the native server and with the site's WebAssembly engine."""
 
+import json
 import re
+import subprocess
 import urllib.parse
 
 import pytest
@@ -366,6 +368,49 @@ def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp
     assert "B starts to import slot 7" in browser.text("#narration")
     browser.click("#open-sequence")
     assert "IMPORTING A" in browser.text(".sequence")
+
+
+def open_answer(browser, slotlab, tmp_path, *args):
+    """Opens the page of `check --open`, and returns the JSON of the same command."""
+    command = [slotlab.path, "check", *args, "--open", "--json"]
+    env = {"TMPDIR": str(tmp_path), "PATH": str(tmp_path)}  # It has no opener.
+    result = subprocess.run(command, env=env, text=True, capture_output=True, check=False)
+    (path,) = tmp_path.glob("*/slotlab.html")
+    assert str(path) in result.stderr
+    browser.open(path.as_uri())
+    return json.loads(result.stdout)
+
+
+def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
+    question = "--crash B --between 4,5 --no-frequency".split()
+    report = open_answer(browser, slotlab, tmp_path, *question)
+    assert report["headline"] in browser.text(".result")
+    for number, event in (1, "B takes slot 7"), (3, "B1 is promoted"), (2, "B crashes"):
+        browser.click(f"#causes li:nth-child({number}) button")
+        assert event in browser.text("#causes .current") and event in browser.text("#narration")
+
+
+@pytest.mark.parametrize(
+    "question, marks",
+    [
+        ("--crash A --keys 100 --runs 20", {"fault", "failover", "damage", "lost-write"}),
+        ("--slots 0-999 --crash B --runs 3", {"fault", "failover"}),
+        ("--failover B --keys 100 --runs 5", {"fault", "failover"}),
+        ("--slots 0-99 --crash none --delays 0 --runs 2", set()),
+    ],
+)
+def test_totals_of_the_plot_are_those_of_the_json(browser, slotlab, tmp_path, question, marks):
+    worst = open_answer(browser, slotlab, tmp_path, *question.split())["timed_runs"]["worst_run"]
+    failed = sum(count for name, count in worst.items() if name.startswith("failed_"))
+    served = worst["commands"] - worst["redirected"] - failed
+    assert served > 0 and (failed > 0 if marks else worst["redirected"] > 0)
+    for kind, total in ("served", served), ("redirected", worst["redirected"]), ("failed", failed):
+        bars = f"[...document.querySelectorAll('#plot .{kind}')].map((bar) => +bar.dataset.count)"
+        assert sum(browser.evaluate(bars)) == total
+        assert browser.text(f"#legend .{kind} b") == f"{total:,}"
+    assert browser.text("#legend .moved b") == f"{worst['slots_moved'] if marks else 100:,}"
+    assert (browser.text("#legend .lost-write b") or "0") == f"{worst['writes_lost']:,}"
+    assert all(browser.find_all(f"#plot .{kind}") for kind in marks)
 
 
 @pytest.mark.parametrize("size, scheme", [((1366, 768), "light"), ((390, 844), "dark")])

@@ -42,14 +42,14 @@ def run_in_chroot(tmp_path, download_dir, *args, status=0):
 
 def test_check_runs_in_an_empty_root(tmp_path, download_dir):
     text = run_in_chroot(tmp_path, download_dir, "check", "manual/wrong-order")
-    assert "Slot 7 is left without an owner" in text
+    assert "Slot 7 has no owner" in text
 
 
 def test_binary_runs_a_server(download_dir):
     server = shutil.which("redis-server")
     args = ("check", "demo/wrong-order", "--server", server)
     text = call(download_dir / "slotlab", *args, status=1)
-    assert re.search(r"^Server: +confirmed", text, re.MULTILINE)
+    assert re.search(r"^Server +confirmed", text, re.MULTILINE)
 
 
 def test_scenarios_are_built_in(tmp_path, download_dir):

@@ -34,7 +34,7 @@ def check_installation(tmp_path, prefix):
     text = call(
         prefix / "bin/slotlab", "check", scenarios / "manual/wrong-order.yaml", cwd=tmp_path
     )
-    assert "Slot 7 is left without an owner" in text
+    assert "Slot 7 has no owner" in text
     page = (prefix / "share/man/man1/slotlab.1").read_text(encoding="utf-8")
     for command in Slotlab(prefix / "bin/slotlab").list_commands():
         assert f".SS {command}\n" in page

@@ -72,7 +72,7 @@ def test_subcommands_end_as_on_an_ordinary_cluster(
 
 def test_fix_under_traffic(expect):
     scenario = "scenarios/findings/fix-under-traffic.yaml"
-    assert "Cause:" in expect(1, "GET {foo}3 returned nil", scenario, "fix {S}", "--faults", 0)
+    assert "Cause" in expect(1, "GET {foo}3 returned nil", scenario, "fix {S}", "--faults", 0)
 
 
 def test_fix_on_an_idle_cluster(expect, live_options):

@@ -25,7 +25,7 @@ NONE = "NO FAILURE FOUND"
 )
 def test_report(slotlab, name, release, status, answer, evidence):
     args = [ROOT / f"tests/data/field/{name}.yaml", "--server", install_server(release)]
-    text = " ".join(slotlab.output("check", *args, "--runs", 1, status=status).split())
+    text = " ".join(slotlab.output("check", *args, "--runs", 1, "--verbose", status=status).split())
     assert text.startswith(answer) and evidence in text and "New" not in text
 
 
@@ -42,7 +42,7 @@ def test_report(slotlab, name, release, status, answer, evidence):
 )
 def test_failure_is_confirmed(slotlab, release, question):
     args = ["check", *question.split(), "--server", install_server(release)]
-    assert slotlab.expect(1, "Server: confirmed on", *args).startswith("FAIL")
+    assert slotlab.expect(1, "Server confirmed on", *args).startswith("FAIL")
 
 
 def test_first_line_says_that_the_binary_diverges(slotlab):

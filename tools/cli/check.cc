@@ -20,6 +20,7 @@
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/cli/web/server/browser.h"
 
 namespace slotlab::cli {
 namespace {
@@ -37,6 +38,7 @@ struct CheckOptions {
   ReportOptions report;
   bool quiet = false;
   bool verbose = false;
+  bool open = false;
   bool skips_frequency = false;
   bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
   ServerCheckOptions server_options;
@@ -49,10 +51,12 @@ enum class Detail : std::uint8_t { verdict, line, full };
 WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   return {.causes = true,
-          .expected_causes = prints_all || options.report.json || options.server,
+          .expected_causes = prints_all || options.report.json || options.server || options.open,
           .advice = prints_all,
           .frequency = options.report.json || (detail != Detail::verdict && !options.quiet),
-          .example = prints_all || options.trace};
+          .example = prints_all || options.trace,
+          .usual_example = options.verbose,
+          .plot = options.open};
 }
 
 // Loads the case, which is the documented migration if it has no file, and saves it for --out
@@ -67,6 +71,11 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
                     .seed = options.seed,
                     .servers = options.server.get(),
                     .wants = select_evidence(options, detail)};
+  if (question.wants.frequency && detail != Detail::verdict) {
+    question.wants.alternatives = {
+        given.file.empty() ? std::optional(options.variation) : std::nullopt,
+        /*varies_server=*/detail == Detail::full, options.seed.value_or(1)};
+  }
   // --stop-at asks about one run, and --against about a difference.
   if (options.skips_frequency || options.server_options.stop_at || options.server_options.against)
     question.timed_runs = TimedRuns::none;
@@ -76,10 +85,11 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   const auto file = given.file.empty() ? std::nullopt : std::optional(given.file);
   if (options.server && file && options.server->skips_search(*file)) {
     if (options.variation != Variation{} || options.out || options.goal || options.property ||
-        options.search.max_delays || (options.dialect && is_trace_file(*file))) {
-      throw InputError(*file +
-                       ": it runs on the binary as it is; omit the options that vary, save or "
-                       "search a scenario");
+        options.open || options.search.max_delays || (options.dialect && is_trace_file(*file))) {
+      throw InputError(
+          *file +
+          ": it runs on the binary as it is; omit the options that vary, open, save or "
+          "search a scenario");
     }
     if (options.trace && !is_trace_file(*file))
       require_writable_logs(*options.trace, scenario::load_file(*file).node_names());
@@ -92,6 +102,8 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
     if (is_suite) question.search.budget.stopwatch = {};
   }
   question.target = load_varied_target(file, options.variation, given.dialect, options.search.kind);
+  if (options.open && question.target->is_textbook())
+    throw InputError("--open: a textbook model has no nodes to show; omit the option");
   if (options.server && options.trace)
     require_writable_logs(*options.trace, question.target->scenario->node_names());
   if (options.out) require_writable("--out", *options.out, kScenarioFile);
@@ -100,7 +112,7 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   return question;
 }
 
-AnswerParts make_answer_parts(const CheckOptions& options, const std::string& file, Detail detail) {
+AnswerParts make_answer_parts(const CheckOptions& options, const std::string& file) {
   const std::vector<std::string>& servers = options.server_options.servers;
   const bool is_file = !file.empty() && options.variation == Variation{};
   std::string unused = "run.yaml";
@@ -109,7 +121,6 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
   std::string show = "show " + shell_quote(is_file ? file : options.out.value_or(unused));
   if (options.dialect) show += " --dialect " + shell_quote(*options.dialect);
   return {.trace = options.trace.value_or(""),
-          .suggests_trace = detail == Detail::full,
           .verbose = options.verbose,
           .quiet = options.quiet,
           .check_command = is_file ? format_server_command("check " + shell_quote(file), servers,
@@ -120,9 +131,27 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
                           format_server_command(show, servers, {})};
 }
 
+std::string format_report_end(const CheckResult& result, const AnswerParts& parts, bool has_trace) {
+  std::string text;
+  for (const auto& [label, line] : list_closing_lines(result))
+    text += format_answer_line(label, line);
+  if (has_trace && !parts.trace.empty())
+    text += "Watch      slotlab show " + shell_quote(parts.trace) +
+            (result.target().scenario ? " --open\n" : "\n");
+  if (!parts.verbose) {
+    return text + format_answer_line(
+                      "More", result.target().is_textbook()
+                                  ? ""
+                                  : "--open shows a run in a browser, --verbose the assumptions.");
+  }
+  if (result.estimate && result.estimate->runs > 0)
+    text += format_estimate_details(result, parts.show_command);
+  return text + format_search_details(result.target(), *result.search);
+}
+
 // The text of the result is what remains to be printed.
 CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
-  const AnswerParts parts = make_answer_parts(options, given.file, detail);
+  const AnswerParts parts = make_answer_parts(options, given.file);
   ProgressLine progress(!options.quiet);
   const std::string prefix =
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
@@ -149,7 +178,11 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   CaseReport report = make_case_report(result, parts);
   std::string& text = report.result->text.erase(0, printed);
-  if (prints_all && result.estimate) text += "\n" + format_estimate(result, parts.show_command);
+  if (prints_all && result.search)
+    text += format_report_end(
+        result, parts,
+        report.trace && report.trace->driver != sim::kServerDriver && !result.has_timed_damage());
+  if (options.open) open_answer_page(result);
   return report;
 }
 
@@ -210,11 +243,12 @@ ExitStatus run_check(const CheckOptions& given) {
   const bool is_suite = options.paths.size() > 1 || options.report.junit || options.report.sarif ||
                         std::ranges::any_of(options.paths, is_scenario_directory);
   const bool has_dialect_list = options.dialect && contains(*options.dialect, ',');
-  const bool selects_run = options.out || options.trace || options.property || options.goal ||
-                           options.server_options.stop_at;
+  const bool selects_run = options.open || options.out || options.trace || options.property ||
+                           options.goal || options.server_options.stop_at;
   if (selects_run && (is_suite || has_dialect_list)) {
     throw InputError(
-        "check: --goal, --out, --property, --stop-at and --trace require a single scenario and "
+        "check: --goal, --open, --out, --property, --stop-at and --trace require a single scenario "
+        "and "
         "dialect, without --junit or --sarif");
   }
   if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
@@ -268,7 +302,11 @@ void declare(CLI::App& command, CheckOptions& options) {
           "Save the trace to FILE, for replay with slotlab show, and the logs of a failing "
           "binary next to it");
   auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
-  command.add_flag("--verbose", options.verbose, "Also print every verdict, event and bound")
+  command
+      .add_flag("--verbose", options.verbose,
+                "Also print the assumptions, and every verdict and event")
+      ->excludes(quiet);
+  command.add_flag("--open", options.open, "Also show the answer and a plot in a browser")
       ->excludes(quiet);
   add_json(command, options.report.json);
   add_fault_options(command, options.variation);

@@ -10,7 +10,6 @@ ClusterHealth evaluate_cluster(const NodeState& state, const NodeSettings& setti
   ClusterHealth status;
   const auto& nodes = state.config.nodes;
   std::array<bool, 256> owns{};  // indexed by NodeId
-  std::size_t reachable = 0;
   std::size_t owners = 0;
   for (const SlotMap::Run& run : state.config.owner.runs()) {
     const auto at = nodes.find(run.node);
@@ -23,10 +22,10 @@ ClusterHealth evaluate_cluster(const NodeState& state, const NodeSettings& setti
     if (at->second.replica || counted) continue;
     counted = true;
     ++owners;
-    if (!is_failing(at->second)) ++reachable;
+    if (!is_failing(at->second)) ++status.reachable;
   }
   status.size = static_cast<std::uint8_t>(owners);
-  status.majority = reachable >= owners / 2 + 1;
+  status.majority = status.reachable >= owners / 2 + 1;
   return status;
 }
 
@@ -43,6 +42,8 @@ void update_state(Context& context) {
     if (memory.state_ok) {
       context.record(Effect::stop_serving, status.majority ? Trigger::unknown : Trigger::minority);
     }
+    if (!status.majority)
+      context.record(Effect::miss_quorum, {}, {.count = status.reachable, .total = status.size});
     memory.state_ok = false;
     return;
   }

@@ -8,9 +8,10 @@ namespace slotlab::node {
 
 // The result of an evaluation, before the rejoin delay is applied.
 struct ClusterHealth {
-  bool covered = true;    // every slot has a working owner, or full coverage is not required
-  bool majority = true;   // a majority of the masters with slots is reachable
-  std::uint8_t size = 0;  // masters that own slots, failing ones included
+  bool covered = true;        // every slot has a working owner, or full coverage is not required
+  bool majority = true;       // a majority of the masters with slots is reachable
+  std::uint8_t size = 0;      // masters that own slots, failing ones included
+  std::size_t reachable = 0;  // of these
   bool ok() const { return covered && majority; }
 };
 

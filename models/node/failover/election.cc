@@ -256,7 +256,7 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
     return context.record(Effect::ignore);
   }
   ++election.votes;
-  context.record(Effect::count_vote, {}, {.peer = header.sender});
+  context.record(Effect::count_vote, {}, {.peer = header.sender, .count = election.votes});
   context.todo.handle_failover = true;
 }
 

@@ -277,7 +277,7 @@ TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
   EXPECT_EQ(evaluate("linearizable"), "holds");  // no client has read the stale value yet
   reply_to_client(protocol::Reply::bulk("v0"));
   EXPECT_EQ(evaluate("linearizable"),
-            "client c's GET k{41432} returns 'v0', not the latest value 'v1'");
+            "a client's GET k{41432} returns 'v0', not the latest value 'v1'");
 }
 
 TEST_F(Properties, FailedCommandIsClientError) {

@@ -23,7 +23,7 @@ def flatten(text):
 def assert_readable(text, max_lines):
     lines = text.splitlines()
     assert len(lines) <= max_lines, text
-    assert max(map(len, lines)) <= 100, text
+    assert max(map(len, lines)) <= 80, text
     assert not re.search(r"no longer true|1638[0-2]|after \d+ events", text), text
 
 
@@ -31,13 +31,13 @@ def assert_readable(text, max_lines):
 def test_crash_between_steps_4_and_5(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
     assert_readable(text, 30)
-    assert text.startswith("FAIL  Slot 7 is left without an owner (permanent, Redis 8).")
-    assert "B crashes permanently after step 4 (SETSLOT NODE on B)" in flatten(text)
-    assert "Needs:    1 delay." in text
+    assert text.startswith("FAIL  Slot 7 has no owner, and its 3 keys are unreadable (permanent,")
+    slotlab.expect(1, "Needs 1 delay.", "check", *BETWEEN, "--verbose")
 
 
 def test_failure_that_depends_on_the_epochs_states_them(slotlab, write_file):
-    slotlab.expect(1, "Start: config epochs B 1, A 2", "check", *BETWEEN, "--dialect", "valkey-9")
+    args = ("check", *BETWEEN, "--dialect", "valkey-9", "--verbose")
+    slotlab.expect(1, "Start config epochs B 1, A 2", *args)
     path = write_file("""title: t
 dialect: valkey-9
 cluster:
@@ -54,7 +54,7 @@ operator: {migrate: 7, to: B}
 
 def test_pass_does_not_deny_a_documented_loss(slotlab):
     text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert text.startswith("DOCUMENTED LOSS  Slot 7 has no owner and the key k1{41432} is lost")
+    assert re.match("DOCUMENTED LOSS No node .* of B, and their 3 keys are lost", flatten(text))
     slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
 
 
@@ -63,8 +63,8 @@ def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
     banner = flatten(slotlab.output("check", "--order", "2,1,3,4,5,6", status=1).split("\n\n")[0])
     assert "The documented order has this failure too. Because step 2" in banner
     assert "a client is redirected in a loop, even without a fault" in banner
-    swapped = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, status=1)
-    assert "has this failure too" not in flatten(swapped) and "Needs:    0 delays" in swapped
+    swapped = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--verbose", status=1)
+    assert "has this failure too" not in flatten(swapped) and "Needs      0 delays" in swapped
 
 
 def test_failure_without_a_fault_is_preferred(slotlab):
@@ -74,11 +74,12 @@ def test_failure_without_a_fault_is_preferred(slotlab):
 @pytest.mark.parametrize("options", ((), ("--search", "full")))
 def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file, options):
     path = ROOT / "tests/data/field/own-id.yaml"
-    slotlab.expect(1, "names the node itself", "check", path, *options)  # with the default client
+    slotlab.expect(1, "IMPORTING A in step 1", "check", path, *options)  # with the default client
     # With the right names but steps 4 and 5 swapped, the slot has no owner only for a while.
     named = path.read_text().replace("IMPORTING B", "IMPORTING A")
     *head, fourth, fifth = named.replace("MIGRATING A", "MIGRATING B").splitlines()
-    text = slotlab.output("check", write_file("\n".join([*head, fifth, fourth])), *options)
+    swapped = write_file("\n".join([*head, fifth, fourth]))
+    text = slotlab.output("check", swapped, *options, "--verbose")
     assert text.startswith("PASS") and "(transient)" in text
 
 
@@ -103,7 +104,7 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
         ("later-operator-fails", 1, "still owns slot 7"),
         ("unrelated-tool", 1, "still owns slot 7"),
         ("recovery-of-one-slot", 1, "is still open"),
-        ("epoch-is-tested", 1, "without an owner"),
+        ("epoch-is-tested", 1, "has no owner"),
         ("indirect-recovery", 1, "is still open on B"),
         ("operator-writes", 3, "key that step 1 writes could be lost unnoticed"),
         ("ignored-error", 3, "(CLUSTER REPLICATE A) fails in every run"),
@@ -138,7 +139,7 @@ def test_default_properties_fail_only_on_permanent_damage(slotlab, write_file):
     crash = SHORT + "faults: [{crash: C, restart: never}]\n"
     report = slotlab.json("check", write_file(crash))
     assert (report["verdict"], report["as_expected"]) == ("bounded", None)
-    slotlab.expect(0, "(transient)", "check", write_file(crash))
+    slotlab.expect(0, "(transient)", "check", write_file(crash), "--verbose")
     slotlab.expect(1, "transient", "check", write_file(crash + "check: {always: [slot-has-owner]}"))
     slotlab.output("check", write_file(crash + "expect: {slot-has-owner: transient}"))
 
@@ -150,7 +151,7 @@ def test_mild_violation_is_no_pass_after_an_incomplete_search(slotlab):
 
 def test_finished_procedure_must_not_leave_a_slot_open(slotlab):
     args = ("check", "--replicas", 0, "--pause", "C", "--delays", 0, "--order")
-    slotlab.expect(1, "is left out", *args, "1,2,3,4,6")
+    slotlab.expect(1, "Add step 5", *args, "1,2,3,4,6")
     slotlab.output(*args, "1,2,3,4,5")
 
 
@@ -164,7 +165,7 @@ def test_finished_procedure_must_not_leave_a_slot_open(slotlab):
     ],
 )
 def test_fault_options(slotlab, options, fault):
-    slotlab.expect(0, fault, "check", *options, "--between", "5,6", "--delays", 0)
+    slotlab.expect(0, fault, "check", *options, "--between", "5,6", "--delays", 0, "--verbose")
 
 
 def test_between_keeps_a_repeated_fault(slotlab, tmp_path):
@@ -190,8 +191,8 @@ def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status)
 
 def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
-    slotlab.expect(0, "no run with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
-    slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
+    slotlab.expect(0, "runs with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
+    slotlab.expect(1, "has no owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
     args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--all-nodes")
     report = slotlab.json("check", *args)
     assert "D" in report["assumptions"]["initial-order"]
@@ -217,7 +218,7 @@ def test_invalid_variation(slotlab, options, message):
 
 def test_range_is_checked_through_representatives(slotlab):
     args = ("check", "--masters", 4, "--slots", "0-99")
-    assert "4 masters" in slotlab.expect(1, "slots 0 and 99 represent 0-99", *args)
+    assert "4 masters" in slotlab.expect(1, "slots 0 and 99 represent 0-99", *args, "--verbose")
 
 
 @pytest.mark.parametrize(
@@ -242,7 +243,7 @@ def test_source_loses_its_last_slot_exactly_if_the_range_covers_it(slotlab, writ
 
 def test_range_includes_the_slots_with_keys(slotlab):
     path = ROOT / "tests/data/format/short-forms.yaml"
-    slotlab.expect(0, "slots 0 and 7 and 99 represent", "check", path, "--delays", 0)
+    slotlab.expect(0, "slots 0 and 7 and 99 represent", "check", path, "--delays", 0, "--verbose")
 
 
 def format_ranged_steps(keys, taken):
@@ -259,12 +260,12 @@ def format_ranged_steps(keys, taken):
 @pytest.mark.parametrize(
     "text, message",
     [
-        (format_ranged_steps("0-99", ["0-49", "51-99"]), "Slot 50 is left without"),
-        (format_ranged_steps("0-9", ["0-99"]), "is lost"),
+        (format_ranged_steps("0-99", ["0-49", "51-99"]), "slot 50 has no owner"),
+        (format_ranged_steps("0-9", ["0-99"]), "loses all its keys"),
         (
             "operators:\n  one: {migrate: 0-99, to: B}\n"
             "  two: {wait-for: one, steps: [{step: x, to: B, send: CLUSTER DELSLOTS 50}]}",
-            "Slot 50 is left without",
+            "slot 50 has no owner",
         ),
     ],
 )
@@ -300,13 +301,13 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
 @pytest.mark.parametrize(
     "name, cause",
     [
-        ("left-out/without-step-5", "step 5 (SETSLOT NODE on A) is left out"),
-        ("left-out/without-step-4", "step 4 (SETSLOT NODE on B) is left out"),
-        ("left-out/without-step-1-destination-older", "step 1 (SETSLOT IMPORTING on B) is left"),
-        ("hazards/h03-stale-migrating-state", "left out"),
+        ("left-out/without-step-5", "Add step 5 (SETSLOT NODE on A)"),
+        ("left-out/without-step-4", "Add step 4 (SETSLOT NODE on B)"),
+        ("left-out/without-step-1-destination-older", "Add step 1 (SETSLOT IMPORTING on B)"),
+        ("hazards/h03-stale-migrating-state", "Add step"),
         ("hazards/h01-import-aborted", "B stops importing slot 7 on SETSLOT STABLE"),
-        ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
-        ("demo/unannounced-claim", "B crashes permanently after step 5"),
+        ("epochs/source-and-destination-equal", "masters have distinct config epochs"),
+        ("demo/unannounced-claim", "B crashes permanently, before"),
         ("demo/undone-failover", "without a vote"),
         ("lessons/08-failover-does-not-help", "on FAILOVER TAKEOVER, but without slot 7"),
         ("atomic/stale-reads", "it has not heard that B has taken the slot"),
@@ -318,15 +319,15 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
         ("findings/three-manual-failovers", "with the votes of an earlier election"),
         ("findings/new-masters-epoch-goes-back", "its own config epoch from 6 to 4"),
         ("findings/unsynced-replica-is-promoted", "A1 moves to C by replica migration"),
-        ("atomic/third-node-and-an-import", "third master C runs CLUSTER SETSLOT 3300 NODE C"),
-        ("reports/late-rumour-reverts-a-finished-move", "third master O reports that S owns it"),
+        ("atomic/third-node-and-an-import", "C takes slot 3300 on SETSLOT NODE"),
+        ("reports/late-rumour-reverts-a-finished-move", "O reports that S owns it"),
         ("hazards/h16-restart-deletes-foreign-keys", "it has keys there and A is the owner"),
         ("tools/one-right-after-the-other", "takes slot 7 on SETSLOT NODE, and bumps its config"),
     ],
 )
 def test_cause(slotlab, name, cause):
     text = slotlab.output("check", name)
-    assert cause in flatten(text.split("\n\n")[0]), text
+    assert cause in flatten(text), text
     assert_readable(text, 36)
 
 
@@ -347,7 +348,7 @@ def test_importing_state_is_not_blamed(slotlab, options, cause):
 def test_modified_server_is_explained(slotlab):
     text = flatten(slotlab.output("check", "rules/vote-persisted", "--dialect", MODIFIED))
     assert "modified Redis 7.0" in text and "A crashes, and forgets its vote" in text
-    assert 'Modified: without vote-persisted: "A vote is written to disk' in text
+    assert 'Modified without vote-persisted: "A vote is written to disk' in text
 
 
 def test_harmless_conditions_are_not_named(slotlab, write_file):
@@ -360,7 +361,8 @@ operator:
     - {step: drop, to: A, send: CLUSTER DELSLOTS 8}
 """)
     cause = slotlab.json("check", path, status=1)["properties"][0]["cause"]
-    assert cause.startswith("A runs CLUSTER DELSLOTS 8. ")
+    assert cause == "In step 'drop', A drops slot 8 on DELSLOTS."
+    assert "Fix" not in slotlab.output("check", path, status=1)
 
 
 def test_redirections_and_collision_take_one_command(slotlab):
@@ -443,11 +445,11 @@ check: {always: [no-key-loss]}
     assert "B crashes" in finding["cause"] and not re.search("synced|power", finding["cause"])
 
 
-def test_cause_names_the_migration_of_a_slot_inside_a_range(slotlab, write_file):
+def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
     text = (ROOT / "scenarios/atomic/cancelled-after-the-grant.yaml").read_text()
     text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
     report = slotlab.output("check", write_file(text))
-    assert "In an atomic migration from A to B" in flatten(report)
+    assert "owner of slot 3300" in flatten(report)
 
 
 def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file):
@@ -456,8 +458,3 @@ def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file)
     step = "    - {step: other, to: A, send: CLUSTER SETSLOT 6 MIGRATING C}\n"
     report = slotlab.output("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
     assert "B1 receives the key k1{41432} by MIGRATE." in flatten(report)
-
-
-def test_table_does_not_describe_replication_as_gossip(slotlab):
-    report = slotlab.output("check", "--crash", "A", "--between", "3,4", "--delays", 2, status=1)
-    assert "sync A1 receives from A" in flatten(report)

@@ -69,6 +69,7 @@ CHECK_KEYS = [
     "states_bytes",
     "tables_bytes",
     "sent_bytes",
+    "headline",
 ]
 PROPERTY_KEYS = [
     "name",
@@ -84,6 +85,8 @@ PROPERTY_KEYS = [
     "severity_search",
     "outcome",
     "cause",
+    "headline",
+    "extent",
     "chain",
     "mechanism",
     "finding",
@@ -134,7 +137,7 @@ def test_verbose_adds_sections_to_one_report(slotlab, target):
     plain = slotlab.output("check", target).splitlines()
     full = slotlab.output("check", target, "--verbose").splitlines()
     remaining = iter(full)
-    assert all(line in remaining for line in plain)  # in the same order
+    assert all(line in remaining for line in plain if line[:4] not in ("More", "Assu"))
     labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]
     assert len(labels) == len(set(labels))
     assert "Explored:" in labels
@@ -373,7 +376,7 @@ def test_junit_report_is_utf8(slotlab, tmp_path, write_file):
 def test_junit_report_has_no_color_codes(slotlab, tmp_path):
     report = tmp_path / "report.xml"
     run_on_terminal(slotlab, "check", write_inverted(tmp_path, WRONG_ORDER), "--junit", report)
-    assert "FAIL  Slot 7 is left without an owner" in report.read_text()
+    assert "FAIL  Slot 7 has no owner" in report.read_text()
     assert "\x1b" not in report.read_text()
 
 
@@ -411,9 +414,9 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert "      In a migration from A to B, step 5 (SETSLOT NODE on A)" in result.stdout
+    assert "1. In step 5, A gives slot 7 to B" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
-    assert "permanent: Slot 7 is left without an owner. In a migration" in result["message"]["text"]
+    assert "permanent: Slot 7 has no owner. In step 5" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
     assert "step: 5" in text.splitlines()[line - 1]
 

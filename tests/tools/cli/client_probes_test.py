@@ -60,7 +60,7 @@ def test_success_without_a_move_is_in_the_first_lines(slotlab, write_file):
     text = make_scenario(["to: B, send: CLUSTER MIGRATION IMPORT 7 7", poll])
     text += "faults: [{crash: B}]\nclients: {sessions: {c: {program: [GET foo]}}}\n"
     output = slotlab.output("check", write_file(text), "--delays", 1)
-    assert "A still owns slot 7" in " ".join(output.split("\n\n")[0].split())
+    assert "slot 7 unmoved" in " ".join(output.split("\n\n")[0].split())
 
 
 @pytest.mark.parametrize(

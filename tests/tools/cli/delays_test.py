@@ -72,10 +72,11 @@ def test_expired_election_is_not_a_violation(slotlab, write_file):
 @pytest.mark.parametrize("dialect", ["redis-8.8", "valkey-9.1"])
 def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_path, dialect):
     args = ["check", write_file(FAILOVER + f"dialect: {dialect}\n"), "--delays"]
-    assert "no delay after" not in slotlab.expect(0, "sample of the fair continuations", *args, 0)
+    text = slotlab.expect(0, "sample of the fair continuations", *args, 0, "--verbose")
+    assert "no delay after" not in text
     junit = tmp_path / "results.xml"
     slotlab.expect(0, "sample of the fair continuations", *args, 1, "--junit", junit)
-    assert "with no delay after 1 election" in junit.read_text()
+    assert "with no delay after 1 election" in " ".join(junit.read_text().split())
 
 
 def test_ambiguous_history_is_inconclusive(slotlab, write_file):
@@ -90,7 +91,7 @@ expect: {{linearizable: holds}}
 
 def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
     path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
-    slotlab.expect(1, "left without an owner (permanent", "check", path, "--delays", 0)
+    slotlab.expect(1, "has no owner (permanent", "check", path, "--delays", 0)
 
 
 def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, write_file, tmp_path):

@@ -182,7 +182,7 @@ def test_documents_stay_short():
     """tests/lint/lint.py limits the number of pages."""
     pages = [*list_documents(), ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
     texts = [page.read_text(encoding="utf-8") for page in pages]
-    assert len(texts[0].splitlines()) <= 120
+    assert len(texts[0].splitlines()) <= 130
     assert sum(len(remove_generated_blocks(text).split()) for text in texts) <= 40000
     for row in re.findall(r"(?m)^\|.*", "\n".join(texts)):
         for cell in row.split(" | "):

@@ -109,19 +109,19 @@ def test_a_failure_that_no_run_has_gets_an_upper_bound(slotlab, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = slotlab.expect(1, "without an owner: none of them, less than 85 %", *args)
-    assert text.startswith("FAIL  Slot 7 is left without an owner")
-    assert "Often:" not in slotlab.output(*args, "--no-frequency", status=1)
+    text = slotlab.expect(1, "In none of 2 simulated runs with this fault (less than 85 %)", *args)
+    assert text.startswith("FAIL  Slot 7 has no owner")
+    assert "How often" not in slotlab.output(*args, "--no-frequency", status=1)
 
 
 def test_the_window_names_the_fault(slotlab, write_file):
-    args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2")
+    args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2", "--verbose")
     slotlab.expect(1, "abort of operator at a random instant within 1.0 ms; it does", *args)
 
 
 def test_the_time_of_damage_needs_a_single_fault(slotlab):
     args = ("check", "manual/wrong-order", "--runs", 10)  # It has an abort and a crash.
-    assert "permanent damage during" not in slotlab.expect(0, "each fault", *args)
+    assert "permanent damage during" not in slotlab.expect(0, "each fault", *args, "--verbose")
 
 
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
@@ -155,8 +155,8 @@ def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slo
     # Of 1,000 runs, 161 lose keys and 7 have other damage: at 95 %, over 0.138 and under 0.015.
     # False alarm, by Chernoff's bound: exp(-300 * (0.138 ** 0.5 - 0.015 ** 0.5) ** 2) < 1e-7.
     args = ("check", "--restart", "B", "--keys", 100, "--runs", 300)
-    text = " ".join(slotlab.output(*args, status=1).split())
-    example = text.split("Example:")[1].split("Window:")[0]
+    text = " ".join(slotlab.output(*args, "--verbose", status=1).split())
+    example = text.split("Example")[1].split("Window")[0]
     assert "is undone" in text.split("(permanent")[0]
     assert "B1 is promoted in place of B, but without the importing state" in example
     seed = example.split("--seed ")[1].split()[0]
@@ -173,7 +173,7 @@ def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
 
 def test_a_fault_that_the_runs_lack_gets_no_frequency(slotlab):
     args = ("check", "scenarios/crashes/power-loss.yaml", "--runs", 2)
-    slotlab.expect(0, "the frequency is unknown", *args)
+    slotlab.expect(0, "How often Unknown", *args)
 
 
 def test_a_shard_that_waits_for_a_manual_failover_is_unavailable(slotlab):
@@ -201,7 +201,7 @@ def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
 def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     args = ("check", "--crash", "B", "--keys", 1000, "--delays", 0, "--runs", 2, "--out", path)
-    slotlab.expect(1, "1,000 keys per slot, 10 per MIGRATE", *args)
+    slotlab.expect(1, "1,000 keys per slot, 10 per MIGRATE", *args, "--verbose")
     assert estimate(slotlab, path, "--runs", 1)["keys_per_slot"] == 1000
     slotlab.expect_error("1,001,000 keys in all", "check", "--keys", 1001, "--slots", "0-999")
 
@@ -221,7 +221,7 @@ def test_threads_do_not_change_the_result(slotlab):
 def test_each_dialect_has_its_frequency(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--delays", 0, "--runs", 10)
     args += ("--dialect", "redis-8,valkey-9")
-    text = slotlab.expect(1, "in 10 of 10 timed runs, 100 % (69 % to 100 %)", *args)
+    text = slotlab.expect(1, "In 10 of 10 simulated runs with this fault (69 to 100 %)", *args)
     assert "less than 31 %" in " ".join(text.split())
 
 
@@ -319,7 +319,7 @@ def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
 
 def test_runs_that_stop_early_are_counted(slotlab):
     args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
-    slotlab.expect(0, "the procedure does not finish: 3 of them", "check", *args)
+    slotlab.expect(0, "the procedure stops early in 3 of the 3", "check", *args)
 
 
 @pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])
@@ -352,15 +352,15 @@ check: {always: [no-key-loss]}
 def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file, tmp_path):
     path, trace = write_file(LEAVES_KEYS), tmp_path / "run.trace"
     assert slotlab.output("check", path, "--no-frequency").startswith("PASS")
-    report = slotlab.output("check", path, "--trace", trace, status=1)
+    report = slotlab.output("check", path, "--trace", trace, "--verbose", status=1)
     suggested = report.split("To see it: slotlab ")[1].splitlines()[0].split()
     shown = slotlab.output(*suggested, status=1)
-    assert shown.splitlines()[0] == report.splitlines()[0]
+    assert shown.split("(")[0] == report.split("(")[0]
     assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
     expecting = write_file(LEAVES_KEYS + "expect: {no-key-loss: violated}\n", "expecting.yaml")
     for args in ([path], [trace], [path, "--property", "no-key-loss"], [expecting]):
         assert slotlab.output("show", *args, status=1) == shown
-    slotlab.expect(1, "the run with --seed 1", "check", path, path)
+    slotlab.expect(1, "timed run (--seed 1)", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<4")
     assert slotlab.output(*orders, status=1).startswith("FAIL")
 
@@ -369,7 +369,7 @@ def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_pa
     path = tmp_path / "question.yaml"
     args = ("--crash", "A", "--keys", 100, "--max-depth", 1, "--runs", 40, "--seed", SEED)
     # Over half of the runs do damage, so none does for fewer than 1 seed in 10^12.
-    report = " ".join(slotlab.output("check", *args, "--out", path, status=1).split())
+    report = " ".join(slotlab.output("check", *args, "--out", path, "--verbose", status=1).split())
     seed, time, unit = re.search(r"--seed (\d+) \(permanent crash of A, (\d+)(.)", report).groups()
     events = slotlab.json("show", path, "--seed", seed, status=1)["events"]
     assert {"at_us": int(time) * (1 if unit == "u" else 1000), "text": "crash A"} in events

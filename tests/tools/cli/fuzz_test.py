@@ -21,7 +21,7 @@ def test_used_run_budget_passes_without_claiming_a_proof(slotlab):
     report = slotlab.json(*args)
     assert (report["status"], report["stopped_by"]) == ("passed", None)
     assert {"sampled", "links"} <= set(report["assumptions"])
-    assert "Assumes:" in text and "holds" not in text + str(report)
+    assert "assumptions" in text and "holds" not in text + str(report)
 
 
 # `handover` survives this scenario, so that only a limit or an interrupt ends its runs.
@@ -130,6 +130,6 @@ def test_out_does_not_overwrite_files(slotlab, tmp_path):
     existing = [tmp_path / "violation-1.yaml", tmp_path / "violation-2.trace"]
     for path in existing:
         path.write_text(UNREACHABLE_STEP)
-    slotlab.expect(1, "violation-3.trace", *TWO_MIGRATIONS, "--out", tmp_path)
+    slotlab.expect(1, "violation-3.yaml", *TWO_MIGRATIONS, "--out", tmp_path)
     assert [path.read_text() for path in existing] == [UNREACHABLE_STEP] * 2
     slotlab.output("show", tmp_path / "violation-3.trace", status=1)

@@ -68,7 +68,7 @@ def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect
 
 def test_trace_has_the_order_of_its_run(slotlab, write_file, tmp_path):
     path, trace = write_file(format_cluster("AB", ["A1"]) + COLLISION), tmp_path / "run.trace"
-    slotlab.expect(1, "config epochs B 1, A 2", "check", path, "--trace", trace)
+    slotlab.expect(1, "config epochs B 1, A 2", "check", path, "--trace", trace, "--verbose")
     slotlab.expect(1, "one-owner VIOLATED", "show", trace)
     slotlab.expect(1, "one-owner VIOLATED", "show", path)
 

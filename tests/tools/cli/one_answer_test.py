@@ -23,12 +23,12 @@ def ask(slotlab, name, release, *options, status):
 @pytest.mark.parametrize(
     "name, release, damage",
     [
-        ("crash-after-step-3", REDIS, "cannot reach the key"),
-        ("crash-after-step-4", REDIS, "without an owner"),
-        ("two-lost-elections", VALKEY, "{06S}a is lost"),
+        ("crash-after-step-3", REDIS, "key is unreadable"),
+        ("crash-after-step-4", REDIS, "has no owner"),
+        ("two-lost-elections", VALKEY, "loses its 2 keys"),
         ("new-replica-keeps-the-mark", VALKEY, "open on N"),
-        ("reshard-then-fix", REDIS, "lost"),
-        ("counterexample-overflows", REDIS, "lost"),
+        ("reshard-then-fix", REDIS, "Slot 0 loses"),
+        ("counterexample-overflows", REDIS, "Slot 0 loses"),
     ],
 )
 def test_model_finds_the_damage_and_binary_confirms_it(slotlab, name, release, damage):

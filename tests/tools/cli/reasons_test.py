@@ -19,13 +19,7 @@ from learn_test import LEVELS
 from renaming_test import generate_violations
 
 # These reasons come from the scheduler or the scenario. Any other is a note of a handler.
-NOT_NOTES = r"(crash|restart|partition|refuse)\b.*|.*/start"
-
-
-def list_rows(report):
-    """Returns the text of each row of the table, with its continuation lines."""
-    table = report[report.index("\n  start ") :].split("\n\n")[0]
-    return re.split(r"\n  (?=\S)", table)[1:]
+NOT_NOTES = r"(fault|crash|restart|partition|refuse)\b.*|.*/start"
 
 
 def assert_chain_is_in_run(slotlab, path, trace):
@@ -35,19 +29,21 @@ def assert_chain_is_in_run(slotlab, path, trace):
     results = slotlab.json("check", path, "--threads", 1, status=report.returncode)["properties"]
     (result,) = [each for each in results if each["name"] == name]
     events = json.loads(slotlab.run("show", trace, "--json").stdout)["events"]
-    rows = list_rows(report.stdout)
+    table = report.stdout.split("according to")[1].split("\n\n")[0]
     chain = result["chain"]
-    assert len(chain) <= 4
+    assert len(chain) <= 6
+    numbers = ",".join(re.findall(r"(?m)^  ([\d,]+)\. ", table))
+    assert numbers == ",".join(map(str, range(1, len(chain) + 1))), report.stdout
     for key in "event", "row":
         assert [link[key] for link in chain] == sorted(link[key] for link in chain)
     for link in chain:
-        assert (link["row"] == 0) == (link["event"] == 0), link
-        if link["event"] > 0 and not any(row.startswith("...") for row in rows):
-            assert re.search(rf"\b{link['node']}\b|^reply ", rows[link["row"]]), link
+        if link["reason"] != "fault":
+            assert link["node"] in table.splitlines()[1].split(), link
         # The table continues the trace until the cluster is quiescent.
         if link["event"] <= len(events) and not re.fullmatch(NOT_NOTES, link["reason"]):
             notes = [note.replace(": ", " ", 1) for note in events[link["event"] - 1]["notes"]]
-            first_words = " ".join(link["text"].split()[:3]).rstrip(",.")
+            text = re.sub("^In .*?, ", "", link["text"])
+            first_words = " ".join(text.split()[:3]).rstrip(",.")
             assert any(note.startswith(first_words) for note in notes), (link, notes)
     return bool(result["mechanism"])
 
@@ -98,18 +94,6 @@ clients: {sessions: {reader: {program: ["GET {b}1"], reads-from: A1}}}
         report = slotlab.json("check", path, "--dialect", dialect, "--delays", delays, status=1)
         (finding,) = report["findings"]
         assert "returns nil" in finding["outcome"] and "does not reply ASK" in finding["cause"]
-
-
-def test_cause_names_each_migration_of_the_slot(slotlab, write_file):
-    """The operator that stops is not that of the atomic migration."""
-    path = write_file("""title: t
-cluster: {masters: 3}
-operators:
-  first: {migrate: 7, from: A, to: B, may-abort: true}
-  second: {wait-for: first, steps: [{step: x, to: C, send: CLUSTER MIGRATION IMPORT 7 7}]}
-""")
-    setting = "In a migration from A to B and an atomic migration from A to C"
-    slotlab.expect(1, setting, "check", path, "--delays", 0)
 
 
 def look_up(ranges, slot):

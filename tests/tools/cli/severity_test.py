@@ -27,7 +27,7 @@ def check(slotlab, *args):
 def test_demo_shows_the_warning_of_the_manual(slotlab):
     output = slotlab.output("check", DEMO / "wrong-order.yaml", "--verbose")
     expected = [
-        r"runs before step 4 .* B crashes permanently after",
+        r"B crashes permanently.*Send step 4 before step 5",
         r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",

@@ -283,12 +283,14 @@ def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
 
 
 def test_pass_states_its_scope(slotlab, tmp_path):
-    text = assert_verdict(slotlab, tmp_path, 0, "Not checked: concurrent client writes", RESHARD)
-    assert "one message schedule" in " ".join(text.split())
+    text = assert_verdict(slotlab, tmp_path, 0, "Unchecked concurrent client writes", RESHARD)
+    assert "--json has every run and the assumptions" in text
+    report = slotlab.run("test", THREE_NODES, "--json", "--faults", 0, "--", "true").stdout
+    assert "one message schedule" in report
 
 
 def test_replay_command_repeats_the_options(slotlab):
-    options = ["--faults", "0", "--timeout", "90s"]
+    options = ["--timeout", "90s", "--seeds", "1", "--faults", "0"]
     result = slotlab.run("test", THREE_NODES, "--json", *options, "--", "true")
     assert " ".join(options) in json.loads(result.stdout)["baselines"][0]["replay"]
 
@@ -564,7 +566,7 @@ def test_changed_key_of_the_scenario_is_not_a_pass(slotlab):
 @pytest.mark.parametrize("ttl, status, message", [(0, 0, ""), (86400000, 1, "given a TTL")])
 def test_restored_key_of_the_scenario_is_checked(slotlab, ttl, status, message):
     restore = f"{CLI} dump {{06S}}1 | head -c -1 | {CLI} -X v restore {{06S}}1 {ttl} v replace"
-    assert "Unchecked" not in expect_script(slotlab, status, message, f"{restore}; {RESHARD}")
+    assert "Unchecked keys" not in expect_script(slotlab, status, message, f"{restore}; {RESHARD}")
 
 
 @pytest.mark.parametrize(

@@ -20,9 +20,6 @@ namespace chain_search {
 using Entry = HistoryIndex::Entry;
 using enum Effect;
 
-// The damage needs the essential reasons. The others get a sentence if there is room.
-enum class Weight { essential, useful, detail };
-
 Weight lower(Weight weight) {
   return weight == Weight::essential ? Weight::useful : Weight::detail;
 }
@@ -73,6 +70,7 @@ class ChainSearch {
       add_if_later(index_.find_last(opening->peer, {follow}, end()), opening, Weight::useful);
       // A replica that has copied the state has not seen its master close the slot.
       const Entry role = index_.find_last(node, {follow}, opening->event);
+      add(keep_if_change(role), Weight::detail);
       if (role)
         add(index_.find_last(role->peer, {end_import, end_migration}, end()), Weight::essential);
     }
@@ -139,8 +137,22 @@ class ChainSearch {
       return each.effect == deny_vote && each.peer == replica && !has_role(each.node, follow);
     });
     const Entry attempt = index_.find_last(
-        replica, {suspect, mark_failed, lose_address, skip_election, request_votes}, end());
+        replica, {suspect, miss_quorum, mark_failed, lose_address, skip_election, request_votes},
+        end());
     add(denial ? denial : attempt, Weight::essential);
+    if (attempt == nullptr || attempt->effect != miss_quorum) return;
+    for (const Entry each : index_.list({follow, stay_master})) {  // A drained master has no vote.
+      if (!index_.find_last(each->node, {follow}, 0)) add(each, Weight::useful);
+    }
+  }
+
+  // Adds why the destination has lost the slot again, or has never got it.
+  void explain_unmoved_slot() {
+    for (const Entry loss : index_.list({give_up_slot})) {
+      if (keep_if_change(index_.find_last(loss->node, {take_slot}, loss->event)))
+        add(loss, Weight::essential);
+    }
+    if (!has_essential()) add(last_of_any({abort_job, refuse}), Weight::essential);
   }
 
   void explain_merge() {
@@ -154,7 +166,7 @@ class ChainSearch {
     for (const RecordedReason& each : history_) {
       const bool is_routine =
           contains(std::array{serve, store_key, list_owner, list_epoch, count_vote, vote,
-                              list_dropped, miss_messages, sync},
+                              list_dropped, miss_messages, miss_gossip, miss_quorum, sync},
                    each.effect);
       if (is_routine || each.trigger == Trigger::start) continue;
       if (each.effect == log && each.trigger == Trigger::unknown && nodes.empty()) continue;
@@ -171,28 +183,21 @@ class ChainSearch {
 
   Chain make_chain() const {
     Chain chain{.kinds = relations_};
-    std::vector<std::pair<Weight, Chain::Sentence>> all;
     for (const auto& [entry, link] : links_) {
-      const auto is_same = [&](const auto& each) {
-        return each.second.event == entry->event && each.second.reasons[0].node == entry->node;
-      };
-      auto* sentence = find_first_if(all, is_same);
-      if (sentence == nullptr)
-        sentence = &all.emplace_back(link.weight, Chain::Sentence{entry->event});
-      sentence->first = std::min(sentence->first, link.weight);
-      sentence->second.reasons.push_back(*entry);
-      append_range(sentence->second.reasons, link.comparisons);
+      chain.sentences.push_back({entry->event, {*entry}, link.weight});
+      if (entry->effect == give_up_slot && entry->trigger != Trigger::setslot &&
+          index_.find_beside(entry, {follow}))
+        chain.sentences.back().reasons[0].slots.clear();  // It gives up all of them.
+      append_range(chain.sentences.back().reasons, link.comparisons);
       if (link.weight != Weight::essential) continue;
       chain.kinds.insert(name_reason(*entry));
       for (const auto& each : link.comparisons) {
         // What a node has not heard yet depends on timing, and makes no other kind of failure.
-        if (each.effect == miss_messages || each.effect == lack_demotion) continue;
+        if (contains(std::array{miss_messages, miss_gossip, lack_demotion}, each.effect)) continue;
         chain.kinds.insert(name_reason(each));
       }
     }
-    while (all.size() > kMaxSentences)  // The oldest of the least important goes first.
-      all.erase(std::ranges::max_element(all, {}, [](const auto& each) { return each.first; }));
-    chain.sentences = map_to_vector(all, [](const auto& each) { return each.second; });
+    chain.sentences = select_sentences(chain.sentences);
     return chain;
   }
 
@@ -243,7 +248,8 @@ class ChainSearch {
       if (has_trigger(forgotten, {Trigger::disk})) add(forgotten, weight);
       return add(index_.find_beside(entry, {promote, restart}), weight);
     }
-    if (entry->effect == take_slot && !index_.is_relevant(*entry) && weight == Weight::essential)
+    if (entry->effect == take_slot && !index_.is_relevant(*entry) && weight == Weight::essential &&
+        !has_trigger(index_.find_last(entry->node, {take_slot}, end()), {Trigger::setslot}))
       relations_.insert("other-slot");
     switch (entry->effect) {
       case give_up_slot:
@@ -259,6 +265,8 @@ class ChainSearch {
         return add_facts_of_key(entry, weight);
       case follow:
         return add(index_.find_beside(entry, {give_up_slot}), weight);
+      case promote:
+        return add_facts_of_promotion(entry);
       case resume_writes:
         return add(index_.find_beside(entry, {abort_job}), lower(weight));
       default:
@@ -297,6 +305,29 @@ class ChainSearch {
         weight);
   }
 
+  // Returns how another shard has taken the slot that a promotion inherits, if one has.
+  Entry find_missed_gain(Entry promotion) const {
+    const Entry gain = find_last_if(history_, [&](const RecordedReason& each) {
+      return each.event < promotion->event && each.takes_slot(slot_);
+    });
+    const bool is_missed = keep_if_change(gain) && gain->trigger != Trigger::failover &&
+                           gain->node != promotion->peer && gain->node != promotion->node &&
+                           index_.claims(gain->node, promotion->event);
+    return is_missed && index_.claims(promotion->node, promotion->event) ? gain : nullptr;
+  }
+
+  void add_facts_of_promotion(Entry promotion) {
+    std::set<std::string> voters;
+    Entry last = index_.find_last(promotion->node, {count_vote}, promotion->event);
+    while (last && promotion->trigger == Trigger::election) {
+      if (!voters.insert(last->peer).second) compare(promotion, lack_votes, {}, last->peer);
+      last =
+          last->count > 1 ? index_.find_last(last->node, {count_vote}, last->event - 1) : nullptr;
+    }
+    if (const Entry gain = find_missed_gain(promotion))
+      compare(promotion, lack_demotion, Trigger::failover, gain->node);
+  }
+
   void add_facts_of_epoch(Entry entry, Weight weight) {
     add(index_.find_beside(entry, {promote}), weight);
     if (entry->trigger != Trigger::command) add(index_.find_beside(entry, {take_slot}), weight);
@@ -314,11 +345,12 @@ class ChainSearch {
     add_epoch_origin(entry->peer, entry->rival_epoch, entry, lower(weight));
   }
 
-  // Adds why the claim of entry->peer has its config epoch, and why a third node passes it on.
+  // Adds why the claim of entry->peer has its config epoch, and why a third node passes on one
+  // that is not true.
   void add_facts_of_claim(Entry entry, Weight weight) {
     if (has_trigger(entry, {Trigger::claim, Trigger::update, Trigger::greater_epoch}))
       add_epoch_origin(entry->peer, entry->epoch, entry, weight);
-    if (entry->trigger == Trigger::update)
+    if (entry->trigger == Trigger::update && !index_.claims(entry->peer, entry->event))
       add(keep_if_change(index_.find_owner(entry->sender, entry->event)), weight);
   }
 
@@ -462,15 +494,22 @@ class ChainSearch {
   void add_promotion_without_slot(Entry promotion) {
     add(promotion, Weight::essential);
     const Entry view = keep_if_change(index_.find_owner(promotion->node, promotion->event));
-    const bool has_missed_it = !view && index_.find_beside(promotion, {miss_messages});
+    const bool has_missed_it = !view && index_.find_beside(promotion, {miss_gossip});
     compare(promotion, lack_slot, has_missed_it ? Trigger::late : Trigger::unknown);
     add(view, Weight::essential);
-    if (has_missed_it) add_missed_messages(promotion);
+    if (has_missed_it) add_missed_messages(promotion, miss_gossip);
   }
 
-  void add_missed_messages(Entry entry) {
-    if (const Entry missed = index_.find_beside(entry, {miss_messages}))
-      compare(entry, miss_messages, missed->trigger, missed->peer);
+  // Says why the messages of its old master have not reached a promoted replica.
+  void add_missed_messages(Entry promotion, Effect kind) {
+    const Entry missed = index_.find_beside(promotion, {kind});
+    if (missed == nullptr) return;
+    if (!index_.is_down(missed->peer, missed->event))
+      return compare(promotion, kind, missed->trigger);
+    const Entry fault = index_.find_last(missed->peer, {crash}, missed->event);
+    add(fault, Weight::useful);
+    const bool was_sent = missed->trigger != Trigger::timeout;
+    compare(fault, kind, was_sent ? Trigger::permanent : Trigger::claim, missed->node);
   }
 
   // Explains why the first running node that does not list `owner` lists another.
@@ -633,7 +672,7 @@ class ChainSearch {
       const Entry opening = index_.find_last(master, {start_migration}, event);
       if (write_ < promotion && !holds(opening->peer, event)) return;  // An ASK would not help.
       add(promotion, Weight::essential);
-      compare(promotion, lack_migration);
+      if (!find_missed_gain(promotion)) compare(promotion, lack_migration);
     }
   }
 
@@ -641,7 +680,7 @@ class ChainSearch {
     const Entry last = index_.find_last(promotion->node, {follow, restart, sync}, promotion->event);
     if (keep_if_change(last) == nullptr || last->effect == sync) {
       const Entry rejection = index_.find_last(promotion->node, {reject_key}, promotion->event);
-      if (rejection == nullptr) add_missed_messages(promotion);
+      if (rejection == nullptr) add_missed_messages(promotion, miss_messages);
       return;
     }
     compare(promotion, lack_sync);
@@ -711,9 +750,11 @@ class ChainSearch {
       return;
     }
     const std::string& master = index_.find_last(read->node, {follow}, end())->peer;
-    if (replies_nil && index_.is_migrating(master, end())) {
+    const Entry removal = index_.find_last(master, {remove_key}, end());
+    if (replies_nil &&
+        (index_.is_migrating(master, end()) || has_trigger(removal, {Trigger::migrate}))) {
       compare(read, lack_migration, Trigger::missing_key);
-      add(index_.find_last(master, {remove_key}, end()), Weight::essential);
+      add(removal, Weight::essential);
     } else {
       add(keep_if_change(write_), Weight::essential);
     }
@@ -747,6 +788,7 @@ void explain_damage(ChainSearch& search, const properties::Violation& violation,
   if (!violation.key.empty()) return search.explain_key(wrong_read);
   if (violation.slots) search.explain_slot();
   if (search.has_essential()) return;
+  if (check == properties::kSlotsMoved) search.explain_unmoved_slot();
   if (check == properties::kBoundedRedirects) search.explain_redirections();
   if (check == properties::kProcedureTerminates) search.explain_hang();
 }
@@ -757,11 +799,32 @@ protocol::Slot select_slot(const properties::Violation& violation) {
   return violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
 }
 
-std::string describe_chain(const Chain& chain) {
+std::vector<Chain::Sentence> select_sentences(std::vector<Chain::Sentence> all) {
+  std::ranges::stable_sort(all, {}, &Chain::Sentence::event);
+  std::vector<Chain::Sentence> merged;
+  for (const Chain::Sentence& each : all) {
+    Chain::Sentence* same = find_first_if(merged, [&](const Chain::Sentence& other) {
+      return other.event == each.event &&
+             (each.reasons.empty() || other.reasons[0].node == each.reasons[0].node);
+    });
+    if (same == nullptr) same = &merged.emplace_back(Chain::Sentence{each.event});
+    same->weight = std::min(same->weight, each.weight);
+    append_range(same->reasons, each.reasons);
+  }
+  constexpr std::array<std::size_t, 4> kRoomByWeight = {kMaxSentences, kMaxSentences, 5, 4};
+  while (!merged.empty()) {  // The oldest of the least important goes first.
+    const auto least = std::ranges::max_element(merged, {}, &Chain::Sentence::weight);
+    if (merged.size() <= kRoomByWeight[static_cast<std::size_t>(least->weight)]) break;
+    merged.erase(least);
+  }
+  return merged;
+}
+
+std::vector<std::string> describe_chain(const Chain& chain) {
   std::vector<std::string> sentences;
   for (const Chain::Sentence& sentence : chain.sentences)
     append_if_absent(sentences, describe_reasons(sentence.reasons));
-  return join_with_spaces(sentences);
+  return sentences;
 }
 
 Chain find_chain(const History& history, const properties::Violation& violation,

@@ -12,13 +12,19 @@
 
 namespace slotlab::cause {
 
-inline constexpr std::size_t kMaxSentences = 4;
+inline constexpr std::size_t kMaxSentences = 6;
+
+// How much a sentence matters. The damage needs its faults and the essential reasons. The others
+// get a sentence if there is room.
+enum class Weight { fault, essential, useful, detail };
 
 struct Chain {
-  // The reasons of one node in one event. The first is always a recorded one.
+  // The reasons of one node in one event. The first is always a recorded one. There are
+  // none for a fault that no reason mentions.
   struct Sentence {
     std::size_t event = 0;
     std::vector<protocol::Reason> reasons = {};
+    Weight weight = Weight::detail;
   };
   std::vector<Sentence> sentences = {};  // in the order of time; at most kMaxSentences
   // name_reason() of the reasons that the damage needs, even if they get no sentence, and how they
@@ -34,7 +40,10 @@ Chain find_chain(const History& history, const properties::Violation& violation,
 // Returns the slot whose history find_chain() needs.
 protocol::Slot select_slot(const properties::Violation& violation);
 
-std::string describe_chain(const Chain& chain);  // its sentences, without repetitions
+// Returns at most kMaxSentences in the order of time, with one for each node and event.
+std::vector<Chain::Sentence> select_sentences(std::vector<Chain::Sentence> all);
+
+std::vector<std::string> describe_chain(const Chain& chain);  // without repetitions
 
 // Returns `kinds` as one string, which has no names of nodes, keys or slots.
 std::string name_chain(const Chain& chain);
@@ -42,5 +51,7 @@ std::string name_chain(const Chain& chain);
 // Returns the number of the finding of docs/findings.md that has this chain, if that page marks the
 // finding "yes" or "possible" for the release of `dialect`.
 std::optional<int> identify_finding(const Chain& chain, const std::string& dialect);
+// Returns its workaround, and where that is documented, as a sentence.
+std::string describe_workaround(int finding);
 
 }  // namespace slotlab::cause

@@ -32,7 +32,7 @@ class CounterfactualReplay {
         send_steps_before(kEndOfPlan, op, past_end);
       } else if (has_changed_plan(op)) {
         // If the original stops before step 4, and the new plan inserts step 3, that is still sent.
-        if (const auto step = find_due_step(op, past_end)) send_steps_before(*step, op, past_end);
+        send_steps_before(find_due_step(op, past_end), op, past_end);
       }
     }
     return replay_.result();
@@ -53,20 +53,18 @@ class CounterfactualReplay {
   }
 
   void repeat_command_of_changed_plan(std::size_t op, std::size_t position) {
-    const std::optional<std::size_t> step = find_due_step(op, position);
-    if (!step) return;
-    send_steps_before(*step, op, position);  // those that the new plan inserts
+    const std::size_t step = find_due_step(op, position);
+    send_steps_before(step, op, position);  // those that the new plan inserts
     // The operator may be stuck before the step. It may also be past it, for example if the step
     // repeats MIGRATE, and there are now fewer keys to move.
-    if (replay_.step_index(actor(op)) == *step) send_next_command(op);
+    if (replay_.step_index(actor(op)) == step) send_next_command(op);
   }
 
   // Finds the step that the operator has reached at this point of the original run, and returns its
-  // index in the new plan, or nullopt if that plan drops it.
-  std::optional<std::size_t> find_due_step(std::size_t op, std::size_t position) const {
+  // index in the new plan.
+  std::size_t find_due_step(std::size_t op, std::size_t position) const {
     const std::size_t original_step = history_.operator_before(position, op).step_index;
-    const std::size_t step = change_.new_step_indices.at(op)[original_step];
-    return step == PlanChange::kDropped ? std::nullopt : std::optional(step);
+    return change_.new_step_indices.at(op)[original_step];
   }
 
   bool has_changed_plan(std::size_t op) const { return change_.new_step_indices.contains(op); }
@@ -127,7 +125,7 @@ bool has_new_refusal(const RunHistory& original, const sim::SystemView& end_of_r
   return false;
 }
 
-// Returns nullopt if the scenario is invalid, because a step refers to one that was dropped.
+// Returns nullopt if the scenario is invalid, because a step refers to a later one.
 std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
   scenario.expects.clear();  // The expected verdicts are those of the original.
   // The replayed events determine when the faults occur, so no window must restrict them.
@@ -167,7 +165,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
   scenario::OperatorSpec& spec = scenario.operators[op];
   spec.steps = change.plan;
-  // A fault's window is bounded by the labels of two steps, which may be dropped or reordered now.
+  // A fault's window is bounded by the labels of two steps, which may be reordered now.
   // A replay ignores windows, but the search that later verifies the advice to the user needs them.
   const auto find = [&](const std::optional<Sourced<std::string>>& label) {
     return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();

@@ -22,15 +22,14 @@ struct ExaminedRun {
   Classifier& classifier;  // of history.target()
   std::size_t property;    // the index of the violated property in that target
   std::size_t length;      // of the counterexample, in events; `history` continues until quiescence
-  std::vector<Delay> delays;       // the late messages and timers that the violation needs
-  bool has_default_order = false;  // The search has needed no delay, so a cause calls nothing late.
+  std::vector<Delay> delays;  // the late messages and timers that the violation needs
 };
 
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
-  // For each operator whose steps `scenario` edits, the new index of each original step, or
-  // PlanChange::kDropped. A step inserted after the first yields {0, 2, 3, ...}.
+  // For each operator whose steps `scenario` edits, the new index of each original step. A step
+  // inserted after the first yields {0, 2, 3, ...}.
   std::map<std::size_t, std::vector<std::size_t>> new_step_indices = {};
   std::set<std::size_t> omitted = {};  // positions of the events that do not happen
 };
@@ -46,15 +45,8 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
 // and no operator is refused that was not before.
 bool removes_violation(const ExaminedRun& run, const Counterfactual& change, ReplayEnd end);
 
-// The circumstances without which a counterexample does not happen: "B crashes after step 4".
-struct Conditions {
-  std::vector<std::string> clauses;  // in the order of the run; names are marked (mention.h)
-  std::vector<std::string> rules;    // sentences on protocol rules that differ from the release
-  std::uint32_t line = 0;            // of the first condition that is in the scenario file, or 0
-  std::vector<ViolationSummary::Change> changes;  // advice on how to avoid the conditions
-};
-
-// Replays the run once for each circumstance.
-Conditions find_conditions(const ExaminedRun& run);
+// Returns the changes to the scenario without which the counterexample does not happen. Replays
+// the run once for each that the user could make.
+std::vector<ViolationSummary::Change> find_avoiding_changes(const ExaminedRun& run);
 
 }  // namespace slotlab

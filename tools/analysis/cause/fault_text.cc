@@ -1,12 +1,10 @@
-// Phrases for the faults and delays of a run.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
 
-#include "tools/analysis/cause/condition_text.h"
-#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
@@ -34,11 +32,15 @@ bool outlasts_detection(const RunHistory& history, const Delay& delay) {
 
 std::string describe_fault(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
+  if (event.action.kind() == sim::ActionKind::drop_reply)
+    return fmt::format("the reply of {} to {} is lost", event.label.to,
+                       history.command_name(position));
   const sim::FaultRule& rule = *history.find_fault(position);
-  const std::string actor = mention(event.label.id.actor), peer = mention(event.label.id.peer);
+  const std::string actor = event.label.id.actor, peer = event.label.id.peer;
   const std::string duration = rule.recovers ? "" : " permanently";
   if (rule.kind == sim::FaultKind::abort) return "the operator stops";
-  if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
+  if (rule.kind == sim::FaultKind::pause)
+    return actor + " stalls" + (rule.recovers ? " for a while" : "");
   if (rule.kind == sim::FaultKind::failover) return actor + " gets CLUSTER FAILOVER";
   if (rule.kind == sim::FaultKind::out_of_memory) return actor + " exceeds maxmemory";
   const char* const fails = rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes";
@@ -50,25 +52,7 @@ std::string describe_fault(const RunHistory& history, std::size_t position) {
   for (const auto& [from, to] : rule.target_pairs(/*target=*/event.action.b())) peers.insert(to);
   if (peers.size() > 1 && peers.size() == history.node_count() - 1)
     return actor + " is cut off" + duration;
-  return fmt::format("the links between {} and {} are partitioned{}", actor, peer, duration);
-}
-
-std::string summarize_delays(const RunHistory& history, const std::vector<Delay>& delays) {
-  const Delay& first = delays.front();
-  const auto all_share = [&](auto member) {
-    return std::ranges::all_of(delays, [&](const Delay& d) { return d.*member == first.*member; });
-  };
-  const sim::System& system = *history.target().system;
-  if (!all_share(&Delay::kind)) return "messages are delayed";
-  if (first.kind == Delay::Kind::timers && !all_share(&Delay::to)) return "timers are late";
-  if (first.kind == Delay::Kind::timers)
-    return "a timer of " + mention(system.name(first.to)) + " is late";
-  const bool is_from_replica = first.kind == Delay::Kind::replication && all_share(&Delay::from) &&
-                               !history.state(first.first, sim::index(first.from)).is_master();
-  return fmt::format("{}{}{} is delayed",
-                     is_from_replica ? "the acknowledgement" : name_delayed_messages(first.kind),
-                     all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
-                     all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
+  return fmt::format("{} is cut off from {}{}", actor, peer, duration);
 }
 
 std::string describe_event(const RunHistory& history, std::size_t position) {

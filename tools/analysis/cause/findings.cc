@@ -1,9 +1,12 @@
 // The chain of each finding of docs/findings.md. tests/tools/cli/reasons_test.py compares this
 // table with the findings' own scenarios and with the measured releases.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string_view>
 
 #include "models/protocol/dialect.h"
+#include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/chain.h"
@@ -86,6 +89,21 @@ std::string name_chain(const Chain& chain) {
   }
   if (kinds.empty()) kinds = chain.kinds;
   return join({kinds.begin(), kinds.end()}, ", ");
+}
+
+std::string describe_workaround(int finding) {
+  static const std::vector<std::pair<std::set<int>, const char*>> kWorkarounds = {
+      {{1, 5, 14}, "Do not run fix; move the remaining keys, and complete the migration"},
+      {{2, 3}, "Upgrade every node before you move slots"},
+      {{4}, "Before CLUSTER FAILOVER, wait for master_link_status:up on the replica"},
+      {{6, 12, 13, 15, 18}, "Run one migration at a time"},
+      {{7, 8, 11, 16}, "Disable failover during the move"},
+      {{9}, "Set cluster-allow-replica-migration no"},
+      {{10}, "Wait for four node timeouts before you promote the same node again"},
+      {{17}, "After a failover, migrate only when every node lists the old master as a replica"}};
+  const auto* row = find_first_if(kWorkarounds, [&](auto& r) { return r.first.contains(finding); });
+  SIM_ASSERT(row != nullptr);
+  return fmt::format("{} (finding {} of docs/findings.md).", row->second, finding);
 }
 
 std::optional<int> identify_finding(const Chain& chain, const std::string& dialect) {

@@ -6,8 +6,7 @@
 #include <fmt/format.h>
 
 #include "models/properties/violation_text.h"
-#include "tools/analysis/cause/condition_text.h"
-#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/violation.h"
 
 namespace slotlab {
@@ -16,29 +15,19 @@ namespace {
 using DamageKind = properties::Damage::Kind;
 
 enum class HeadlineForm {
-  hang,             // "the procedure never gets past step 4 (SETSLOT NODE on B)"
-  unowned_slot,     // "slot 7 is left without an owner"
+  hang,             // "the procedure never gets past step 4"
+  extent,           // "slot 7 has no owner, and its 3 keys are unreadable"
   first_violation,  // "the key k is lost"
   until_recovery,   // "slot 7 has no owner until B gets SETSLOT NODE"
   final_violation,  // "the nodes never agree on slot 7 ..."
   general,          // the outcome as other reports state it: "the failover from B to B1 is undone"
 };
 
-// Whether the outcome concerns the ownership of a slot, rather than keys, replies or a failover.
-bool is_about_ownership(const Classification& run, const sim::Property& property) {
-  if (run.damage)
-    return run.damage == DamageKind::unowned_slot || run.damage == DamageKind::documented_slot;
-  if (run.severity == sim::Severity::transient) return false;
-  return properties::is_built_in(property, properties::kViewsAgree) ||
-         properties::is_built_in(property, properties::kSlotHasOwner);
-}
-
 HeadlineForm select_headline_form(const RunHistory& history, const sim::Property& property) {
   const Classification& run = history.result();
   const properties::Scope reads = find_scope(property.name);
+  if (!run.extent.empty()) return HeadlineForm::extent;
   if (is_hang(run, property)) return HeadlineForm::hang;
-  if (is_about_ownership(run, property) && !history.has_owner(history.size(), history.slot()))
-    return HeadlineForm::unowned_slot;
   // The general form would add the reason for a documented loss, which is left to the cause.
   if (run.damage == DamageKind::documented_data && reads == properties::Scope::data)
     return HeadlineForm::first_violation;
@@ -62,8 +51,8 @@ std::string describe_hang(const RunHistory& history) {
   }
   const auto op = history.find_unfinished_operator(history.size());
   if (!op) return format_outcome(history.result());  // There is no step to name.
-  const std::string step = describe_next_step(history, history.size(), *op);  // has marked names
-  return "the procedure never gets past " + resolve_mentions(step);
+  return "the procedure never gets past " +
+         history.format_step(*op, history.event(history.size()).operators[*op].next_step);
 }
 
 // Says what ends a transient violation, such as "A gets SETSLOT NODE".
@@ -93,9 +82,8 @@ std::optional<std::string> describe_in_form(HeadlineForm form, const RunHistory&
   switch (form) {
     case HeadlineForm::hang:
       return describe_hang(history);
-    case HeadlineForm::unowned_slot:
-      return fmt::format("{} {} left without an owner", history.slot_name(),
-                         history.roles().slots.size(history.slot()) == 1 ? "is" : "are");
+    case HeadlineForm::extent:
+      return describe_lasting_damage(history.target(), history.result());
     case HeadlineForm::first_violation:
       return describe_state(history.result().first_violation);
     case HeadlineForm::until_recovery: {
@@ -125,8 +113,19 @@ bool is_hang(const Classification& run, const sim::Property& property) {
 std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const HeadlineForm form = select_headline_form(history, property);
-  if (const auto text = describe_in_form(form, history, classifier, property)) return *text;
-  return format_headline(select_reported_violation(classifier, property, history.result()));
+  const Classification& run = history.result();
+  std::optional<std::string> text = describe_in_form(form, history, classifier, property);
+  if (!text) text = format_headline(select_reported_violation(classifier, property, run));
+  // That a master is out of service goes without saying only if a slot has no owner.
+  std::vector<std::string> refusing;
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const RunHistory::NodeState& state = history.state(history.size(), node);
+    if (state.is_live() && state.is_master() && !state.serves_clients &&
+        history.state(0, node).serves_clients)
+      refusing.push_back(history.name(node));
+  }
+  if (refusing.empty() || !run.damage || !run.extent.unowned_slots.empty()) return *text;
+  return fmt::format("{}; all clients of {} get CLUSTERDOWN", *text, join_with_and(refusing));
 }
 
 }  // namespace slotlab

@@ -7,7 +7,7 @@
 
 namespace slotlab {
 
-// For example "slot 7 is left without an owner". It gives no reasons, as the cause follows it.
+// For example "slot 7 has no owner". It gives no reasons, as the cause follows it.
 std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property);
 

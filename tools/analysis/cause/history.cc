@@ -108,9 +108,9 @@ std::string describe_change(const RecordedReason& change) {
   using enum Effect;
   if (!change.message.empty() && change.effect != skip_election)
     return change.node + " logs: " + change.message;
-  const bool is_shown_elsewhere =
-      contains(std::array{crash, restart, stall, partition, edit_config, store_key, skip_election},
-               change.effect);
+  const bool is_shown_elsewhere = contains(std::array{crash, restart, stall, partition, edit_config,
+                                                      store_key, skip_election, miss_quorum},
+                                           change.effect);
   if (is_shown_elsewhere || change.trigger == Trigger::migrate) return {};
   return change.node + " " + describe_reason(change);
 }

@@ -4,8 +4,10 @@
 
 #include <any>
 
+#include "models/properties/names.h"
 #include "models/properties/view.h"
 #include "sim/base/ranges.h"
+#include "tools/analysis/cause/prompt_replay.h"
 
 namespace slotlab::cause {
 namespace {
@@ -22,25 +24,28 @@ Trigger find_crash_trigger(const sim::FaultRule& rule) {
   return rule.crash == sim::CrashKind::power_loss ? Trigger::power_loss : Trigger::unknown;
 }
 
-// Says whether the last messages of the old master to a promoted replica are lost or late.
+// Says whether the last gossip or writes of the old master to a promoted replica are lost or late.
+// If no gossip is, a new claim was waiting for the next heartbeat.
 std::optional<protocol::Reason> find_missed_messages(const RunHistory& run, std::size_t position,
-                                                     const protocol::Reason& promotion) {
+                                                     const protocol::Reason& promotion,
+                                                     Effect kind) {
   const sim::System& system = *run.target().system;
   const auto is_from_master = [&](const sim::LinkSpec* link) {
     return link && system.name(link->from) == promotion.peer &&
-           system.name(link->to) == promotion.node;
+           system.name(link->to) == promotion.node &&
+           (classify_link(*link) == Delay::Kind::bus) == (kind == Effect::miss_gossip);
   };
   const auto has_link = [&](const std::vector<sim::LinkId>& links) {
     return std::ranges::any_of(links,
                                [&](auto id) { return is_from_master(&system.spec().links[id]); });
   };
-  protocol::Reason reason{Effect::miss_messages, Trigger::late, promotion.node, promotion.peer};
+  protocol::Reason reason{kind, Trigger::late, promotion.node, promotion.peer};
   if (has_link(run.event(position).queued_on)) return reason;
-  reason.trigger = Trigger::lost;
   for (; position > 0 && !is_from_master(run.find_link(position)); --position) {
     if (has_link(run.event(position).lost_on)) return reason;
   }
-  return {};
+  reason.trigger = Trigger::timeout;
+  return kind == Effect::miss_gossip ? std::optional(reason) : std::nullopt;
 }
 
 // Returns the error reply that has ended the procedure of an operator in this event.
@@ -67,12 +72,38 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
       if (reason.effect == Effect::crash)
         reason.trigger = find_crash_trigger(*run.find_fault(position));
       add(reason);
-      if (reason.effect == Effect::promote) add(find_missed_messages(run, position, reason));
+      if (reason.effect != Effect::promote) continue;
+      for (const Effect kind : {Effect::miss_gossip, Effect::miss_messages})
+        add(find_missed_messages(run, position, reason, kind));
     }
     for (std::size_t op = 0; op < run.roles().operators.size(); ++op)
       add(find_refusal(run, position, op));
   }
   return history;
+}
+
+// Returns the sentences on what the headline names besides `explained`, and on the faults.
+std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
+                                               const properties::Violation& explained) {
+  const Extent& extent = run.result().extent;
+  std::vector<Chain::Sentence> sentences;
+  const auto explain = [&](const properties::Violation& damage) {
+    if (!extent.includes(damage)) return;
+    const Chain chain = find_chain(collect_reasons(run, run.size()), damage);
+    if (!chain.kinds.empty()) append_range(sentences, chain.sentences);
+  };
+  const auto unowned =
+      properties::at_slot(run.roles(), run.slot(), {.property = properties::kSlotHasOwner});
+  if (explained.property != unowned.property) explain(unowned);
+  const bool follows_from_slot =
+      extent.includes(unowned) && extent.unreadable_keys.contains(run.key());
+  if (explained.key.empty() && !follows_from_slot)
+    explain({.property = properties::kNoLostWrites, .key = run.key()});
+  for (std::size_t position = 1; position <= run.size(); ++position) {
+    if (sim::is_fault(run.event(position).action.kind()))
+      sentences.push_back({position, {}, Weight::fault});
+  }
+  return sentences;
 }
 
 }  // namespace
@@ -115,6 +146,14 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   if (!run.has_slots()) return {};  // A chain follows one slot of the run.
   const RunFocus focus = find_run_focus(run, property);
   Chain chain = find_chain(collect_reasons(run, focus.end), focus.violation, focus.wrong_read);
+  append_range(chain.sentences, list_other_causes(run, focus.violation));
+  chain.sentences = select_sentences(chain.sentences);
+  // The chain follows one key, which stands for all that end in the same way.
+  const Extent& extent = run.result().extent;
+  const auto& alike =
+      extent.lost_keys.contains(run.key()) ? extent.lost_keys : extent.unreadable_keys;
+  const bool has_many_keys =
+      alike.contains(run.key()) && (alike.size() > 1 || run.target().has_fewer_keys);
   // An anchor slot stands for all other slots of a master, so its number would only confuse.
   const auto is_anchor = [&](protocol::SlotRange range) {
     const std::optional<protocol::SlotClass> slot = run.roles().slots.find_class(range.first);
@@ -123,6 +162,7 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   for (Chain::Sentence& sentence : chain.sentences) {
     for (protocol::Reason& reason : sentence.reasons) {
       if (std::ranges::any_of(reason.slots, is_anchor)) reason.slots.clear();
+      if (has_many_keys && reason.trigger != Trigger::command) reason.keys.clear();
     }
   }
   return chain;

@@ -9,7 +9,6 @@
 #include <optional>
 
 #include "sim/base/text.h"
-#include "tools/analysis/cause/mention.h"
 #include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
@@ -39,6 +38,17 @@ std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
   if (action == "IMPORTING") return MigrationStep{slot, action, peer, step.to.value};
   if (action == "MIGRATING") return MigrationStep{slot, action, step.to.value, peer};
   return MigrationStep{slot, action, /*source=*/"", peer};
+}
+
+// Whether plan[index] is one of steps 1 to 6 for some slot. A SETSLOT NODE counts only if another
+// step has the same slot and destination.
+bool is_documented_step(const oper::Plan& plan, std::size_t index) {
+  const auto step = parse_migration_step(plan[index]);
+  if (!step || step->action != "NODE") return step.has_value();
+  return std::ranges::any_of(plan, [&](const oper::Step& each) {
+    const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
+    return other && other->slot == step->slot && other->destination == step->destination;
+  });
 }
 
 PlanChange copy_plan(const oper::Plan& plan) {
@@ -104,7 +114,7 @@ class MigrationComparer {
   std::string format_command(std::size_t number) const {
     static constexpr const char* kCommands[] = {"SETSLOT IMPORTING", "SETSLOT MIGRATING", "MIGRATE",
                                                 "SETSLOT NODE", "SETSLOT NODE"};
-    return fmt::format("{} on {}", kCommands[number - 1], mention(make_step(number).to.value));
+    return fmt::format("{} on {}", kCommands[number - 1], make_step(number).to.value);
   }
 
   std::string format_step(std::size_t number) const {
@@ -145,11 +155,7 @@ class MigrationComparer {
     const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
     change.difference =
         numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
-    change.advice = "add " + resolve_mentions(steps);  // removes the marks that mention() adds
-    change.is_unfinished = true;  // unless the plan has a step that belongs after an added one
-    for (std::size_t later = numbers.front(); later <= kSteps; ++later) {
-      if (indices_[later]) change.is_unfinished = false;
-    }
+    change.advice = "add " + steps;
     return change;
   }
 
@@ -180,7 +186,7 @@ std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot s
     const std::string named = step.send->args[4].text;  // CLUSTER SETSLOT slot action peer
     if (named == peer) continue;
     differences.push_back(fmt::format("step {} (SETSLOT {} on {}) names {}", step.label.value,
-                                      action, mention(step.to.value),
+                                      action, step.to.value,
                                       named == step.to.value ? "the node itself" : named));
     corrections.push_back(fmt::format("{} {} in step {}", action, peer, step.label.value));
     step.send = oper::make_setslot_step(step.to.value, slot, action, peer).send;
@@ -208,24 +214,6 @@ std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
     MigrationComparer(scenario, plan, first).add_corrections(scenario, changes);
   }
   return changes;
-}
-
-bool is_documented_step(const oper::Plan& plan, std::size_t index) {
-  const auto step = parse_migration_step(plan[index]);
-  if (!step || step->action != "NODE") return step.has_value();
-  return std::ranges::any_of(plan, [&](const oper::Step& each) {
-    const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
-    return other && other->slot == step->slot && other->destination == step->destination;
-  });
-}
-
-PlanChange drop_step(const oper::Plan& plan, std::size_t index) {
-  PlanChange change = copy_plan(plan);
-  change.line = plan[index].label.at.line;
-  change.plan.erase(change.plan.begin() + static_cast<std::ptrdiff_t>(index));
-  change.new_indices[index] = PlanChange::kDropped;
-  for (std::size_t i = index + 1; i < change.new_indices.size(); ++i) --change.new_indices[i];
-  return change;
 }
 
 }  // namespace slotlab

@@ -18,24 +18,15 @@ struct PlanChange {
   std::string difference = {};  // The flaw in the operator's plan: "step 5 runs before step 4"
   std::string advice = {};      // "send step 4 before step 5"
   std::uint32_t line = 0;       // in the scenario file
-  bool is_unfinished = false;   // The operator's plan merely ends before the added steps.
   oper::Plan plan;
-  // Maps each step index of the operator's plan, and its end, to that of `plan` or to kDropped, so
-  // that a replay can keep the timing. Only added and dropped steps shift the indices.
+  // Maps each step index of the operator's plan, and its end, to that of `plan`, so that a replay
+  // can keep the timing. Only added steps shift the indices.
   std::vector<std::size_t> new_indices;
-  static constexpr std::size_t kDropped = SIZE_MAX;
 };
 
 // Returns a change for wrong node arguments, for each pair of steps out of order, for each missing
 // step, and for all missing steps together. Covers steps 1 to 5 of each slot's first migration.
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
                                          const oper::Plan& plan);
-
-// Whether plan[index] is one of steps 1 to 6 for some slot. A SETSLOT NODE counts only if another
-// step has the same slot and destination.
-bool is_documented_step(const oper::Plan& plan, std::size_t index);
-
-// Returns the plan without the step at `index`. Does not set `difference` and `advice`.
-PlanChange drop_step(const oper::Plan& plan, std::size_t index);
 
 }  // namespace slotlab

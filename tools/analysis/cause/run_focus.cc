@@ -36,7 +36,8 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   // No state of a slot shows a hang, or a violation in past events, such as too many redirections.
   if (is_hang(history.result(), checked) || reads == properties::Scope::history)
     return Subject::neither;
-  if (is(properties::kNoOpenSlots) || is(properties::kMigrationPeersAreMasters))
+  if (is(properties::kNoOpenSlots) || is(properties::kSlotsMoved) ||
+      is(properties::kMigrationPeersAreMasters))
     return Subject::slot;
   // Any other violation is about the slot only if the owner of the slot is in doubt.
   return has_agreed_owner(history, history.outcome_position()) ? Subject::neither : Subject::slot;

@@ -20,6 +20,7 @@ struct SlotRelevance {
   bool is_not_anchor = false;  // An anchor is a slot that exists only so that its master owns one.
   bool has_no_owner = false;
   bool is_disputed_forever = false;  // `is_disputed`, in a run whose damage is differing views
+  bool precedes_demotion = false;    // A promoted replica gives it up, in an undone failover.
   bool is_open = false;
   bool was_migrated = false;
   bool has_keys = false;
@@ -47,13 +48,23 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
                        .is_disputed = history.is_disputed(position, slot)};
   result.is_disputed_forever =
       result.is_disputed && history.result().damage == properties::Damage::Kind::views;
+  const Extent& extent = history.result().extent;
+  const bool keys_decide =
+      history.loses_data() || result.has_no_owner || extent.unowned_slots.empty();
   for (const properties::KeyStatus& key : final_keys) {
     if (key.slot == slot) result.has_keys = true;
-    if (key.slot == slot && key.problem && history.loses_data()) result.has_lost_key = true;
+    if (key.slot == slot && extent.includes({.key = key.key}) && keys_decide)
+      result.has_lost_key = true;
   }
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     if (history.state(position, node).is_open(slot)) result.is_open = true;
     if (sees_migration(history, node, slot)) result.was_migrated = true;
+  }
+  if (history.result().damage == properties::Damage::Kind::undone_failover && result.was_migrated) {
+    const auto node = history.find_node(history.result().outcome.nodes[1]);
+    result.precedes_demotion = node && RunHistory::find_last(position, [&](auto p) {
+                                 return history.state(p, *node).claims(slot);
+                               });
   }
   return result;
 }
@@ -104,6 +115,9 @@ SelectedKey select_key(const RunHistory& history, const KeyStatuses& at_violatio
     if (const auto* key = find_last_if(at_violation, is_unreadable)) return {.name = key->key};
   }
   const KeyStatuses at_end = properties::inspect_keys(history.roles(), end);
+  if (const auto* key = find_by(at_end, &properties::KeyStatus::key, history.result().outcome.key);
+      key && is_unreadable(*key))
+    return {.name = key->key};
   if (const auto* key = find_first_if(at_end, is_unreadable)) return {.name = key->key};
   if (const auto* key = find_first_if(at_end, is_in_slot)) return {.name = key->key};
   return {};
@@ -148,7 +162,8 @@ void RunHistory::record(const sim::World& world, Event event) {
     NodeState next{.status = properties::status(world, id),
                    .config = now.config,
                    .keys = now.keys,
-                   .has_atomic_job = !now.jobs.list.empty()};
+                   .has_atomic_job = !now.jobs.list.empty(),
+                   .serves_clients = now.memory.state_ok};
     if (now.memory.migration) next.blocked_on = now.memory.migration->target;
     const auto old = events_.empty() ? nullptr : events_.back().nodes[index];
     const bool is_unchanged = old && *old == next;
@@ -158,8 +173,6 @@ void RunHistory::record(const sim::World& world, Event event) {
     const oper::Operator& op = properties::get_operator(world, id);
     OperatorState& state = event.operators.emplace_back();
     state.step_index = op.phase();
-    if (op.phase() > 0 && op.phase() <= op.plan().size())
-      state.previous_step = op.plan()[op.phase() - 1].label.value;
     if (op.phase() < op.plan().size()) {
       state.next_step = op.plan()[op.phase()].label.value;
       state.step_name = op.plan()[op.phase()].base_label();
@@ -217,16 +230,13 @@ std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t posi
   return std::nullopt;
 }
 
-bool RunHistory::is_fix(std::size_t op) const {
-  const auto& tool = scenario().operators[op].tool;
-  return tool && tool->kind == oper::ToolKind::fix;
-}
-
 std::string RunHistory::format_step(std::size_t op, const std::string& label) const {
   const bool is_numbered = !label.empty() && label[0] >= '0' && label[0] <= '9';
   const std::string step = is_numbered ? "step " + label : "step '" + label + "'";
   const auto& operators = scenario().operators;
-  return operators.size() == 1 ? step : fmt::format("{}'s {}", operators[op].name.value, step);
+  return operators.size() == 1 || label.starts_with(operators[op].name.value)
+             ? step
+             : fmt::format("{}'s {}", operators[op].name.value, step);
 }
 
 const protocol::Reason* RunHistory::find_reason(std::size_t position, std::size_t node,

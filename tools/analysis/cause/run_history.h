@@ -30,6 +30,7 @@ class RunHistory {
     std::vector<node::Keys> keys;                 // by slot class
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
     bool has_atomic_job = false;                  // It takes part in an atomic slot migration.
+    bool serves_clients = true;                   // Its cluster state is ok.
     bool operator==(const NodeState&) const = default;
 
     const node::NodeRecord& self() const { return config.nodes.at(config.me); }
@@ -41,7 +42,6 @@ class RunHistory {
 
   struct OperatorState {
     std::uint32_t step_index = 0;  // in its plan; the number of finished steps
-    std::string previous_step;     // the label of the last finished step, or empty
     std::string next_step;         // the label of the step that runs or was refused, or empty
     std::string step_name;         // that label without a node or slot: "6" for "6 (C)"
     std::string error;             // the reply that ended the procedure, or empty
@@ -91,9 +91,10 @@ class RunHistory {
   bool is_operator_command(std::size_t position) const;  // as opposed to its timeout or poll
   // An operator that has steps left after the event, and has not been refused.
   std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
-  bool is_fix(std::size_t op) const;  // The operator is redis-cli --cluster fix.
   // For example "step 4", or "NAME's step 4" with the operator's name if there are several.
   std::string format_step(std::size_t op, const std::string& label) const;
+  const protocol::Reason* find_reason(std::size_t position, std::size_t node,
+                                      protocol::Effect effect) const;
   // If the event promotes `node`, returns its former master.
   std::optional<std::size_t> find_replaced_master(std::size_t position, std::size_t node) const;
   // Whether the event makes `node` take a new config epoch to resolve a collision.
@@ -120,8 +121,6 @@ class RunHistory {
   }
 
  private:
-  const protocol::Reason* find_reason(std::size_t position, std::size_t node,
-                                      protocol::Effect effect) const;
   void record(const sim::World& world, Event event);
 
   const CheckTarget& target_;

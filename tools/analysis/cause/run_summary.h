@@ -15,15 +15,12 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Se
 // Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
 
-struct RunSummary : ViolationSummary {
-  bool is_violation = false;       // If false, the other members are not valid.
-  std::size_t decisive_event = 0;  // 1-based; 0 for the initial state. May lie beyond the run.
-};
+// Describes `run` without changing it, and without the delays and changes, which take replays.
+// Returns nullopt unless it violates the property. REQUIRES: it is a path of the scenario `target`.
+std::optional<ViolationSummary> summarize_run(const CheckTarget& target, std::size_t property,
+                                              const sim::Run& run);
 
-// Describes `run` without changing it. REQUIRES: it is a path of the scenario `target`.
-RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run);
-
-// Returns what summarize_run() would set as `mechanism`, without the replays that a cause takes.
+// Returns what summarize_run() would set as `mechanism`, and nothing else.
 std::string name_mechanism(const CheckTarget& target, std::size_t property, const sim::Run& run);
 
 }  // namespace slotlab

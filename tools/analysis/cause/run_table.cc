@@ -1,6 +1,6 @@
 // Turns the events of a run into rows. A row has the kind of an event ("step 4"), its text ("B>
 // SETSLOT 7 NODE B"), and for each selected node a cell with the owner of the slot in that node's
-// view ("A migrating, 1 key"). A position is the number of an event; 0 is the initial state.
+// view ("A migrating (1)"). A position is the number of an event; 0 is the initial state.
 // history.slot() is the slot that the violation concerns.
 #include "tools/analysis/cause/run_table.h"
 
@@ -14,8 +14,9 @@
 
 #include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
-#include "sim/base/quantities.h"
+#include "models/protocol/reason_text.h"
 #include "sim/base/text.h"
+#include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/search/event_clause.h"
 
@@ -25,7 +26,15 @@ namespace {
 constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 
 // How much a node has to do with the outcome. The most involved nodes get a column.
-enum class ColumnRank { none, damaged, fault_or_data, new_role_or_epoch, owns_or_moves_slot };
+enum class ColumnRank {
+  none,
+  damaged,
+  fault_or_data,
+  new_role_or_epoch,
+  owns_or_moves_slot,
+  cause
+};
+using Causes = std::vector<ViolationSummary::Link>;
 
 bool is_data_command(const RunHistory& history, std::size_t position) {
   static const std::set<std::string> kNames = {"GET", "MGET", "SET", "MSET", "DEL", "ASKING"};
@@ -67,20 +76,25 @@ struct ViewColumns {
   bool shows_keys = false, shows_epochs = false;
 };
 
-ViewColumns select_view_columns(const RunHistory& history) {
+ViewColumns select_view_columns(const RunHistory& history, const Causes& causes) {
   ViewColumns columns;
   std::multimap<ColumnRank, std::size_t, std::greater<>> ranked;
-  for (std::size_t i = 0; i < history.node_count(); ++i) ranked.emplace(rate_column(history, i), i);
+  for (std::size_t i = 0; i < history.node_count(); ++i) {
+    const bool is_cause = contains(causes, history.name(i), &ViolationSummary::Link::node);
+    ranked.emplace(is_cause ? ColumnRank::cause : rate_column(history, i), i);
+  }
   for (const auto& [rank, node] : ranked) {
     const auto limit = rank == ColumnRank::none ? kMinNodeColumns : kMaxNodeColumns;
-    if (columns.nodes.size() < limit) columns.nodes.insert(node);
+    if (columns.nodes.size() < limit || rank == ColumnRank::cause) columns.nodes.insert(node);
   }
   const bool has_clients = history.roles().clients != sim::kNoActor;
   // Keys are left out if they would only distract from a violation that concerns ownership.
-  const bool keys_matter = history.loses_data() || has_clients || !history.result().is_violation;
+  const Extent& extent = history.result().extent;
+  const bool keys_matter = history.loses_data() || !extent.lost_keys.empty() ||
+                           (extent.unowned_slots.empty() && !extent.empty()) || has_clients ||
+                           !history.result().is_violation;
   columns.shows_keys = keys_matter && !history.key().empty();
-  columns.shows_epochs = history.result().damage == properties::Damage::Kind::undone_failover;
-  for (std::size_t position = 1; position <= history.size(); ++position) {
+  for (std::size_t position = 1; causes.empty() && position <= history.size(); ++position) {
     for (std::size_t node = 0; node < history.node_count(); ++node) {
       if (history.resolves_collision(position, node)) columns.shows_epochs = true;
     }
@@ -102,7 +116,7 @@ std::vector<std::string> format_view_cells(const RunHistory& history, const View
     if (state.config.migrating_to[slot] == state.config.me) cell += " to itself";
     if (state.config.importing_from[slot] == state.config.me) cell += " from itself";
     if (columns.shows_keys && !state.keys[slot].empty())
-      cell += ", " + format_count(state.keys[slot].size(), "key");
+      cell += fmt::format(" ({})", state.keys[slot].size());
     return cell;
   });
 }
@@ -139,14 +153,12 @@ std::optional<std::string> format_row_replies(const RunHistory& history, std::si
   return fmt::format(" -> {}", fmt::join(texts, ", "));
 }
 
-// Returns "MIGRATE k to B", "SETSLOT 7 NODE B" without the word CLUSTER, or else the whole command.
+// Returns "MIGRATE to B", "SETSLOT 7 NODE B" without the word CLUSTER, or else the whole command.
 std::string shorten_row_command(const RunHistory& history, std::size_t position) {
   const protocol::Args& args = history.event(position).commands.front();
-  const auto keys = std::ranges::find(args, "KEYS");
-  if (history.command_name(position) == "MIGRATE" && keys != args.end()) {
-    const std::string& target = args[1];  // The history has a node's name in place of its address.
-    return fmt::format("MIGRATE {} to {}", oper::format_args({keys + 1, args.end()}), target);
-  }
+  // The history has a node's name in place of its address.
+  if (history.command_name(position) == "MIGRATE" && args.size() > 1)
+    return "MIGRATE to " + std::string(args[1]);
   if (!equals_ignore_case(args[0], "CLUSTER")) return history.event(position).label.description;
   return oper::format_args({args.begin() + 1, args.end()});
 }
@@ -168,10 +180,10 @@ std::optional<std::string> describe_new_role(const RunHistory& history, std::siz
     const std::string& name = history.name(node);
     const node::NodeRecord& self = history.state(position, node).self();
     if (const auto master = history.find_replaced_master(position, node)) {
-      return fmt::format("{} is promoted in place of {}", name, history.name(*master));
+      return fmt::format("{} replaces {}", name, history.name(*master));
     }
     if (self.replica && history.state(position - 1, node).is_master()) {
-      return fmt::format("{} becomes a replica of {}", name, history.name(self.master));
+      return fmt::format("{} replicates {}", name, history.name(self.master));
     }
     if (history.resolves_collision(position, node)) {
       return fmt::format("{} collides with {} and takes epoch {}", name,
@@ -206,56 +218,70 @@ RowType classify_row(const RunHistory& history, std::size_t position) {
 
 // The events that share a row. Its cells show the state after the last one.
 struct RowEvents {
-  RowType type;  // of the first event; any others are messages
+  RowType type;  // of the first event; the others are its effects or repeat it
   std::vector<std::size_t> positions = {};
-  bool is_decisive = false;
 };
 
-// Whether the message at `position` joins `row`, instead of starting the next row.
+// Whether the event at `position` joins `row`, instead of starting the next row.
 bool joins_row(const RunHistory& history, std::size_t position, const RowEvents& row,
-               std::size_t decisive) {
+               const Causes& causes) {
+  const sim::EventLabel &label = history.event(position).label,
+                        &first = history.event(row.positions[0]).label;
+  const bool follows_migrate = history.command_name(row.positions.front()) == "MIGRATE";
+  if (classify_row(history, position) != RowType::message) {
+    return follows_migrate && history.command_name(position) == "MIGRATE" &&
+           label.from == first.from && label.step == first.step &&
+           !format_row_replies(history, position);
+  }
   const sim::LinkSpec& link = *history.find_link(position);
   const bool moves_keys = link.stream == protocol::kData || link.stream == protocol::kDataReplies;
-  if (moves_keys && history.command_name(row.positions.front()) == "MIGRATE") return true;
-  // Messages of one kind to different nodes share a row, unless one of them is decisive.
-  if (row.type != RowType::message || row.is_decisive || position == decisive) return false;
-  return std::ranges::all_of(row.positions, [&](std::size_t earlier) {
-    const sim::LinkSpec& other = *history.find_link(earlier);
-    return classify_link(other) == classify_link(link) && other.to != link.to;
-  });
+  if (moves_keys && follows_migrate) return true;
+  // On Valkey, SETSLOT takes effect when the replicas have acknowledged it.
+  if (row.type == RowType::command && label.to == first.to &&
+      !history.event(position).replies.empty())
+    return true;
+  if (contains(causes, position, &ViolationSummary::Link::event)) return false;
+  if (!causes.empty()) {  // A row includes what its nodes tell the others.
+    return contains(row.positions, label.from, [&](auto p) { return history.event(p).label.to; });
+  }
+  // Messages of one kind to different nodes share a row.
+  return row.type == RowType::message &&
+         std::ranges::all_of(row.positions, [&](std::size_t earlier) {
+           const sim::LinkSpec& other = *history.find_link(earlier);
+           return classify_link(other) == classify_link(link) && other.to != link.to &&
+                  other.from == link.from;
+         });
 }
 
 std::vector<RowEvents> group_into_rows(const RunHistory& history, const ViewColumns& columns,
-                                       std::size_t decisive, const std::set<std::size_t>& kept) {
+                                       const Causes& causes) {
   const auto cells_at = [&](std::size_t p) { return format_view_cells(history, columns, p); };
   std::vector<RowEvents> rows;
   for (std::size_t position = 1; position <= history.size(); ++position) {
     const RowType type = classify_row(history, position);
-    const bool is_message = type == RowType::message;
-    const bool is_routine = is_message || type == RowType::query || type == RowType::timer;
-    if (is_routine && !kept.contains(position) && cells_at(position) == cells_at(position - 1))
+    const bool is_routine =
+        type == RowType::message || type == RowType::query || type == RowType::timer;
+    if (is_routine && !contains(causes, position, &ViolationSummary::Link::event) &&
+        cells_at(position) == cells_at(position - 1))
       continue;
-    const std::size_t last_shown = rows.empty() ? 0 : rows.back().positions.back();
-    if (!is_message || rows.empty() || !joins_row(history, position, rows.back(), decisive))
+    if (rows.empty() || !joins_row(history, position, rows.back(), causes))
       rows.push_back({.type = type});
     rows.back().positions.push_back(position);
-    // The decisive event may be omitted as routine. The next one that is shown then gets the mark.
-    if (last_shown < decisive && decisive <= position) rows.back().is_decisive = true;
   }
   return rows;
 }
 
 RunTable::Row make_message_caption(const RunHistory& history, const RowEvents& row) {
-  std::vector<std::string> senders, receivers;
+  const std::string& sender = history.event(row.positions.front()).label.from;
+  std::vector<std::string> receivers;
   for (const std::size_t position : row.positions) {
-    append_if_absent(senders, history.event(position).label.from);
-    receivers.push_back(history.event(position).label.to);
+    if (history.event(position).label.from == sender)
+      append_if_absent(receivers, history.event(position).label.to);
   }
   const Delay::Kind kind = classify_link(*history.find_link(row.positions.front()));
-  const bool is_mutual = receivers.size() > 1 && std::ranges::is_permutation(receivers, senders);
-  const std::string text = fmt::format(
-      "{} {}{} from {}", join_with_and(receivers), kind == Delay::Kind::bus ? "hear" : "receive",
-      receivers.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders));
+  const std::string text = fmt::format("{} {}{} from {}", join_with_and(receivers),
+                                       kind == Delay::Kind::bus ? "hear" : "receive",
+                                       receivers.size() == 1 ? "s" : "", sender);
   if (kind == Delay::Kind::bus) return {"gossip", text};
   return {kind == Delay::Kind::replication ? "sync" : "data", text};
 }
@@ -265,6 +291,11 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
   const std::size_t position = row.positions.front();
   const RunHistory::Event& event = history.event(position);
   const std::string replies = format_row_replies(history, position).value_or("");
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const protocol::Reason* sync = history.find_reason(position, node, protocol::Effect::sync);
+    if (sync && row.type != RowType::command)
+      return {"sync", history.name(node) + " " + describe_reason(*sync)};
+  }
   switch (row.type) {
     case RowType::command:
       return {name_row_caller(history, position),
@@ -273,9 +304,9 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
     case RowType::timeout:
       return {name_row_caller(history, position), event.label.description};
     case RowType::fault:
-      return {"fault", event.label.text()};
+      return {"fault", describe_fault(history, position)};
     case RowType::recovery:
-      return {"later", event.label.text()};
+      return {"later", event.label.id.peer.empty() ? event.label.text() : "the partition heals"};
     case RowType::new_role:
       return {"later", *describe_new_role(history, position)};
     case RowType::reply:
@@ -288,23 +319,93 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
   return make_message_caption(history, row);
 }
 
+// Describes rows without a cause by their first change of a role or status, and by their steps or
+// last command. If the table ends with them, their commands do not matter.
+std::string describe_folded_rows(const RunHistory& history, std::span<const RunTable::Row> rows,
+                                 bool is_end) {
+  std::vector<std::string> steps;
+  std::string change, text;
+  for (const RunTable::Row& row : rows) {
+    const std::size_t position = row.events.front();
+    const RowType type = classify_row(history, position);
+    if (change.empty() && (type == RowType::new_role || (type == RowType::recovery && !is_end)))
+      change = row.event;
+    if (!history.is_operator_command(position)) continue;
+    steps.push_back(history.operator_before(position, *history.find_operator(position)).step_name);
+    text = history.command_name(position);
+  }
+  if (is_end) return change.empty() ? "in the end" : "later, " + change;
+  if (rows.size() == 1 || steps.empty()) return change.empty() ? rows.back().event : change;
+  const auto& operators = history.scenario().operators;
+  steps.erase(std::ranges::unique(steps).begin(), steps.end());
+  if (operators.size() == 1 && !operators[0].tool && steps.size() > 1 &&
+      std::set(steps.begin(), steps.end()).size() == steps.size())
+    text = fmt::format("steps {} {} {}", steps[0], steps.size() == 2 ? "and" : "to", steps.back());
+  return change.empty() ? text : change + "; " + text;
+}
+
+// Returns the step that the only operator has begun before the event, but not carried out.
+std::optional<std::string> find_step_in_progress(const RunHistory& history, std::size_t position) {
+  const auto& operators = history.scenario().operators;
+  if (operators.size() != 1 || operators[0].tool) return {};
+  const std::size_t sent = RunHistory::find_last(position - 1, [&](auto p) {
+    return history.is_operator_command(p) && classify_row(history, p) == RowType::command;
+  });
+  const RunHistory::OperatorState& now = history.operator_before(position, 0);
+  if (sent == 0 || history.operator_before(sent, 0).step_index != now.step_index) return {};
+  return history.format_step(0, now.step_name);
+}
+
+// Numbers the rows of the causes. Those between two become one row, or none if no cell changes.
+std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunTable::Row> rows,
+                                     const Causes& causes) {
+  for (RunTable::Row& row : rows) {
+    std::vector<std::size_t> numbers;
+    for (std::size_t i = 0; i < causes.size(); ++i) {
+      if (contains(row.events, causes[i].event)) numbers.push_back(i + 1);
+    }
+    row.kind = numbers.empty() ? "" : fmt::format("{}.", fmt::join(numbers, ","));
+  }
+  const bool is_past_damage =  // No later state shows it.
+      history.result().damage == properties::Damage::Kind::undone_failover &&
+      history.result().extent.empty();
+  std::vector<RunTable::Row> folded = {rows.front()};
+  folded[0].event = "at the start";
+  for (auto first = rows.begin() + 1; first != rows.end();) {
+    const auto next = std::find_if(first, rows.end(), [](auto& row) { return !row.kind.empty(); });
+    if (next == rows.end() && is_past_damage) break;
+    if (next != first && next[-1].cells != folded.back().cells) {
+      std::string text = describe_folded_rows(history, {first, next}, next == rows.end());
+      if (folded.back().kind.empty()) {  // The state at the start is the usual one.
+        folded.clear();
+        const auto step =
+            next == rows.end() ? std::nullopt : find_step_in_progress(history, next->events[0]);
+        if (next - first > 1) text = step ? "during " + *step : "after " + text;
+      }
+      folded.push_back({"", text, next[-1].cells});
+    }
+    if ((first = next) != rows.end()) folded.push_back(*first++);
+  }
+  return folded;
+}
+
 }  // namespace
 
-RunTable make_run_table(const RunHistory& history, std::size_t decisive,
-                        const std::set<std::size_t>& kept) {
+RunTable make_run_table(const RunHistory& history, const Causes& causes) {
   if (!history.has_slots()) return {};
-  const ViewColumns columns = select_view_columns(history);
+  const ViewColumns columns = select_view_columns(history, causes);
   RunTable table;
-  table.heading = fmt::format("owner of {} according to", history.slot_name());
+  table.heading = fmt::format("owner of {}{} according to", history.slot_name(),
+                              columns.shows_keys ? " (and keys held)" : "");
   if (columns.shows_epochs) table.heading = "own config epoch, and " + table.heading;
   for (const std::size_t node : columns.nodes) table.nodes.push_back(history.name(node));
-  table.rows.push_back({"start", "", format_view_cells(history, columns, 0)});
-  for (const RowEvents& row : group_into_rows(history, columns, decisive, kept)) {
+  table.rows.push_back({"start", "", format_view_cells(history, columns, 0), {0}});
+  for (const RowEvents& row : group_into_rows(history, columns, causes)) {
     RunTable::Row& added = table.rows.emplace_back(make_row_caption(history, row));
     added.cells = format_view_cells(history, columns, row.positions.back());
-    added.is_decisive = row.is_decisive;
     added.events = row.positions;
   }
+  if (!causes.empty()) table.rows = fold_rows(history, table.rows, causes);
   return table;
 }
 

@@ -5,13 +5,13 @@
 #include <set>
 
 #include "tools/analysis/cause/run_history.h"
-#include "tools/analysis/search/run_table.h"
+#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 
 // Merges adjacent gossip, and omits events that change no cell, except commands and faults.
-// `decisive` is the position of the event to mark, or 0. The events at `kept` always get a row.
-RunTable make_run_table(const RunHistory& history, std::size_t decisive,
-                        const std::set<std::size_t>& kept = {});
+// If there are `causes`, each has a row with its number, and the rows between them are folded.
+RunTable make_run_table(const RunHistory& history,
+                        const std::vector<ViolationSummary::Link>& causes);
 
 }  // namespace slotlab

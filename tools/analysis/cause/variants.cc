@@ -10,7 +10,6 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/ranges.h"
 #include "tools/analysis/cause/counterfactual.h"
-#include "tools/analysis/cause/mention.h"
 #include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/client_probes.h"
 #include "tools/analysis/search/event_clause.h"
@@ -102,7 +101,7 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
     if (corrections.empty()) return differences;
     if (count == kMaxCorrections) return {};
     scenario = change_plan(scenario, /*op=*/0, corrections.front());
-    append_if_absent(differences, resolve_mentions(corrections.front().difference));
+    append_if_absent(differences, corrections.front().difference);
   }
 }
 

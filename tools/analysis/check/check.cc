@@ -137,32 +137,42 @@ BriefAnswer judge_timed_runs(BriefAnswer verdict, const frequency::Estimate& est
                              std::optional<sim::Severity> fail_on) {
   const frequency::OrdinaryRun& worst = estimate.worst();
   if (is_failed_run(worst, estimate.scenario, fail_on))
-    return {Answer::fail, Status::failed, worst.violation};
+    return {.answer = Answer::fail,
+            .status = Status::failed,
+            .violation = worst.violation,
+            .headline = describe_timed_damage(worst)};
   const std::string stop = estimate.describe_usual_stop();
   if (!stop.empty() && verdict.status == Status::passed && estimate.scenario.expects.empty())
     return {.answer = Answer::inconclusive, .status = Status::inconclusive, .unchecked = stop};
   if (worst.violation && !verdict.violation && verdict.status != Status::failed) {
     verdict.answer = Answer::documented_loss;
     verdict.violation = worst.violation;
+    verdict.headline = describe_timed_damage(worst);
   }
   return add_unchecked(verdict, estimate.unchecked);
 }
 
+frequency::RecordedRun record_timed_run(const CheckResult& result,
+                                        const frequency::OrdinaryRun& known) {
+  frequency::RecordedRun run{known};
+  const auto stop = sim::finish_within(result.question.search.budget, [&] {
+    run = record_ordinary(frequency::TimedScenario(result.target()),
+                          select_backend(result.question), result.estimate->pilot, known);
+  });
+  if (stop) run.causes = {fmt::format("The run was not recorded ({}).", format_stop_cause(*stop))};
+  return run;
+}
+
 std::optional<frequency::RecordedRun> find_example(const CheckResult& result) {
   const frequency::Estimate& estimate = *result.estimate;
-  frequency::RecordedRun example{estimate.worst()};
-  if (!result.has_timed_damage()) {
-    example = {estimate.first_runs.at(estimate.find_most_frequent())};
-    const std::optional<properties::Violation>& shown = result.verdict.violation;
-    if (!example.violation || (shown && frequency::classify_damage(*shown) == example.damage))
-      return std::nullopt;
-  }
-  const auto stop = sim::finish_within(result.question.search.budget, [&] {
-    example = record_ordinary(frequency::TimedScenario(result.target()),
-                              select_backend(result.question), estimate.pilot, example);
-  });
-  if (stop) example.cause = fmt::format("The run was not recorded ({}).", format_stop_cause(*stop));
-  return example;
+  if (result.has_timed_damage())
+    return result.worst_run ? *result.worst_run : record_timed_run(result, estimate.worst());
+  const frequency::OrdinaryRun& usual = estimate.worst_runs.at(estimate.find_most_frequent());
+  const std::optional<properties::Violation>& shown = result.verdict.violation;
+  if (!result.question.wants.usual_example || !usual.violation ||
+      (shown && frequency::classify_damage(*shown) == usual.damage))
+    return std::nullopt;
+  return record_timed_run(result, usual);
 }
 
 }  // namespace
@@ -194,13 +204,25 @@ CheckResult answer_question(Question question, const AnalysisContext& context,
       context);
   if (!has_failed)
     result.verdict = judge_timed_runs(result.verdict, *result.estimate, asked.search.fail_on);
+  const frequency::Estimate& estimate = *result.estimate;
+  if (estimate.runs > 0 &&
+      (asked.wants.plot || (asked.wants.advice && !asked.servers && result.has_worse_timed_run())))
+    result.worst_run = record_timed_run(result, estimate.worst());
   if (asked.wants.example) result.example = find_example(result);
+
+  // Would another method or server do better?
+  if (const auto& request = asked.wants.alternatives;
+      request && !asked.servers && result.fixes.empty() &&
+      (request->varies_server ? estimate.count_damaged() : estimate.runs) > 0)
+    result.alternatives =
+        try_alternatives(*asked.target, estimate, *request, asked.search, context);
   return result;
 }
 
 sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
                             const std::string& server, std::optional<sim::Severity> fail_on) {
   sim::Trace trace = make_trace(target, sim::kTimedRunDriver);
+  trace.settings.resize(1);  // The dialect remains. A timed run has all keys.
   if (target.unreduced) trace.scenario_text = scenario::to_yaml(target.whole());
   trace.seed = run.seed;
   trace.events = run.events;
@@ -210,9 +232,9 @@ sim::Trace make_timed_trace(const CheckTarget& target, const frequency::Recorded
   };
   add("backend", server.empty() ? "the model of " + target.dialect : server);
   if (run.violation)
-    add("outcome", fmt::format("{} ({})", format_headline(*run.violation),
-                               severity_name(run.violation->severity)));
-  add("cause", run.cause);
+    add("outcome",
+        fmt::format("{} ({})", describe_timed_damage(run), severity_name(run.violation->severity)));
+  add("cause", join_with_spaces(run.causes));
   std::string unchecked = server.empty() ? describe_unhonoured(target) : "";
   if (unchecked.empty()) unchecked = run.lacks_fault ? "a fault could not occur" : run.unchecked;
   add("unchecked", unchecked);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tools/analysis/cause/variants.h"
+#include "tools/analysis/check/alternatives.h"
 #include "tools/analysis/frequency/estimate.h"
 
 namespace slotlab {
@@ -50,7 +51,10 @@ struct WantedEvidence {
   bool expected_causes = false;  // also if it passes
   bool advice = false;           // fixes, and the comparison with the documented steps
   bool frequency = false;        // timed runs even if an earlier stage has found a failure
-  bool example = false;          // see CheckResult
+  bool example = false;          // see CheckResult, if a timed run decides the verdict
+  bool usual_example = false;    // also if none does
+  bool plot = false;             // CheckResult::worst_run
+  std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
 
 struct Question {
@@ -83,10 +87,17 @@ struct CheckResult {
   // The timed run that decides the verdict, or else one with the most frequent permanent damage,
   // unless the search has found that kind. It has no events if the budget ended before it.
   std::optional<frequency::RecordedRun> example = {};
+  std::optional<frequency::RecordedRun> worst_run = {};  // Estimate::worst(), likewise
+  std::vector<Alternative> alternatives = {};
 
   const CheckTarget& target() const { return question.target.value(); }
   bool is_decided_by_timed_runs() const {
     return verdict.answer != untimed_verdict.answer || verdict.status != untimed_verdict.status;
+  }
+  // Whether a timed run loses slots or data, and the run of the verdict does not.
+  bool has_worse_timed_run() const {
+    return estimate && verdict.violation && estimate->worst().damage >= frequency::Damage::keys &&
+           frequency::identify_damage(*verdict.violation, verdict.extent) < frequency::Damage::keys;
   }
   // Whether the damage of the verdict is that of a timed run.
   bool has_timed_damage() const { return verdict.violation != untimed_verdict.violation; }

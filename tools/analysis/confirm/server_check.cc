@@ -303,7 +303,11 @@ BriefAnswer judge_servers(const ServerEvidence& found, const std::optional<Searc
   verdict.scope = model.scope;
   if (!found.shows_runs) verdict.answer = model.answer;
   if (verdict.status == Status::inconclusive) verdict.answer = Answer::inconclusive;
-  if (model.answer != Answer::fail || found.find_failure()) verdict.violation = model.violation;
+  if (model.answer != Answer::fail || found.find_failure()) {
+    verdict.violation = model.violation;
+    verdict.headline = model.headline;
+    verdict.extent = model.extent;
+  }
   const auto is_loss = [](const auto& each) { return each.second.is_documented_loss(); };
   const auto* loss =
       found.shows_runs ? find_first_if(found.runs->tolerated_outcomes, is_loss) : nullptr;

@@ -6,6 +6,7 @@
 #include <boost/math/distributions/binomial.hpp>
 #include <cmath>
 
+#include "models/properties/names.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/os/stopwatch.h"
@@ -53,8 +54,19 @@ std::string describe_progress(std::uint64_t done, std::uint64_t runs, double sec
   return fmt::format("{}, about {} left", count, format_seconds(std::ceil(left)));
 }
 
+// Among the kinds that lose slots or data, the extent decides.
+auto rank_run(const OrdinaryRun& run) {
+  using enum Measure;
+  return std::tuple(std::min(run.damage, Damage::keys), run.get(unowned_slots),
+                    run.get(lost_keys) + run.get(unreadable_keys), run.get(lost_writes), run.damage,
+                    run.get(longest_wait));
+}
+
 void add_run(const OrdinaryRun& run, Estimate& estimate) {
-  estimate.first_runs.try_emplace(run.damage, run);
+  OrdinaryRun& worst = estimate.worst_runs.try_emplace(run.damage, run).first->second;
+  const bool is_first =
+      estimate.runs + estimate.runs_without_fault == 0 && estimate.unchecked.empty();
+  if (is_first || rank_run(run) > rank_run(worst)) worst = run;
   if (run.unchecked.empty() && !run.stop.empty() && estimate.stopped_runs++ == 0)
     estimate.stop = run.stop;
   if (!run.unchecked.empty()) {
@@ -107,6 +119,11 @@ std::uint64_t Estimate::count_permanent() const {
   for (auto each = counts.lower_bound(Damage::other); each != counts.end(); ++each)
     total += each->second;
   return total;
+}
+
+const OrdinaryRun& Estimate::worst() const {
+  return std::ranges::max_element(worst_runs, {}, [](auto& each) { return rank_run(each.second); })
+      ->second;
 }
 
 Damage Estimate::find_most_frequent() const {
@@ -167,6 +184,8 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     done += count;
   }
   if (stop) estimate.unchecked = format_stop_cause(*stop);
+  if (estimate.runs == 0 && estimate.runs_without_fault > 0 && estimate.unchecked.empty())
+    estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";
   if (estimate.runs == 0) return estimate;
   estimate.window.us /= estimate.runs;
   for (sim::Duration& length : estimate.step_lengths) length.us /= estimate.runs;
@@ -182,10 +201,24 @@ DamageText describe_damage(Damage damage) {
       {"OPEN", "a slot stays open"},
       {"SPLIT", "the nodes never agree on the owner"},
       {"KEYS", "keys are lost or unreadable"},
-      {"WRITES", "a failover is undone, which loses acknowledged writes"},
+      {"WRITES", "a failover is undone, which can lose acknowledged writes"},
       {"LOST", "a slot is left without an owner"},
   }};
   return kTexts.at(static_cast<std::size_t>(damage));
+}
+
+std::string describe_damage_kind(const properties::Violation& violation, const Extent& extent) {
+  static const std::map<std::string, std::string> kOthers = {
+      {properties::kNoUndoneFailover, "a failover is undone"},
+      {properties::kNoOrphanedKeys, "keys stay outside their owner"},
+      {properties::kProcedureTerminates, "the procedure hangs"},
+      {properties::kSlotsMoved, "the slots do not move"},
+      {properties::kStateOk, "the cluster is down"},
+      {properties::kNoServerCrash, "a server crashes"}};
+  const Damage damage = identify_damage(violation, extent);
+  if (damage != Damage::other && damage != Damage::writes) return describe_damage(damage).clause;
+  return find_or_default(kOthers, violation.detected_by(),
+                         "'" + violation.detected_by() + "' is violated");
 }
 
 Interval compute_interval(std::uint64_t count, std::uint64_t runs) {

@@ -51,12 +51,17 @@ struct Estimate {
   std::uint64_t stopped_runs = 0;  // of those and `runs`: they have an OrdinaryRun::stop
   std::string stop = {};           // that of the first
   std::string unchecked = {};      // why a run has no verdict or was not made, as a clause, or ""
-  std::map<Damage, OrdinaryRun> first_runs = {{Damage::none, {}}};  // counted or not
+  // For each damage, the first run with the greatest extent, whether or not it is counted.
+  std::map<Damage, OrdinaryRun> worst_runs = {{Damage::none, {}}};
 
   std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
   std::uint64_t count_permanent() const;  // without `unavailable`
   Damage find_most_frequent() const;      // of the permanent kinds; `none` if there is none
-  const OrdinaryRun& worst() const { return first_runs.rbegin()->second; }
+  std::uint64_t count_damaged() const { return runs - count(Damage::none); }  // of any severity
+  const OrdinaryRun& worst() const;
+  const Distribution& get(Measure measure) const {
+    return extent[static_cast<std::size_t>(measure)];
+  }
   // Whether the search has added a client to find its failure, which these runs then cannot have.
   bool lacks_client_of(const BriefAnswer& searched) const {
     return searched.has_client && scenario.clients.sessions.empty() && size.traffic == 0;
@@ -80,6 +85,8 @@ struct DamageText {
   const char* clause;  // "keys are lost or unreadable"
 };
 DamageText describe_damage(Damage damage);
+// Returns a short clause for all violations with this identify_damage() and property.
+std::string describe_damage_kind(const properties::Violation& violation, const Extent& extent = {});
 
 // The uncertainty of a frequency that is estimated from independent runs.
 

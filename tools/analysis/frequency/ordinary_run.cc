@@ -4,13 +4,16 @@
 
 #include "models/operator/operator.h"
 #include "models/properties/violation_text.h"
+#include "models/protocol/reason_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
+#include "tools/analysis/search/violation.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
 
@@ -149,7 +152,7 @@ struct StartedRun {
     return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
   }
 
-  run::RunContext context;
+  PlotContext context;
   run::Execution execution;
 };
 
@@ -194,6 +197,7 @@ auto measure_extent(const RunOutcome& outcome, const run::Traffic& traffic,
   const run::ClientReport& clients = traffic.report();
   at(Measure::longest_wait) = clients.is_still_waiting ? kForever : clients.longest_wait.us;
   at(Measure::commands) = clients.commands;
+  at(Measure::redirected_commands) = clients.redirected;
   std::ranges::copy(clients.errors, &at(Measure::failed_commands));
   if (!end) return extent;
   protocol::SlotRanges unowned = end->task.slots;
@@ -246,6 +250,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
                                         [&](auto i) { return started.get_operator(i).is_done(); });
   if (!has_faults) run.stop = describe_stop(started);
   run.extent = measure_extent(outcome, execution.traffic(), end);
+  run.extent[static_cast<std::size_t>(Measure::moved_slots)] = count_moved_slots(context);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
   if (!records) return result;
   if (result.violation)
@@ -253,6 +258,8 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
   result.events = context.events();
+  result.plot = context.make_plot(execution.traffic(), {result.get(Measure::duration)},
+                                  end ? end->loss.lost_writes : std::vector<std::string>());
   if (const auto* write =
           execution.traffic().find_write(result.violation ? result.violation->key : ""))
     result.events.insert(
@@ -288,13 +295,32 @@ Backend make_model_backend() {
   }};
 }
 
-Damage identify_damage(const properties::Violation& violation) {
+Damage identify_damage(const properties::Violation& violation, const Extent& extent) {
+  if (!extent.empty()) return extent.unowned_slots.empty() ? Damage::keys : Damage::lost;
   const std::string& name = violation.detected_by();
   if (name == properties::kSlotHasOwner) return Damage::lost;
   if (name == properties::kViewsAgree) return Damage::split;
   if (name == properties::kNoUndoneFailover) return Damage::writes;
   if (name == properties::kNoOpenSlots) return Damage::open;
-  return violation.key.empty() ? Damage::other : Damage::keys;
+  return violation.key.empty() || name == properties::kNoOrphanedKeys ? Damage::other
+                                                                      : Damage::keys;
+}
+
+std::string describe_timed_damage(const OrdinaryRun& run) {
+  std::vector<std::string> clauses;
+  const auto add = [&](std::uint64_t count, const char* noun, const char* state) {
+    if (count > 0)
+      clauses.push_back(format_count(count, noun) + (count == 1 ? " is " : " are ") + state);
+  };
+  add(run.get(Measure::unowned_slots), "slot", "without an owner");
+  add(run.get(Measure::lost_keys) + run.get(Measure::unreadable_keys), "key",
+      run.get(Measure::lost_keys) == 0 ? "unreadable" : "lost or unreadable");
+  add(run.get(Measure::lost_writes), "acknowledged write", "lost");
+  const Damage kind = identify_damage(run.violation.value());
+  if (clauses.empty() || (kind != Damage::lost && kind != Damage::keys))
+    clauses.push_back(format_headline(*run.violation));
+  if (clauses.size() > 1) clauses.back().insert(0, "and ");
+  return join(clauses, ", ");
 }
 
 Damage classify_damage(const properties::Violation& violation) {
@@ -416,7 +442,13 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
       slot ? cause::list_initial_reasons(*nodes->roles(), *initial, *slot) : cause::History();
   append_range(history, changes);
   const cause::Chain chain = cause::find_chain(history, *run.violation);
-  if (!chain.kinds.empty()) run.cause = describe_chain(chain);
+  if (chain.kinds.empty()) return run;
+  run.causes = describe_chain(chain);
+  for (const auto& [event, reasons, weight] : chain.sentences) {
+    const sim::Instant time = find_by(history, &cause::RecordedReason::event, event)->time;
+    run.plot.marks.push_back(
+        {std::max(time, run.start) - run.start, "cause", describe_reasons(reasons)});
+  }
   return run;
 }
 

@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
+#include "tools/analysis/frequency/run_plot.h"
 #include "tools/analysis/frequency/timed_scenario.h"
+#include "tools/analysis/search/extent.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {
@@ -39,18 +41,21 @@ enum class Damage : std::uint8_t {
   lost,
 };
 Damage classify_damage(const properties::Violation& violation);  // never `unavailable`
-// Returns the kind that the violation would have if it were permanent.
-Damage identify_damage(const properties::Violation& violation);
+// Returns the kind that the violation would have if it were permanent. With the `extent` of its
+// run, returns the kind that the headline names first.
+Damage identify_damage(const properties::Violation& violation, const Extent& extent = {});
 
 // How much a run has cost its users. Times are in microseconds.
 enum class Measure : std::uint8_t {
-  duration,  // until the operators have taken their last step
+  duration,     // until the operators have taken their last step
+  moved_slots,  // see count_moved_slots()
   unowned_slots,
   lost_keys,  // These three are as in cluster::DataLoss.
   unreadable_keys,
   lost_writes,
   longest_wait,  // see run::ClientReport; kForever if a key stays unavailable
   commands,
+  redirected_commands,
   failed_commands,  // the first of one for each run::ClientError
 };
 inline constexpr std::size_t kMeasureCount =
@@ -70,11 +75,17 @@ struct OrdinaryRun {
   std::string stop = {};  // where a single operator stops without a fault: "at step 5, with ..."
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
 
+  std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
+
   auto members() {  // for serialization
     return std::tie(seed, damage, violation, faults, lacks_fault, unchecked, window, step_lengths,
                     is_finished, stop, extent);
   }
 };
+
+// Returns the lasting damage of a run with its extent, such as "12 slots have no owner".
+// REQUIRES: it has a violation.
+std::string describe_timed_damage(const OrdinaryRun& run);
 
 // What the runs of a scenario need to know in advance. It does not depend on their seeds.
 struct Pilot {
@@ -98,7 +109,8 @@ struct RecordedRun : OrdinaryRun {
   // Its commands, replies and faults, and last its violation. On the model, also what each node has
   // changed, except for the keys that the violation does not name.
   std::vector<sim::TraceEvent> events = {};
-  std::string cause = {};  // of the violation; empty on a binary, and if no reason is known
+  std::vector<std::string> causes = {};  // empty on a binary, and if no reason is known
+  RunPlot plot = {};
 };
 // Repeats and records a run. Of `known`, only the seed is needed, but the key of its violation
 // must be there too if the run changes more keys than can be recorded.

@@ -68,6 +68,7 @@ Rank rank_reason(const protocol::Reason& reason, bool shows_epochs) {
     case forget:
       return Rank::routine;
     case skip_election:
+    case miss_quorum:
       return Rank::none;
     default:
       return is_detail(reason.effect) ? Rank::none : Rank::minor;

@@ -34,6 +34,8 @@ BriefAnswer make_brief_answer(const SearchResult& result) {
   if (result.answer == Answer::fail) {
     if (!reported || !result.violations[*reported]) return brief;  // It has no counterexample.
     brief.violation = result.violations[*reported]->violation;
+    brief.headline = result.violations[*reported]->headline;
+    brief.extent = result.violations[*reported]->extent;
     brief.delays = result.origins.at(*reported).delays;
     brief.may_need_more = !result.origins[*reported].has_exact_delays;
     brief.has_client = !result.origins[*reported].target->scenario->clients.sessions.empty();
@@ -44,6 +46,7 @@ BriefAnswer make_brief_answer(const SearchResult& result) {
     // Prefer the violation that names the lost key to others in the same run.
     if (!brief.violation || !each.key.empty()) brief.violation = each;
   }
+  if (result.documented_loss) brief.headline = result.documented_loss->headline;
   if (result.answer != Answer::pass) brief.delays = result.completed_delays();
   return brief;
 }
@@ -64,6 +67,10 @@ std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t
                      format_count(scope.other_delays, "delay"));
 }
 
+std::string describe_headline(const BriefAnswer& brief) {
+  return brief.headline.empty() ? format_headline(brief.violation.value()) : brief.headline;
+}
+
 std::string describe_answer(const BriefAnswer& brief) {
   if (brief.answer == Answer::inconclusive)
     return brief.unchecked.empty() ? "it has no answer" : brief.unchecked;
@@ -76,7 +83,7 @@ std::string describe_answer(const BriefAnswer& brief) {
                         : "a sample of the runs was searched";
   }
   if (!brief.violation) return "a property does not have its expected verdict";
-  std::string text = format_headline(*brief.violation);
+  std::string text = describe_headline(brief);
   if (brief.violation->severity == sim::Severity::transient) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }

@@ -22,6 +22,8 @@ struct BriefAnswer {
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
   bool has_client = false;     // The failure was found in a scenario with a client.
   AnswerScope scope = {};
+  std::string headline = {};  // Of the run with `violation`, if more is known of that.
+  Extent extent = {};         // Likewise, for a run of the search.
 };
 
 // Calls search_target() as `slotlab check` does: without the uninvolved masters.
@@ -38,6 +40,8 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
 // Returns the clusters of an all-clear: "5 masters", "3 and 5 masters" or, if `delays` is not the
 // bound of both, "3 masters (and on 5 with up to 1 delay)".
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays);
+
+std::string describe_headline(const BriefAnswer& brief);  // REQUIRES: it has a violation.
 
 // Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
 std::string describe_answer(const BriefAnswer& brief);

@@ -171,7 +171,14 @@ void Classifier::set_outcome(const sim::Property& property,
                              const properties::DamageMonitor& monitor, const sim::SystemView& end,
                              Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
-  const auto damage = select_damage(property, monitor.list_damage(end));
+  const std::vector<Damage> all = monitor.list_damage(end);
+  const auto damage = select_damage(property, all);
+  if (damage || lasting) result.extent = measure_extent(*target_.roles, end);
+  const auto has_expired = [&](const std::string& key) {
+    return !contains(all, key, [](const Damage& each) { return each.violation.key; });
+  };
+  std::erase_if(result.extent.lost_keys, has_expired);
+  std::erase_if(result.extent.lost_writes, has_expired);
   const std::size_t promotion = find_last_promotion(result, end);
   if (damage && (!lasting || supersedes_violation(*damage, property))) {
     result.outcome = damage->violation;

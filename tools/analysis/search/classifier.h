@@ -11,6 +11,7 @@
 #include "sim/bounded/predicate_cache.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/search/continuation.h"
+#include "tools/analysis/search/extent.h"
 
 namespace slotlab {
 
@@ -21,6 +22,7 @@ struct Classification {
   sim::Severity severity = sim::Severity::permanent;
   std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
   properties::Violation outcome = {};                   // How the run ends, with `severity`.
+  Extent extent = {};  // All that is lost in the end, with any severity.
 
   std::vector<sim::Action> actions = {};               // The run, continued until it is quiescent.
   std::vector<properties::Milestone> milestones = {};  // Notable events, such as promotions.
@@ -31,7 +33,7 @@ struct Classification {
 
   bool has_same_outcome(const Classification& other) const {
     return is_violation == other.is_violation && severity == other.severity &&
-           damage == other.damage;
+           damage == other.damage && extent == other.extent;
   }
 };
 

@@ -45,7 +45,8 @@ std::string make_sentence(std::string clause) {
       "read",       "run",    "send",    "slot",    "slots",       "start",   "step",
       "steps",      "the",    "traffic", "use",     "replication", "wait",    "at",
       "both",       "client", "for",     "only",    "replaced",    "replica", "unaware",
-      "unmodified", "when",   "after",   "because", "it"};
+      "unmodified", "when",   "after",   "because", "it",          "if",      "on",
+      "all",        "keys",   "of"};
   if (kWords.contains(clause.substr(0, clause.find(' ')))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }

@@ -162,7 +162,8 @@ CheckTarget InitialOrders::compile(std::size_t index) const {
   }
   CheckTarget target = make_target_like(original_, ordered, original_.search);
   target.name = original_.name;
-  if (index == 0) target.scenario_text = original_.scenario_text;  // as the user has written it
+  // A trace has the text as the user has written it, unless its run needs the reduced scenario.
+  if (index == 0 && !original_.unreduced) target.scenario_text = original_.scenario_text;
   // Properties that are not in the scenario, such as that of --goal, must be copied.
   if (original_.has_replaced_properties) set_properties(original_.properties, target);
   if (goals_) goals_->add_to(target);

@@ -8,10 +8,9 @@ namespace slotlab {
 
 struct RunTable {
   struct Row {
-    std::string kind;                     // "step 4", "fault", "gossip", or the name of a client
-    std::string event;                    // "B> SETSLOT 7 NODE B"
-    std::vector<std::string> cells = {};  // by node, after the event: "A, importing"
-    bool is_decisive = false;
+    std::string kind;                      // "2." for a cause; without causes, "step 4" or "fault"
+    std::string event;                     // "B> SETSLOT 7 NODE B"
+    std::vector<std::string> cells = {};   // by node, after the event: "A, importing"
     std::vector<std::size_t> events = {};  // their numbers in the run, from 1
   };
   std::string heading;  // what the cells show: "owner of slot 7 according to"

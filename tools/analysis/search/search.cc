@@ -8,6 +8,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/search/engines.h"
+#include "tools/analysis/search/run_verdicts.h"
 #include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/violation.h"
 
@@ -46,6 +47,24 @@ void prepare_runs(const CheckTarget& target, std::optional<sim::Severity> fail_o
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     result.timelines.push_back(
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
+  }
+}
+
+// The search has ended at the reported failure, or has tolerated a milder one. So a property
+// without a counterexample can still be false in the reported run.
+void note_other_violations(const CheckTarget& target, SearchResult& result) {
+  const std::optional<std::size_t> shown = find_reported_property(result);
+  for (std::size_t i = 0; shown && i < target.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    if (property.run || !has_default_checks(target)) continue;
+    const RunVerdict verdict = evaluate_property(find_run_target(target, result, *shown), i,
+                                                 *result.search.properties[*shown].run);
+    if (verdict.violated) {
+      property.verdict = sim::Verdict::inconclusive;
+      property.explanation = "violated in the reported run too: " + verdict.explanation;
+    } else if (property.verdict == sim::Verdict::inconclusive && property.explanation.empty()) {
+      property.explanation = "the search has ended at the first failure";
+    }
   }
 }
 
@@ -143,6 +162,7 @@ SearchResult search_target(const CheckTarget& target, const SearchOptions& optio
   if (target.scenario) result.scope.masters = target.whole().master_names().size();
   result.scope.kept_nodes = target.kept_nodes;
   draw_conclusions(target, result);
+  note_other_violations(target, result);
   return result;
 }
 

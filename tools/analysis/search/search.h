@@ -8,6 +8,7 @@
 
 #include "sim/bounded/bounded_search.h"
 #include "tools/analysis/context.h"
+#include "tools/analysis/search/extent.h"
 #include "tools/analysis/search/run_table.h"
 #include "tools/analysis/search/target.h"
 #include "tools/analysis/search/timeline.h"
@@ -88,12 +89,13 @@ enum class Answer : std::uint8_t {
 };
 
 // The description of a counterexample. Its severity is in sim::PropertyResult.
-// search_target() sets only `outcome` and `violation`; explain_violations() adds the rest.
+// search_target() sets what the run has done, and explain_violations() adds why.
 struct ViolationSummary {
   // A variant of the scenario in which the same run no longer ends in this violation.
   struct Change {
     std::string advice;  // "send step 4 before step 5"
     scenario::Scenario scenario;
+    std::uint32_t line = 0;  // in the scenario file, or 0
   };
   // One sentence of the chain of reasons (see ../cause/chain.h).
   struct Link {
@@ -101,16 +103,18 @@ struct ViolationSummary {
     std::string node = {}, kind = {}, text = {};
   };
   std::string outcome = {};   // How the run ends, which is the reason for the severity.
-  std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
-  std::string cause = {};     // Why it happens, in sentences; empty if no cause was found.
-  std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
+  std::string headline = {};  // The worst lasting damage, as a clause for a user.
+  Extent extent = {};
+  std::uint32_t line = 0;                // The line of the scenario file that has the cause, or 0.
   std::vector<std::string> delays = {};  // The late messages and timers that the outcome needs.
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
-  std::vector<Link> chain = {};
+  std::vector<Link> chain = {};          // Why it happens, in the order of time.
   std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
   std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
+
+  std::vector<std::string> list_causes() const { return map_to_vector(chain, &Link::text); }
 };
 
 // The clusters to which an answer applies.
@@ -141,6 +145,7 @@ struct SearchResult : SearchFindings {
 
   // The violations that are milder than SearchOptions::fail_on.
   std::vector<properties::Violation> tolerated;
+  std::optional<ViolationSummary> documented_loss;  // The worst of them that loses something.
   std::vector<scenario::Assumption> assumptions;  // The limits within which the verdicts are valid.
   std::optional<std::size_t> selected_property;   // Set by the caller to choose the reported trace.
 };

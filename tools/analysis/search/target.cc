@@ -9,6 +9,7 @@
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/slot_reduction.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
@@ -95,6 +96,14 @@ CheckTarget compile_target(const scenario::Scenario& whole,
   static_cast<scenario::CompiledScenario&>(target) =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
+  if (target.unreduced) {
+    scenario::Scenario searched = scenario;
+    searched.timing.keys.reset();
+    target.has_fewer_slots = !std::ranges::equal(
+        scenario.nodes, whole.nodes, {}, &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
+    target.has_fewer_keys =
+        scenario::count_keys(searched) != scenario::count_keys(scenario::add_timed_keys(whole));
+  }
   target.title = scenario.title;
   if (!scenario.expects.empty()) {
     if (!listed) target.expected_dialect = find_closest_release(scenario, *dialect);
@@ -169,6 +178,8 @@ CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenar
                              std::optional<SearchKind> search) {
   CheckTarget target = make_target(variant, original.dialect, search);
   target.simplifies_bystanders = original.simplifies_bystanders;
+  target.has_fewer_keys = original.has_fewer_keys;
+  target.has_fewer_slots = original.has_fewer_slots;
   return target;
 }
 
@@ -185,10 +196,7 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target) 
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
   if (!target.scenario) throw InputError("--goal: a textbook model has no nodes; omit the option");
-  const bool has_all_slots =
-      std::ranges::equal(target.scenario->nodes, target.whole().nodes, {},
-                         &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
-  if (!has_all_slots && goal.find("slots(") != std::string::npos)
+  if (target.has_fewer_slots && goal.find("slots(") != std::string::npos)
     throw InputError("--goal: the search has only some of the slots, so it cannot count them");
   sim::Property reached{
       .name = goal,

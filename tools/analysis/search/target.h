@@ -28,6 +28,8 @@ struct CheckTarget : scenario::CompiledScenario {
   std::optional<scenario::Scenario> scenario;   // As it is searched; see scenario::reduce_slots().
   std::optional<scenario::Scenario> unreduced;  // As it was given, if that is larger.
   std::string scenario_text;                    // The YAML that a trace of the search embeds.
+  bool has_fewer_keys = false;                  // The search leaves out some of the user's keys.
+  bool has_fewer_slots = false;                 // Likewise.
   bool has_replaced_properties = false;         // Whether set_properties() has been called.
   std::vector<scenario::Assumption> assumptions;
 

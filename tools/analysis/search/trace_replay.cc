@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/search/run_path.h"
 #include "sim/shrink.h"
@@ -89,6 +90,10 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
     throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
                                  error.at().line, error.message()));
   }
+  for (const auto& [name, value] : trace.settings) {
+    if (name == "keys") target.has_fewer_keys = true;
+    if (name == "slots") target.has_fewer_slots = true;
+  }
   if (!trace.property.empty()) {
     find_property_index(*target.space, trace.property, "property of the trace");  // throws if none
   }
@@ -149,7 +154,10 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
   trace.scenario_path = target.name;
   trace.driver = driver;
   if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
-  trace.scenario_text = target.scenario_text;
+  if (target.has_fewer_keys) trace.settings.emplace_back("keys", "sample");
+  if (target.has_fewer_slots) trace.settings.emplace_back("slots", "sample");
+  trace.scenario_text =
+      target.unreduced ? scenario::to_yaml(*target.scenario) : target.scenario_text;
   for (const TimelineEvent& event : timeline.events) {
     trace.events.push_back(sim::make_trace_event(event.label));
   }

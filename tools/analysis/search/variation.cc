@@ -74,7 +74,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
   const std::string& name = scenario.dialects.front().value;
   const protocol::Dialect dialect = *protocol::find_dialect(name);
   const bool is_redis = dialect.descends_from(protocol::Release::redis_8);
-  if (!is_redis && !dialect.descends_from(protocol::Release::valkey_9)) {
+  if (!has_atomic_migration(name)) {
     throw InputError("--atomic: " + name +
                      " has no atomic migration; expected redis-8 or valkey-9");
   }
@@ -425,6 +425,12 @@ scenario::Scenario make_default_scenario(const Variation& variation, const std::
   scenario.dialects = {{dialect, {}}};
   if (variation.atomic) use_atomic_migration(scenario);
   return scenario;
+}
+
+bool has_atomic_migration(const std::string& dialect) {
+  const protocol::Dialect rules = protocol::find_dialect(dialect).value();
+  return rules.descends_from(protocol::Release::redis_8) ||
+         rules.descends_from(protocol::Release::valkey_9);
 }
 
 oper::ToolVersion select_tool_version(const std::string& dialect) {

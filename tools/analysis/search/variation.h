@@ -51,6 +51,8 @@ scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters
 // MIGRATE that it refuses. Returns nullopt if none does, or if the scenario has that fault.
 std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario);
 
+bool has_atomic_migration(const std::string& dialect);  // REQUIRES: it is known.
+
 // Returns the modelled tool version that is closest to the one shipped with `dialect`.
 oper::ToolVersion select_tool_version(const std::string& dialect);
 

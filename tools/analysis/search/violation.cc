@@ -3,6 +3,7 @@
 #include "tools/analysis/search/violation.h"
 
 #include "models/properties/names.h"
+#include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
 #include "sim/drive/run.h"
@@ -57,6 +58,95 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
   }
 }
 
+// Classifies a run. Its outcome shows only once the nodes reach its extent by themselves, without
+// any further command or recovery.
+Classification classify_with_extent(const CheckTarget& target, Classifier& classifier,
+                                    std::size_t property, const sim::Run& run) {
+  Classification result = classifier.evaluate(property, run);
+  Continuation& replay = classifier.continuation();
+  replay.restart();
+  for (std::size_t i = 0; i < result.actions.size() && result.is_violation; ++i) {
+    const sim::Action action = result.actions[i];
+    const bool is_command =
+        action.kind() == sim::ActionKind::step && !contains(target.roles->nodes, action.actor());
+    if (i >= std::max(run.actions.size(), result.shown_at) && !result.extent.empty() &&
+        (is_command || action.kind() == sim::ActionKind::recovery)) {
+      replay.visit([&](const sim::SystemView& state) {
+        if (measure_extent(*target.roles, state) != result.extent) result.shown_at = i + 1;
+      });
+    }
+    replay.take(action);
+  }
+  return result;
+}
+
+// Returns the links on which a command, fault or timer overtakes a change of a slot, key or role.
+std::set<sim::LinkId> list_delayed_links(const CheckTarget& target, Continuation& replay,
+                                         const sim::Run& run) {
+  sim::Stepper& stepper = replay.scheduler().stepper();
+  const auto has_update = [&](sim::LinkId link) {
+    const sim::ActorId receiver = target.system->spec().links[link].to;
+    const sim::Action delivery = sim::Action::make(sim::ActionKind::deliver, link);
+    sim::GlobalState state = replay.state();
+    const auto encode = [&] {
+      sim::Encoder out;
+      replay.space().visit_state(state.components, [&](const sim::SystemView& view) {
+        properties::encode_slots_and_keys(view.actor(receiver), out);
+      });
+      return std::string(out.str());
+    };
+    const std::string before = encode();
+    while (stepper.is_enabled(state, delivery)) stepper.take(state, delivery);
+    return encode() != before;
+  };
+  std::set<sim::LinkId> delayed;
+  replay.restart();
+  for (const sim::Action action : run.stem()) {
+    const bool overtakes = action.kind() != sim::ActionKind::deliver;
+    for (sim::LinkId link = 0; overtakes && link < target.system->link_count(); ++link) {
+      if (stepper.has_message(replay.state(), link) && !delayed.contains(link) && has_update(link))
+        delayed.insert(link);
+    }
+    replay.take(action);
+  }
+  return delayed;
+}
+
+// One delay of the search can hold back all links of a node. Returns the run without the delays
+// that only add to its loss, such as a lag of replication in a failure that needs late gossip.
+sim::Run remove_incidental_delays(const CheckTarget& target, Classifier& classifier,
+                                  std::size_t property, sim::Run run) {
+  Continuation& replay = classifier.continuation();
+  Classification outcome = classifier.evaluate(property, run);
+  for (const sim::LinkId link : list_delayed_links(target, replay, run)) {
+    sim::Run prompt;
+    const auto try_take = [&](sim::Action action) {
+      if (!replay.scheduler().stepper().is_enabled(replay.state(), action)) return false;
+      replay.take(prompt.actions.emplace_back(action));
+      return true;
+    };
+    replay.restart();
+    for (const sim::Action action : run.actions) {
+      try_take(action);
+      while (try_take(sim::Action::make(sim::ActionKind::deliver, link))) continue;
+    }
+    Classification other = classifier.evaluate(property, prompt);
+    if (other.is_violation && other.outcome == outcome.outcome &&
+        other.extent.rank() < outcome.extent.rank() &&
+        other.first_violation <= prompt.actions.size() && fits_scenario(target, prompt))
+      std::tie(run, outcome) = std::pair(std::move(prompt), std::move(other));
+  }
+  return run;
+}
+
+ViolationSummary summarize_outcome(const CheckTarget& target, const Classification& run) {
+  return {.outcome = format_outcome(run),
+          .headline = run.extent.empty() ? format_headline(run.outcome)
+                                         : describe_lasting_damage(target, run),
+          .extent = run.extent,
+          .violation = run.outcome};
+}
+
 // Whether the run is long enough for a reader to see its outcome.
 bool shows_outcome(const sim::Run& run, const Classification& classified) {
   return run.actions.size() >= classified.shown_at;
@@ -72,17 +162,21 @@ sim::Run extend_to_outcome(const CheckTarget& target, const sim::Run& run,
   return fits_scenario(target, extended) ? extended : run;
 }
 
-// Returns a short run with the same outcome as the counterexample in `found`.
+// Returns a short run with the same outcome as the counterexample in `found`, and no new delay.
 sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
                           const sim::PropertyResult& found, const sim::Budget& budget) {
-  const Classification original = classifier.evaluate(property, *found.run);
+  const Classification original = classify_with_extent(target, classifier, property, *found.run);
   const bool is_invariant = found.modality == sim::Modality::always;
   sim::Run run = is_invariant ? extend_to_outcome(target, *found.run, original) : *found.run;
   // A run of the breadth-first search is already the shortest, unless it was extended.
   if (found.found_by == sim::SearchStage::exhaustive && run == *found.run) return run;
   const bool must_show_outcome = is_invariant && shows_outcome(run, original);
+  const auto delayed = list_delayed_links(target, classifier.continuation(), run);
   const auto keeps_outcome = [&](const sim::Run& candidate) {
-    const Classification classified = classifier.evaluate(property, candidate);
+    if (!std::ranges::includes(delayed,
+                               list_delayed_links(target, classifier.continuation(), candidate)))
+      return false;
+    const Classification classified = classify_with_extent(target, classifier, property, candidate);
     if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
     return classified.has_same_outcome(original) && fits_scenario(target, candidate);
   };
@@ -113,6 +207,8 @@ std::string explain_state(const sim::Property& property, const sim::World& state
 ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t property,
                                       const sim::Budget& budget, sim::PropertyResult& result) {
   Classifier classifier(target);
+  if (result.modality == sim::Modality::always && result.found_by != sim::SearchStage::exhaustive)
+    result.run = remove_incidental_delays(target, classifier, property, *result.run);
   result.run = shrink_violation(target, classifier, property, result, budget);
   const sim::Run& run = *result.run;
   const Classification classification = classifier.evaluate(property, run);
@@ -124,7 +220,7 @@ ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t pro
   result.explanation =
       explain_state(target.properties[property], world, classification.outcome, result.explanation);
   result.severity = classification.severity;
-  return {.outcome = format_outcome(classification), .violation = classification.outcome};
+  return summarize_outcome(target, classification);
 }
 
 }  // namespace
@@ -134,10 +230,15 @@ void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
-    const properties::Violation violation =
-        select_reported_violation(find_run_target(target, result, i), i, *property.run);
+    const CheckTarget& searched = find_run_target(target, result, i);
+    Classifier classifier(searched);
+    const Classification run = classifier.evaluate(i, *property.run);
+    const auto violation = select_reported_violation(classifier, searched.properties[i], run);
     if (violation.severity >= fail_on) continue;
     result.tolerated.push_back(violation);
+    std::optional<ViolationSummary>& worst = result.documented_loss;
+    if (violation.is_documented_loss() && (!worst || run.extent.rank() > worst->extent.rank()))
+      worst = summarize_outcome(searched, run);
     property = judge_permanent_violations(result, i);
   }
 }
@@ -204,6 +305,13 @@ std::string format_headline(const properties::Violation& reported) {
   if (reported.excuse.empty()) return text;
   const bool is_about_key = !reported.excuse.key.empty();
   return text + (is_about_key ? ": " : ", because ") + format_excuse(reported.excuse);
+}
+
+std::string describe_lasting_damage(const CheckTarget& target, const Classification& run) {
+  const bool is_sample = target.has_fewer_slots && run.extent.down_master.empty();
+  const std::string text = (is_sample ? "of the slots searched, " : "") +
+                           describe_extent(run.extent, *target.roles, target.has_fewer_keys);
+  return run.extent.includes(run.outcome) ? text : text + "; also, " + format_headline(run.outcome);
 }
 
 bool fits_scenario(const CheckTarget& target, const sim::Run& run) {

@@ -34,6 +34,10 @@ properties::Violation select_reported_violation(const CheckTarget& target, std::
 // crashed and does not persist k".
 std::string format_headline(const properties::Violation& reported);
 
+// Returns the worst lasting damage of the run with its extent, and the violation if that is other
+// damage: "slot 7 loses its 3 keys; also, slot 7 is still open on A". REQUIRES: it has an extent.
+std::string describe_lasting_damage(const CheckTarget& target, const Classification& run);
+
 // Returns the violation after `events` events of the run, for use in a headline. Returns nullopt if
 // the property holds there, or can give no details.
 std::optional<properties::Violation> find_violation_at(Classifier& classifier,

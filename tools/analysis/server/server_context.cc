@@ -50,19 +50,23 @@ std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
 
 Cause find_server_cause(ServerContext& context, const properties::Violation& violation) {
   const auto [chain, introduction] = find_server_chain(context, violation);
-  Cause found{.text = introduction + describe_chain(chain), .mechanism = name_chain(chain)};
+  Cause found{printable(introduction), describe_chain(chain), name_chain(chain)};
   const std::string& dialect =
       context.servers.binary(context.recorder.nodes().front().name).dialect;
-  if (const auto finding = identify_finding(chain, dialect))
+  if (const auto finding = identify_finding(chain, dialect)) {
     found.entry = fmt::format("docs/findings.md, finding {}", *finding);
+    found.workaround = cause::describe_workaround(*finding);
+  }
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
   for (const RecordedReason& change : context.recorder.changes()) {
     if (change.effect == Effect::edit_config) edited.insert(change.node);
   }
   if (!edited.empty()) {
-    found.text += fmt::format(" The script has edited nodes.conf on {}.", fmt::join(edited, ", "));
+    found.introduction.insert(
+        0, fmt::format("The script has edited nodes.conf on {}. ", fmt::join(edited, ", ")));
   }
-  found.text = printable(context.binding.replace_ids_with_names(found.text));
+  for (std::string& each : found.sentences)
+    each = printable(context.binding.replace_ids_with_names(each));
   return found;
 }
 
@@ -150,8 +154,8 @@ RunViolation explain_violation(ServerContext& context, RunViolation violation) {
 }
 
 std::string format_cause(const Cause& cause) {
-  if (cause.entry.empty()) return cause.text;
-  return fmt::format("{} (Known: {}.)", cause.text, cause.entry);
+  const std::string text = cause.introduction + join_with_spaces(cause.sentences);
+  return cause.entry.empty() ? text : fmt::format("{} (Known: {}.)", text, cause.entry);
 }
 
 }  // namespace slotlab::run

@@ -92,9 +92,9 @@ std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
 }
 
-// Returns the counterexample or witness that `check` prints, or else the last witness, or else the
-// run without faults and delays. Only a counterexample has a verdict.
-SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
+}  // namespace
+
+SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result) {
   std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
   if (!index) {
@@ -112,18 +112,15 @@ SelectedRun choose_run(const CheckTarget& target, const SearchResult& result) {
     return {.trace = trace, .origin = fmt::format("a witness for '{}'", property.name)};
   return {.trace = trace,
           .origin = fmt::format("a counterexample for '{}'", property.name),
-          .violation = property.explanation,
           .verdict = sim::Verdict::violated};
 }
-
-}  // namespace
 
 SelectedRun select_checked_run(const CheckResult& result) {
   SIM_ASSERT(result.target().scenario.has_value());
   if (result.has_timed_damage() && !find_reported_property(*result.search))
     return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
                              result.question.search.fail_on)};
-  SelectedRun run = choose_run(result.target(), *result.search);
+  SelectedRun run = select_searched_run(result.target(), *result.search);
   if (run.verdict == sim::Verdict::violated) return run;
   run.verdict = result.is_decided_by_timed_runs() ? sim::Verdict::inconclusive
                                                   : judge_absence_of_violation(*result.search);
@@ -154,14 +151,26 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
   return selected;
 }
 
-std::optional<RunSummary> summarize_selected_run(const CheckTarget& target,
-                                                 const SelectedRun& run) {
+std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target,
+                                                       const SelectedRun& run) {
   if (run.trace.property.empty()) return std::nullopt;
   const std::unique_ptr<sim::Space> full = target.full_space();
   const std::size_t property = find_property_index(*full, run.trace.property, "property");
   const sim::Run actions = resolve_trace_actions(*full, run.trace, target.name);
   if (!sim::extract_counterexample(*full, actions, property)) return std::nullopt;
   return summarize_run(target, property, actions);
+}
+
+sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace, std::size_t events) {
+  if (events <= trace.events.size()) return trace;
+  const std::unique_ptr<sim::Space> full = target.full_space();
+  const Classification continued =
+      Classifier(target).evaluate(find_property_index(*full, trace.property, "property"),
+                                  resolve_trace_actions(*full, trace, target.name));
+  const sim::Run run = make_prefix(continued.actions, events);
+  return fits_scenario(target, run)
+             ? make_trace(target, trace.driver, make_timeline(target.system, run))
+             : trace;
 }
 
 EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun& run) {

@@ -21,9 +21,12 @@ namespace slotlab::show {
 struct SelectedRun {
   sim::Trace trace = {};                     // trace.property names the violated property, if any
   std::string origin = {};                   // e.g. "a saved trace"
-  std::string violation = {};                // e.g. "slot 7 has no owner"; may be empty
   std::optional<sim::Verdict> verdict = {};  // of the check, or of a saved liveness violation
 };
+
+// Returns the counterexample or witness that `check` prints, or else the last witness, or else the
+// run without faults and delays. Only a counterexample has a verdict.
+SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result);
 
 // Returns the run that `slotlab check` reports, which can be a timed run. If it reports none,
 // returns a witness of a `sometimes` property or else the run without faults; `origin` and
@@ -38,7 +41,12 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
 
 // Finds the severity and the cause of the run, if it is a counterexample for run.trace.property.
 // REQUIRES: `target` is a scenario, and `run` was selected for it.
-std::optional<RunSummary> summarize_selected_run(const CheckTarget& target, const SelectedRun& run);
+std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target,
+                                                       const SelectedRun& run);
+
+// Continues a counterexample as its summary does, up to that many events, if the scenario's bounds
+// allow that.
+sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace, std::size_t events);
 
 struct EvaluatedRun {
   Timeline timeline;

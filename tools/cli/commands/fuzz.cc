@@ -1,5 +1,5 @@
 // `slotlab fuzz`: generates scenarios and runs them at random, on the model or on server binaries.
-// Each failure is reported as by `slotlab check`, and saved as a file that `check` repeats.
+// It ranks the kinds of failure. Those of a single scenario are reported as by `slotlab check`.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/ranges.h>
@@ -12,7 +12,11 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "tools/analysis/cause/chain.h"
+#include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/fuzz/script_generator.h"
+#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/analysis/search/violation.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
@@ -105,15 +109,37 @@ std::string save_finding(const std::string& directory, const std::string& scenar
   return stem;
 }
 
-std::string format_affected_scenarios(const fuzz::Finding& finding) {
-  constexpr std::size_t kMaxListed = 5;
-  std::vector<std::string> listed;
-  for (const auto& [seed, operations] : finding.occurrences) {
-    if (listed.size() < kMaxListed) listed.push_back(fmt::format("seed {} ({})", seed, operations));
+struct FoundFailure {
+  properties::Violation violation;
+  std::string condition;          // " (no fault)" or ""
+  std::uint64_t seed = 0;         // of its example
+  std::set<std::uint64_t> seeds;  // of the scenarios that have it, as far as they are known
+  std::size_t other_scenarios = 0;
+  Extent loss = {};
+};
+
+// `extent` is like "generated scenarios on Redis 8".
+std::string summarize_failures(const std::vector<FoundFailure>& failures, const Report& report,
+                               const std::string& extent,
+                               const std::function<std::string(std::uint64_t)>& make_command) {
+  std::map<std::tuple<sim::Severity, frequency::Damage, std::string>, FoundFailure, std::greater<>>
+      groups;
+  for (const auto& [violation, condition, seed, seeds, others, loss] : failures) {
+    FoundFailure& group = groups[{violation.severity, frequency::identify_damage(violation, loss),
+                                  frequency::describe_damage_kind(violation, loss) + condition}];
+    if (group.seeds.empty()) group.seed = seed;
+    group.seeds.insert(seeds.begin(), seeds.end());
+    group.other_scenarios += others;
   }
-  if (finding.occurrences.size() > kMaxListed) listed.emplace_back("...");
-  return fmt::format("{}: {}", format_count(finding.occurrences.size(), "scenario"),
-                     fmt::join(listed, ", "));
+  const auto kinds = map_to_vector(groups, [](const auto& each) {
+    const auto& [key, group] = each;
+    return FailureKind{std::get<2>(key), group.seeds.size() + group.other_scenarios,
+                       fmt::format("--seed {}", group.seed)};
+  });
+  const std::string headline = make_sentence(fmt::format("at worst, {}", kinds[0].damage));
+  return format_sample_banner(report.status, headline, {"Found in " + extent + "."}) +
+         format_failure_kinds(kinds, "scenarios") + "\nDetails    " +
+         make_command(groups.begin()->second.seed) + "\n";
 }
 
 // Saves the finding if --out is given, and returns the report of `check` on it.
@@ -124,16 +150,16 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
   reported.seed = finding.seed;
   reported.commands.reproduce = format_fuzz_command(options, finding.seed);
   reported.details = check.details["properties"][property];
-  AnswerParts parts{.suggests_trace = false};
   if (options.out) {
     const std::string stem = save_finding(*options.out, finding.scenario,
                                           make_trace(finding.target, finding.result, property));
-    parts.trace = stem + ".trace";
     reported.commands.reproduce = "slotlab check " + shell_quote(stem + ".yaml");
   }
-  reported.text = format_answer(finding.target, finding.result, parts);
-  reported.text += "Repeat:   " + reported.commands.reproduce + "\n";
-  reported.text += wrap_text("Found in: ", format_affected_scenarios(finding));
+  reported.text = format_answer(finding.target, finding.result, {});
+  if (const auto number = finding.result.violations[property]->finding)
+    reported.text += format_answer_line("Safer", cause::describe_workaround(*number));
+  reported.text += format_answer_line("Setting", finding.target.title) + "Repeat     " +
+                   reported.commands.reproduce + "\n";
   reported.details["scenario"] = finding.scenario;
   for (const auto& [seed, operations] : finding.occurrences)
     reported.details["found_in"].push_back({{"seed", seed}, {"operations", operations}});
@@ -158,11 +184,12 @@ std::string describe_documented_loss(const fuzz::FuzzResult& result) {
 
 std::string format_search_extent(const fuzz::FuzzResult& result) {
   std::string text;
-  for (const properties::Violation& each : result.tolerated) {
-    text +=
-        wrap_text("Also:     ", fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
-                                            sim::severity_name(each.severity), each.property));
-  }
+  std::set<std::string> milder;
+  for (const properties::Violation& each : result.tolerated)
+    milder.insert(severity_name(each.severity));
+  if (!milder.empty())
+    text = format_answer_line(
+        "Also", fmt::format("{} violations; see --fail-on", fmt::join(milder, " and ")));
   const fuzz::RunStatistics& counts = result.statistics;
   std::string checked = format_count(counts.runs, "random run");
   if (counts.scenarios > 0)
@@ -172,9 +199,9 @@ std::string format_search_extent(const fuzz::FuzzResult& result) {
     checked += fmt::format("; liveness was not checked in {}, because no state repeated",
                            format_count(counts.unsettled_runs, "run"));
   }
-  text += wrap_text("Checked:  ", checked);
-  if (!result.findings.empty()) text += format_answer_line("Unchecked:", result.coverage_gap);
-  return text + wrap_text("Assumes:  ", join_assumptions(result.assumptions));
+  text += format_answer_line("Searched", checked);
+  if (!result.findings.empty()) text += format_answer_line("Unchecked", result.coverage_gap);
+  return text + format_answer_line("More", "--json has every failure and the assumptions.");
 }
 
 Json fuzz_result_to_json(const fuzz::FuzzResult& result) {
@@ -197,35 +224,52 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
                 .assumptions = result.assumptions,
                 .details = fuzz_result_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  std::vector<FoundFailure> failures;
   std::vector<std::string> checks;  // the JUnit cases
   for (const fuzz::Finding& finding : result.findings) {
     const ReportedFinding reported = report_fuzz_finding(options, finding);
     report.findings.push_back(reported);
     report.text += reported.text + "\n";
     append_if_absent(checks, reported.property);
+    const std::size_t shown = *finding.result.selected_property;
+    const bool has_fault = count_faults(*finding.result.search.properties[shown].run) > 0;
+    const auto seeds = std::views::keys(finding.occurrences);
+    failures.push_back({finding.result.violations[shown]->violation,
+                        has_fault ? "" : " (no fault)",
+                        finding.seed,
+                        {seeds.begin(), seeds.end()},
+                        0,
+                        finding.result.violations[shown]->extent});
+  }
+  if (!failures.empty() && options.count != 1) {
+    report.text = summarize_failures(failures, report,
+                                     "generated scenarios on " + format_dialect(result.dialect),
+                                     std::bind_front(format_fuzz_command, options));
   }
   const std::string summary = summarize_search_without_findings(result);
   const std::string scope = format_search_extent(result);
   if (result.findings.empty()) {
     checks.push_back(result.title);
     report.text = format_sample_banner(result.status, describe_documented_loss(result), {summary});
-    report.text += "\n" + wrap_text("Scenario: ", result.title);
+    report.text += "\n" + format_answer_line("Setting", result.title);
   }
   report.text += scope;
   add_check_cases(report, checks, {.dialect = result.dialect, .summary = summary, .note = scope});
   return report;
 }
 
+std::string format_run_command(const FuzzOptions& options, const std::string& words,
+                               std::uint64_t seed) {
+  return fmt::format("{} --seed {} --runs 1",
+                     format_server_command(words, options.servers, options.fail_on), seed);
+}
+
 // Saves the finding if --out is given, and returns the commands that repeat and show its run.
 FindingCommands save_server_finding(const FuzzOptions& options, const run::Finding& finding) {
-  const auto format_command = [&](const std::string& words, std::uint64_t seed) {
-    return fmt::format("{} --seed {} --runs 1",
-                       format_server_command(words, options.servers, options.fail_on), seed);
-  };
-  if (!options.out) return {format_command("fuzz", finding.occurrences.seed)};
+  if (!options.out) return {format_run_command(options, "fuzz", finding.occurrences.seed)};
   const std::string stem =
       save_finding(*options.out, finding.trace.scenario_text, finding.trace, finding.logs);
-  return {format_command("check " + shell_quote(stem + ".yaml"), *finding.trace.seed),
+  return {format_run_command(options, "check " + shell_quote(stem + ".yaml"), *finding.trace.seed),
           "slotlab show " + shell_quote(stem + ".trace")};
 }
 
@@ -239,8 +283,21 @@ Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& contex
   campaign.threads = options.threads;
   campaign.budget = options.budget;
   const run::CampaignResult result = run::fuzz_servers(campaign, context);
-  return make_campaign_report(
+  Report report = make_campaign_report(
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
+  if (result.findings.size() < 2 || campaign.runs == 1) return report;
+  const auto failures = map_to_vector(result.findings, [](const run::Finding& each) {
+    return FoundFailure{each.violation,
+                        "",
+                        each.occurrences.seed,
+                        {each.occurrences.seed},
+                        each.occurrences.runs - 1};
+  });
+  report.text = summarize_failures(failures, report, describe_campaign(result),
+                                   std::bind_front(format_run_command, options, "fuzz"));
+  if (!report.unchecked.empty())
+    report.text += wrap_list("Unchecked  ", report.unchecked, /*limit=*/3);
+  return report;
 }
 
 ExitStatus run_fuzz(const FuzzOptions& options) {
@@ -249,8 +306,11 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   const Interrupt interrupt;
   ProgressLine progress;
   const auto run = options.servers.empty() ? run_model_fuzz : run_server_fuzz;
-  const Report report = run(options, progress.make_context());
+  Report report = run(options, progress.make_context());
   progress.clear();
+  if (options.out && !report.findings.empty())
+    report.text +=
+        format_answer_line("Saved", "in " + *options.out + ", as scenarios for slotlab check");
   return write_report(report, options.report);
 }
 

@@ -18,6 +18,8 @@
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
+#include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/colour.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -65,7 +67,13 @@ std::string describe_origin(const CheckTarget& target, const show::SelectedRun& 
 std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,
                              const show::EvaluatedRun& replayed) {
   const Timeline& timeline = replayed.timeline;
-  std::string text = target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
+  std::string text;
+  if (const auto summary =
+          target.scenario ? show::summarize_selected_run(target, run) : std::nullopt;
+      summary && replayed.verdict == sim::Verdict::violated)
+    text = format_banner(red("FAIL"), describe_violation(target, *summary)) +
+           format_causes(summary->list_causes()) + "\n";
+  text += target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
   text += describe_origin(target, run) + "\n";
   text += format_timeline(timeline);
   return text + "\n" + format_run_verdicts(replayed.properties);
@@ -95,13 +103,10 @@ ExitStatus warn_if_unmodelled(const CheckTarget& target, const show::EvaluatedRu
   return ExitStatus::inconclusive;
 }
 
-// A saved run may not yet name or explain its violation. Takes both from the replay.
+// A saved run may not yet name its violation. Takes it from the replay.
 void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) {
   for (const RunVerdict& verdict : replayed.properties) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
-    if (verdict.name == run.trace.property && run.violation.empty()) {
-      run.violation = verdict.explanation;
-    }
   }
 }
 
@@ -281,7 +286,7 @@ void declare(CLI::App& command, ShowOptions& options) {
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
   CLI::Option* const seed =
       add_count(command, "--seed", options.seed, {.min = 0},
-                "Show the timed run with this seed, as named under Example: by slotlab check");
+                "Show the timed run with this seed, as named by slotlab check --verbose");
   add_property(command, options.property,
                "Property to show and explain (default: as for slotlab check)")
       ->excludes(seed);

@@ -122,14 +122,12 @@ std::string describe_uncertainty(const CheckTarget& target, const SearchResult& 
   return join_answer_parts(sentences);
 }
 
-std::string join_headline_and_cause(const std::string& headline, const std::string& cause,
-                                    const ProcedureComparison& comparison) {
-  if (comparison.shares_failure) {  // The user's change is not at fault; say so first.
-    return join_answer_parts({headline + " The documented order has this failure too.",
-                              comparison.effect,
-                              cause.empty() ? "" : "The failure of both: " + cause});
-  }
-  return join_answer_parts({headline, cause, comparison.effect});
+// Starts a headline with what the damage needs, although the user has not asked for it.
+std::string describe_added_conditions(const AnswerScope& scope) {
+  return (scope.needs_more_masters()
+              ? fmt::format("on {} masters (not on {}), ", scope.masters, scope.other_masters)
+              : "") +
+         (scope.needs_refusal ? "if the destination refuses MIGRATE, " : "");
 }
 
 std::string describe_shown_violation(const CheckTarget& target, const SearchResult& result,
@@ -141,13 +139,12 @@ std::string describe_shown_violation(const CheckTarget& target, const SearchResu
     return make_sentence(property.explanation);
   }
   const ViolationSummary& violation = *result.violations[index];
-  const bool is_documented = property.severity == sim::Severity::documented;
-  const std::string severity = is_documented ? kDocumentedRisk : severity_name(*property.severity);
-  const char* const condition =
-      result.scope.needs_refusal ? " if the destination refuses MIGRATE" : "";
-  const auto headline =
-      make_sentence(violation.headline + condition + format_version(target, {severity}));
-  std::string text = join_headline_and_cause(headline, violation.cause, parts.comparison);
+  std::string text = join_answer_parts(
+      {describe_violation(target, violation, result.scope),
+       parts.comparison.shares_failure ? "The documented order has this failure too." : "",
+       parts.comparison.effect});
+  if (violation.mechanism.empty() && !violation.chain.empty())
+    text += "\nNo cause is known; the list has the last changes.";
   if (!result.ignored_input.empty() && !parts.is_confirmed_failure)
     text += "\n" + make_sentence(result.ignored_input);
   const bool is_always_stuck = result.stop && result.stop->is_in_every_run;
@@ -164,33 +161,34 @@ std::string describe_reached_goal(const CheckTarget& target, const SearchResult&
 std::string format_shown_run_table(const CheckTarget& target, const SearchResult& result) {
   if (!target.scenario) return {};
   const std::size_t index = *find_reported_property_or_witness(result);
-  if (shows_violation(result)) return format_run_table(result.violations[index]->table);
+  if (const auto& violation = result.violations[index])
+    return format_causes(violation->list_causes()) + format_run_table(violation->table);
   const CheckTarget& start = find_run_target(target, result, index);  // Has the run's epochs.
   return format_run_table(tabulate_witness(start, index, *result.search.properties[index].run));
 }
 
-// Returns the start of a sentence on all searched runs: "On 5 masters, no run with up to 1 delay".
+// Returns the start of a sentence on all searched runs: "On 3 and 5 masters, no run".
 std::string format_no_run(const SearchResult& result) {
-  const bool is_bounded = result.has_bounded_verdict(),
-             has_walks = is_bounded && result.bounded->walks > 0;
-  const auto delays = is_bounded && !has_walks ? result.completed_delays() : std::nullopt;
-  std::string text = result.scope.masters == 0
-                         ? "No run"
-                         : "On " + describe_sizes(result.scope, delays) + ", no run";
-  if (is_bounded) text += " " + sim::format_delay_bound(*result.bounded);
-  if (!has_walks) return text;
-  return fmt::format("{}, and none of {} with more,", text,
-                     format_count(result.bounded->walks, "random run"));
+  if (result.scope.masters == 0) return "No run";
+  return "On " + describe_sizes(result.scope, result.scope.other_delays) + ", no run";
 }
 
 // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
 std::string format_procedure_notes(const SearchResult& result, const AnswerParts& parts) {
   std::vector<std::string> notes;
-  if (result.stop) notes.push_back(make_sentence(format_procedure_stop(*result.stop)));
+  if (result.stop && result.stop->needs_fault &&
+      !parts.verbose) {  // The error is no surprise then.
+    const auto& slot = result.stop->open_slot;
+    notes.push_back(fmt::format("After a fault, the procedure can stop{}{}.",
+                                result.stop->step.empty() ? "" : " at step " + result.stop->step,
+                                slot ? ", with " + format_slots(*slot) + " open" : ""));
+  } else if (result.stop) {
+    notes.push_back(make_sentence(format_procedure_stop(*result.stop)));
+  }
   for (const auto& unmoved : filter_to_vector(result.tolerated, leaves_slots_unmoved)) {
     notes.push_back(
-        fmt::format("After a fault, the procedure can end without an error although {}.",
-                    properties::format_violation(unmoved)));
+        fmt::format("After a fault, the procedure can end with {} unmoved, but no error.",
+                    format_slots(unmoved)));
   }
   notes.push_back(parts.comparison.effect);
   return join_answer_parts(notes);
@@ -198,29 +196,21 @@ std::string format_procedure_notes(const SearchResult& result, const AnswerParts
 
 std::string describe_tolerated_loss(const CheckTarget& target, const SearchResult& result,
                                     const AnswerParts& parts) {
-  std::vector<std::string> losses, excuses;
-  for (const properties::Violation& each : result.tolerated) {
-    // Name the first loss and each lost key. The others are consequences, such as CLUSTERDOWN.
-    const bool is_named = each.is_documented_loss() && (losses.empty() || !each.key.empty());
-    if (!is_named) continue;
-    append_if_absent(losses, properties::format_violation(each));
-    const std::string excuse = format_excuse(each.excuse);  // such as asynchronous replication
-    if (!excuse.empty()) append_if_absent(excuses, make_sentence(excuse));
-  }
-  std::vector<std::string> lines = {
-      make_sentence(join_with_and(losses) + format_version(target, {kDocumentedRisk}))};
-  append_range(lines, excuses);
+  const ViolationSummary& loss = result.documented_loss.value();
+  std::vector<std::string> lines = {describe_violation(target, loss, result.scope)};
+  if (loss.extent.includes(loss.violation))
+    lines.push_back(make_sentence(format_excuse(loss.violation.excuse)));
   if (result.status != Status::inconclusive) {
+    lines.back() += " " + format_no_run(result) + " does worse.";
     lines.push_back(format_procedure_notes(result, parts));
-    lines.push_back(format_no_run(result) + " does worse damage.");
   }
   return join_answer_parts(lines);
 }
 
 std::string describe_default_pass(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
-  std::string text = fmt::format("{} loses a slot or does other permanent damage{}.",
-                                 format_no_run(result), format_version(target));
+  std::string text =
+      fmt::format("{} does permanent damage{}.", format_no_run(result), format_version(target));
   if (contains(target.scenario->faults, sim::FaultKind::abort, &scenario::FaultSpec::kind) ||
       std::ranges::any_of(target.scenario->operators, &scenario::OperatorSpec::may_abort)) {
     text += "\nAn operator that stops can leave the slot open, which counts as no damage.";
@@ -232,16 +222,13 @@ std::string describe_passed_properties(const CheckTarget& target, const SearchRe
   const std::string version = format_version(target);
   if (std::ranges::all_of(result.search.properties, is_goal))
     return fmt::format("{} reaches the goal, as expected{}.", format_no_run(result), version);
-  std::string text = fmt::format("{} violates these properties{}.", format_no_run(result), version);
+  std::vector<std::string> names;
   for (const sim::PropertyResult& property : result.search.properties) {
-    if (is_goal(property)) continue;
-    text += "\n" + property.name;
-    const properties::PropertyInfo* const info = properties::find_property(property.name);
-    if (!target.scenario || info == nullptr) continue;
-    text += fmt::format(": {}", info->description);
-    if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
+    const bool is_final = target.scenario && property.modality == sim::Modality::eventually_always;
+    if (!is_goal(property)) names.push_back(property.name + (is_final ? " (in the end)" : ""));
   }
-  return text;
+  return fmt::format("{} violates these properties{}:\n{}", format_no_run(result), version,
+                     join(names, ", "));
 }
 
 }  // namespace
@@ -278,6 +265,15 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
     }
   }
   return text;
+}
+
+std::string describe_violation(const CheckTarget& target, const ViolationSummary& summary,
+                               const AnswerScope& scope) {
+  const sim::Severity severity = summary.violation.severity;
+  return make_sentence(
+      describe_added_conditions(scope) + summary.headline +
+      format_version(target, {severity == sim::Severity::documented ? kDocumentedRisk
+                                                                    : severity_name(severity)}));
 }
 
 bool shows_violation(const SearchResult& result) {

@@ -10,6 +10,10 @@ namespace slotlab::cli {
 std::string format_banners(const CheckTarget& target, const SearchResult& result,
                            const AnswerParts& parts);
 
+// Returns the headline as a sentence, with the severity and the server.
+std::string describe_violation(const CheckTarget& target, const ViolationSummary& summary,
+                               const AnswerScope& scope = {});
+
 bool shows_violation(const SearchResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.
 bool shows_unexpected_violation(const CheckTarget& target, const SearchResult& result);

@@ -1,5 +1,5 @@
 // A report opens with a banner (the PASS or FAIL paragraph) and the table of a run, both of which
-// come from answer_banner.h. This file adds the labelled lines, such as "Fix:" and "Checked:". A
+// come from answer_banner.h. This file adds the labelled lines, such as "Searched". A
 // target without a scenario is a textbook model, which has nothing to do with Redis.
 #include "tools/cli/report/answer_report.h"
 
@@ -146,24 +146,12 @@ std::string format_run_origin(const SearchResult& result, std::size_t property) 
   } else if (shows_violation(result) && origin.has_exact_delays) {
     needs = "0 delays. No link, timer or node has to be held back.";
   }
-  if (result.scope.needs_more_masters()) {
-    needs = join_answer_parts({fmt::format("{} masters. No failure was found on {}.",
-                                           result.scope.masters, result.scope.other_masters),
-                               needs});
-  }
-  return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
-}
-
-std::string format_watch_line(const CheckTarget& target, const AnswerParts& parts) {
-  if (parts.trace.empty() && !parts.suggests_trace) return {};
-  const std::string command = parts.trace.empty()
-                                  ? "add --trace run.trace, then: slotlab show run.trace"
-                                  : "slotlab show " + shell_quote(parts.trace);
-  return "Watch:    " + command + (target.scenario ? " --open\n" : "\n");
+  return format_answer_line("Needs", needs) + format_answer_line("Start", origin.order);
 }
 
 // Lists the results that no banner has. An outcome that several properties share is said once.
-std::string list_other_results(const CheckTarget& target, const SearchResult& result) {
+std::string list_other_results(const CheckTarget& target, const SearchResult& result,
+                               bool verbose) {
   std::set<std::string> said;
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   if (shown && result.violations[*shown]) said.insert(result.violations[*shown]->headline);
@@ -173,7 +161,8 @@ std::string list_other_results(const CheckTarget& target, const SearchResult& re
   };
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     const sim::PropertyResult& property = result.search.properties[i];
-    if (const auto& violation = result.violations[i])
+    if (const auto& violation = result.violations[i];
+        violation && (verbose || !has_default_checks(target)))
       add(violation->headline, property.name + ", " + severity_name(*property.severity));
     if (!target.has_expectations || property.verdict == sim::Verdict::inconclusive) continue;
     // The scenario expects a violation in another release, and this release does not have it.
@@ -182,77 +171,110 @@ std::string list_other_results(const CheckTarget& target, const SearchResult& re
   }
   // Violations that are too mild to fail the check deserve no mention next to one that does.
   for (const properties::Violation& mild : result.tolerated) {
-    if (!shows_violation(result) && !is_mentioned_in_banner(result, mild))
+    if (verbose && !shows_violation(result) && !is_mentioned_in_banner(result, mild))
       add(format_headline(mild), severity_name(mild.severity));
   }
   return join_answer_parts(lines);
 }
 
-std::string format_checked_lines(const CheckTarget& target, const SearchResult& result) {
-  std::vector<std::string> faults;  // The limit on elections appears under "Assumes:".
+// Returns the limits on faults, such as "1 crash of B". That on elections is an assumption.
+std::vector<std::string> list_fault_bounds(const SearchResult& result) {
+  std::vector<std::string> faults;
   for (const sim::Bound& bound : result.search.bounds) {
     const bool limits_elections = bound.budget.name == scenario::kElectionBudgetName;
     if (bound.budget.max_count > 0 && !limits_elections) faults.push_back(bound.name);
   }
-  const char* const without_budgets = target.scenario ? "without faults" : "of the model";
-  std::string limits = faults.empty() ? without_budgets : "with at most " + join_with_and(faults);
-  std::vector<std::string> varied;
-  if (result.varies_epochs) varied.emplace_back("config epochs");
-  if (result.varies_ids) varied.emplace_back("node IDs");
-  if (!varied.empty()) limits += ", in every order of " + join_with_and(varied);
-  std::string text;
-  if (result.search.complete && !result.has_bounded_verdict()) {
-    text = fmt::format("all runs {} ({})", limits, format_count(result.search.states, "state"));
-  } else if (const auto delays = result.completed_delays()) {
-    text = fmt::format("{}, {}\n{}", describe_bounded_search(*result.bounded), limits,
-                       explain_delay_bound(*delays));
-  }
-  return format_answer_line("Checked:", text) +
-         format_answer_line("Assumes:", join_assumptions(result.assumptions));
+  return faults;
+}
+
+// Says how far the search went: "All runs with up to 2 delays of a link or timer."
+std::string describe_searched_runs(const CheckTarget& target, const SearchResult& result) {
+  std::string text =
+      target.scenario && list_fault_bounds(result).empty() ? "All fault-free runs" : "All runs";
+  if (result.search.complete && !result.has_bounded_verdict())
+    return fmt::format("{} ({}).", text, format_count(result.search.states, "state"));
+  const auto delays = result.completed_delays();
+  if (!delays) return {};
+  text += " " + sim::format_delay_bound(*result.bounded) + " of a link or timer";
+  const AnswerScope& scope = result.scope;
+  if (scope.other_masters > scope.masters && scope.other_delays != delays)
+    text += fmt::format(" ({} on {} masters)", scope.other_delays, scope.other_masters);
+  return text + ".";
+}
+
+// Whether the assumption leaves a part of this scenario unchecked. The others are standard.
+bool is_about_input(const scenario::Assumption& assumption) {
+  static const std::set<std::string> kNames = {
+      "no-failure-detection", "suppressed-heartbeats", "untracked-keys", "no-keys",
+      "other-cluster",        "server-only",           "unreached-steps"};
+  return kNames.contains(assumption.name);
 }
 
 std::string format_labelled_lines(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
-  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  std::string text = shown ? format_run_origin(result, *shown) : "";
-  text += format_answer_line("Fix:", join_answer_parts(parts.fixes));
+  std::string text;
   // The name of a default property is omitted, because the user did not choose that property.
   if (shows_violation(result) && !has_default_checks(target))
-    text += format_answer_line("Violates:", result.search.properties[*shown].name);
-  text += format_answer_line("Also:", list_other_results(target, result));
-  text += format_answer_line(target.scenario ? "Scenario:" : "Model:", target.title);
-  text += format_answer_line("Modified:", describe_modified_rules(target));
+    text += format_answer_line("Violates",
+                               result.search.properties[*find_reported_property(result)].name);
+  text += format_answer_line("Also", list_other_results(target, result, parts.verbose));
+  text += format_answer_line("Modified", describe_modified_rules(target));
   // A counterexample is valid whatever the bounds are.
-  const bool depends_on_bounds = !shows_violation(result) || result.status == Status::inconclusive;
-  if (depends_on_bounds || parts.verbose) text += format_checked_lines(target, result);
-  text += format_answer_line("Expected:", compare_with_expectation(target, result, parts));
-  return shown ? text + format_watch_line(target, parts) : text;
+  if (!shows_violation(result) || result.status == Status::inconclusive || parts.verbose) {
+    text += format_answer_line("Searched", describe_searched_runs(target, result));
+    if (!parts.verbose)
+      text += format_answer_line(
+          "Assumes", join_assumptions(filter_to_vector(result.assumptions, is_about_input)));
+  }
+  return text + format_answer_line("Expected", compare_with_expectation(target, result, parts));
+}
+
+std::string format_verdicts_and_run(const CheckTarget& target, const SearchResult& result) {
+  return join_answer_parts({format_verdict_table(target, result), format_severity_search(result),
+                            format_run_section(result)});
 }
 
 }  // namespace
 
 std::string format_answer_line(const char* label, const std::string& text) {
-  return text.empty() ? text : wrap_text(fmt::format("{:<9} ", label), text);
+  return text.empty() ? text : wrap_text(fmt::format("{:<10} ", label), text);
 }
 
 std::string format_banner(const std::string& word, const std::string& text) {
   // Wrap with the plain word, as colour codes would count as columns, then swap in the colour.
   const std::string plain = strip_colours(word);
-  return wrap_text(plain + "  ", text).replace(0, plain.size(), word);
+  constexpr std::size_t kIndent = 6;  // A longer word extends into the text.
+  const std::string padded = std::string(std::max(plain.size() + 2, kIndent) - kIndent, '-') + text;
+  return wrap_text(std::string(kIndent, ' '), padded).replace(0, plain.size() + 2, word + "  ");
 }
 
 std::string format_answer(const CheckTarget& target, const SearchResult& result,
                           const AnswerParts& parts) {
-  std::vector<std::string> sections = {format_banners(target, result, parts),
-                                       parts.server + format_labelled_lines(target, result, parts)};
+  const std::string text = format_banners(target, result, parts) + "\n";
   // A textbook model has no other summary of its properties, and no table of its run.
-  if (parts.verbose || !target.scenario) {
-    sections.push_back(format_verdict_table(target, result));
-    sections.push_back(format_severity_search(result));
-    sections.push_back(format_run_section(result));
-  }
-  if (parts.verbose) sections.push_back(format_search_section(target, result));
-  return join_answer_parts(sections);
+  return text + (target.scenario ? "" : format_verdicts_and_run(target, result) + "\n") +
+         parts.server + format_labelled_lines(target, result, parts);
+}
+
+std::string format_search_details(const CheckTarget& target, const SearchResult& result) {
+  if (!target.scenario) return "\n" + format_search_section(target, result);
+  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
+  std::string text = shown ? format_run_origin(result, *shown) : "";
+  std::vector<std::string> checked;
+  if (result.bounded) checked = {describe_bounded_search(*result.bounded)};
+  for (const std::string& bound : list_fault_bounds(result)) checked.push_back("at most " + bound);
+  if (result.varies_epochs) checked.emplace_back("every order of config epochs");
+  if (result.varies_ids) checked.emplace_back("every order of node IDs");
+  text += format_answer_line("Scenario", target.title) +
+          format_answer_line(
+              "Checked",
+              join(checked, "; ") +
+                  (shown || !result.completed_delays()
+                       ? ""
+                       : std::string("\n") + explain_delay_bound(*result.completed_delays())));
+  text += format_answer_line("Assumes", join_assumptions(result.assumptions));
+  return join_answer_parts(
+      {text, format_verdicts_and_run(target, result), format_search_section(target, result)});
 }
 
 std::string describe_modified_rules(const CheckTarget& target) {

@@ -15,29 +15,31 @@ namespace slotlab::cli {
 
 // What the report needs besides the result of the check. Every part is optional.
 struct AnswerParts {
-  std::vector<std::string> fixes = {};  // Changes that avoid the violation: find_fixes().
   ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
   std::string server = {};              // Lines on what a server binary has done.
   bool is_confirmed_failure = false;    // The binary fails in the run that is shown.
   bool is_inconclusive = false;         // The verdict is, even if that of the search is not.
   std::string trace = {};               // The file to which the run was saved.
-  bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
   bool quiet = false;                   // With a binary, prints only the first paragraph.
   // The commands to which a report adds a seed: they repeat a random run, and show a timed run.
   std::string check_command = {}, show_command = {};
 };
 
-// Lines have at most 100 columns, unless a single word is longer.
+// Returns the start of the report, which does not depend on the timed runs.
 // REQUIRES: explain_violations() has completed `result`.
 std::string format_answer(const CheckTarget& target, const SearchResult& result,
                           const AnswerParts& parts);
 
+// Returns what --verbose adds about the search: its assumptions, verdicts, events and bounds.
+std::string format_search_details(const CheckTarget& target, const SearchResult& result);
+
+std::string format_causes(const std::vector<std::string>& causes);  // a blank line and a list
 std::string format_answer_line(const char* label, const std::string& text);  // "" without a text
 std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
 
 // Returns the first lines of a report: the verdict `word`, such as green("PASS"), and then `text`.
-// Each line of `text` becomes a paragraph, indented by the width of `word`.
+// Each line of `text` becomes a paragraph.
 std::string format_banner(const std::string& word, const std::string& text);
 
 // Returns a line for each rule in which the checked server differs from its release.

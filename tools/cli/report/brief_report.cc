@@ -25,7 +25,7 @@ Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
   if (brief.violation) {
     report.findings.push_back({.property = brief.violation->property,
                                .severity = brief.violation->severity,
-                               .outcome = format_headline(*brief.violation),
+                               .outcome = describe_headline(brief),
                                .details = question});
   }
   if (!brief.unchecked.empty()) append_if_absent(report.unchecked, brief.unchecked);
@@ -72,13 +72,15 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
         add_brief_answer(brief, {{"dialect", each.dialect}}, report));
     report.details["dialects"].back()["timed_runs"] =
         each.result->details.value("timed_runs", Json());
+    report.details["dialects"].back()["alternatives"] =
+        each.result->details.value("alternatives", Json());
     merge_assumptions(each.result->assumptions, report.assumptions);
     std::string text = describe_answer(brief);
     if (brief.answer == Answer::fail && brief.violation)
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
     if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;
-    if (!each.frequency.empty()) text += "; " + each.frequency;
+    if (!each.frequency.empty()) text += "\n" + each.frequency;
     lines.push_back({colour_answer(brief, answer_name(brief.answer)),
                      each.dialect + format_stand_in(each.dialect), text});
   }
@@ -86,7 +88,9 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
   const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);
   std::rotate(lines.begin(), worst_line, worst_line + 1);  // Moves that line to the top.
   report.status = answers[worst].status;
-  report.text = format_table(lines);
+  report.text = format_table(lines) + "\n" +
+                format_answer_line("More", "For the cause, repeat this with --dialect " +
+                                               cases[worst].dialect + ".");
   return report;
 }
 

@@ -11,6 +11,7 @@
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/analysis/search/verdict_text.h"
 #include "tools/analysis/search/violation.h"
+#include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/estimate_report.h"
@@ -57,7 +58,7 @@ std::string indent_details(const std::string& text) {
 void summarize_failing_property(const SearchResult& check, std::size_t index, CaseReport& report) {
   if (const auto& violation = check.violations[index]) {
     report.summary = make_sentence(violation->headline);
-    if (!violation->cause.empty()) report.summary += " " + violation->cause;
+    for (const std::string& cause : violation->list_causes()) report.summary += " " + cause;
     report.line = violation->line;
   }
   report.severity = check.search.properties[index].severity;
@@ -130,6 +131,8 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   report.text =
       passed ? format_assumptions(check.assumptions) : format_answer(target, check, parts);
   if (passed) return report;
+  report.text += parts.verbose ? format_search_details(target, check)
+                               : format_answer_line("Setting", target.title);
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.
   if (reported && is_unexpected_verdict(target, check, *reported))
@@ -144,22 +147,22 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   Report& result = report.result.emplace(*earlier.result);
   std::string banner = format_banner(yellow("INCONCLUSIVE"), make_sentence(verdict.unchecked));
   if (verdict.answer != Answer::inconclusive) {
-    const properties::Violation& damage = *verdict.violation;
-    report.summary = format_headline(damage);
-    std::string text =
-        make_sentence(fmt::format("{} ({})", report.summary, severity_name(damage.severity)));
-    if (check.has_timed_damage()) text += "\nThe search has missed this, but a timed run shows it.";
+    report.summary = describe_headline(verdict);
+    std::string text = describe_violation(
+        check.target(), {.headline = report.summary, .violation = *verdict.violation});
+    if (check.has_timed_damage())
+      text += fmt::format("\nThis is the worst timed run (--seed {}). The search has missed this.",
+                          check.estimate->worst().seed);
     banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
              (verdict.unchecked.empty() ? "" : banner);
   }
-  result.text = banner + "\n" +
-                format_answer_line("Search:", describe_answer(check.untimed_verdict)) +
-                format_answer_line("Assumes:", join_assumptions(result.assumptions));
+  if (check.has_timed_damage() && check.example) banner += format_causes(check.example->causes);
+  result.text =
+      banner + "\n" +
+      format_answer_line("Searched", make_sentence(describe_answer(check.untimed_verdict)));
   report.text = verdict.status == Status::passed ? earlier.text : result.text;
   if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
   if (verdict.status == Status::failed) {
-    report.text += format_answer_line(
-        "Example:", fmt::format("the run with --seed {}", check.estimate->worst().seed));
     report.severity = verdict.violation->severity;
     result.findings.push_back({.property = verdict.violation->property,
                                .severity = report.severity,
@@ -176,17 +179,14 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
 // The answer of a binary that has left a counterexample says nothing about that run, so the first
 // line has that. `report` starts with a banner, whose text moves to the next line.
 std::string announce_divergence(std::string report, const CheckResult& check) {
-  const std::size_t start = report.find("  ") + 2;
-  const std::size_t indent = strip_colours(report.substr(0, start)).size();
-  return report.insert(
-      start, fmt::format("On {}, the binary diverges from the model's counterexample.\n{:{}}",
-                         format_count(check.search->scope.masters, "master"), "", indent));
+  return report.insert(report.find("  ") + 2,
+                       fmt::format("On {}, the binary diverges from the model's failure.\n      ",
+                                   format_count(check.search->scope.masters, "master")));
 }
 
 }  // namespace
 
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
-  parts.fixes = check.fixes;
   parts.comparison = check.comparison;
   parts.is_inconclusive = !check.server && check.untimed_verdict.status == Status::inconclusive;
   const CaseReport untimed =
@@ -199,10 +199,19 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   report.status = to_exit_status(check.verdict.status);
   report.result->status = check.verdict.status;
   report.result->details["answer"] = answer_name(check.verdict.answer);
+  report.result->details["headline"] =
+      check.verdict.violation ? Json(describe_headline(check.verdict)) : Json();
   if (!check.estimate) return report;
   report.result->details["timed_runs"] = estimate_to_json(*check.estimate);
-  report.frequency = (check.estimate->lacks_client_of(check.verdict) ? "without a client, " : "") +
-                     summarize_estimate(*check.estimate);
+  report.frequency = describe_frequency(check);
+  for (const Alternative& each : check.alternatives) {
+    report.result->details["alternatives"].push_back(
+        {{"option", each.option},
+         {"safer", each.is_safer},
+         {"runs", each.estimate.runs},
+         {"damaged_runs", each.estimate.count_damaged()}});
+    if (each.estimate.runs > 0) report.frequency += "\nWith " + describe_alternative(each) + ".";
+  }
   return report;
 }
 

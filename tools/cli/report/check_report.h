@@ -26,7 +26,7 @@ struct CaseReport : TestReportCase {
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-// The text lacks the lines of format_estimate(), so that a failure can be printed before them.
+// The text lacks the lines of list_closing_lines(), so that a failure can be printed before them.
 // REQUIRES: the question has asked for the causes that the text has.
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts);
 // Its part for a check with binaries, which is defined in ../commands/report.

@@ -11,8 +11,10 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/cause/chain.h"
 #include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/violation.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
@@ -26,57 +28,157 @@ using frequency::Estimate;
 using frequency::format_percentage;
 using frequency::Rounding;
 
-// Returns "58 % (51 % to 65 %)", or "less than 1.8 %".
-std::string format_frequency(std::uint64_t count, const Estimate& estimate) {
+using frequency::Measure;
+
+// Returns "116 of 200 RUNS (51 to 65 %)", or "none of 200 RUNS (less than 1.9 %)".
+std::string format_damaged_share(const Estimate& estimate, const std::string& runs) {
+  const std::uint64_t count = estimate.count_damaged();
   const auto [low, high] = frequency::compute_interval(count, estimate.runs);
-  if (count == 0) return "less than " + format_percentage(high, Rounding::up);
-  return fmt::format("{} ({} to {})", format_percentage(estimate.share(count)),
-                     format_percentage(low, Rounding::down), format_percentage(high, Rounding::up));
+  std::string from = format_percentage(low, Rounding::down);
+  from.replace(from.size() - 1, 1, "to");
+  return fmt::format("{} of {} {} ({} {})", count == 0 ? "none" : format_number(count),
+                     format_number(estimate.runs), runs, count == 0 ? "less than" : from,
+                     format_percentage(high, Rounding::up));
 }
 
-std::string format_damage_lines(const Estimate& estimate, const BriefAnswer& searched) {
-  std::vector<std::string> lines = {fmt::format(
-      "in {} on {} with {} (95 % intervals):", format_count(estimate.runs, "timed run"),
-      estimate.server.empty() ? "the model" : estimate.server, describe_size(estimate.size))};
-  const auto add = [&](const std::string& clause, std::uint64_t count) {
-    lines.push_back(fmt::format("{}: {} of them, {}", clause,
-                                count == 0 ? "none" : format_number(count),
-                                format_frequency(count, estimate)));
+// Names the faults of the timed runs, unless they are specific ones that the run shown has too.
+std::string describe_given_faults(const CheckResult& check) {
+  const std::vector<scenario::FaultSpec> rules = run::list_fault_rules(check.estimate->scenario);
+  if (rules.empty()) return "without a fault";
+  const std::optional<std::size_t> shown = find_reported_property(*check.search);
+  const auto has_choice = [](const scenario::FaultSpec& rule) {
+    return rule.any || (rule.actors.size() > 1 && rule.kind != sim::FaultKind::partition);
   };
-  const Damage found =
-      searched.violation ? frequency::classify_damage(*searched.violation) : Damage::none;
-  // A run counts only for its worst damage, which may hide the one found. And the search calls the
-  // slots of an unavailable shard ownerless.
-  if (searched.scope.needs_refusal) {
-    lines.push_back(
-        "the failure above needs a full destination, which these runs lack; list the fault "
-        "'out-of-memory' to measure it");
-  } else if (estimate.lacks_client_of(searched)) {
-    lines.push_back("the failure above needs a client, which these runs lack; see --traffic");
-  } else if (estimate.worst().damage < found && estimate.count(Damage::unavailable) == 0) {
-    add(describe_damage(found).clause, 0);
+  const bool is_named =
+      std::ranges::none_of(rules, has_choice) &&
+      (!shown || count_faults(*check.search->search.properties[*shown].run) == rules.size());
+  if (is_named) return rules.size() == 1 ? "with this fault" : "with these faults";
+  return "with the " + join_with_and(map_to_vector(rules, scenario::format_fault_name));
+}
+
+// Says how many runs have damage, and which, unless that is always the damage of the headline.
+std::string describe_damaged_runs(const CheckResult& check) {
+  const Estimate& estimate = *check.estimate;
+  const BriefAnswer& verdict = check.verdict;
+  const std::uint64_t total = estimate.count_damaged();
+  const std::string runs =
+      estimate.server.empty() ? "simulated runs " : "runs of " + estimate.server + " ";
+  const std::string share = format_damaged_share(estimate, runs + describe_given_faults(check));
+  const Damage headline = verdict.violation
+                              ? frequency::identify_damage(*verdict.violation, verdict.extent)
+                              : Damage::none;
+  const auto& as_severe =
+      verdict.answer == Answer::fail ? estimate.counts : estimate.documented_counts;
+  const bool is_transient =
+      verdict.violation && verdict.violation->severity == sim::Severity::transient;
+  if (find_or_default(as_severe, headline) == total && verdict.violation && !is_transient)
+    return "In " + share + ".";
+  std::multimap<std::uint64_t, std::string, std::greater<>> kinds;
+  const auto add = [&](Damage damage, std::uint64_t count, const char* rating) {
+    const frequency::OrdinaryRun* example =
+        damage == Damage::other ? find_or_null(estimate.worst_runs, damage) : nullptr;
+    kinds.emplace(count,
+                  (count == total ? "" : "in " + format_number(count) + ", ") +
+                      (example ? "damage such as that " + format_headline(*example->violation)
+                               : describe_damage(damage).clause) +
+                      rating);
+  };
+  for (const auto& [damage, count] : estimate.counts) {
+    if (damage >= Damage::unavailable) add(damage, count, "");
   }
-  if (found < Damage::other && estimate.count_permanent() == 0) {
-    const bool checks_all = scenario::has_default_checks(estimate.scenario);
-    add(checks_all ? "permanent damage" : "a permanent violation of the named properties", 0);
+  for (const auto& [damage, count] : estimate.documented_counts)
+    add(damage, count, " (documented)");
+  const bool is_other =
+      total > 0 && !as_severe.contains(headline) && estimate.count(Damage::unavailable) == 0;
+  const char* subject = is_other ? "Other damage" : "Damage";
+  if (!has_default_checks(estimate.scenario) || is_transient) subject = "A lasting violation";
+  return fmt::format("{} in {}{}{}.", subject, share, kinds.empty() ? "" : ": ",
+                     fmt::join(kinds | std::views::values, "; "));
+}
+
+// The names of errors matter only if no outage explains them.
+std::string describe_clients(const Estimate& estimate) {
+  static constexpr std::array<const char*, run::kClientErrorCount> kErrors = {
+      "no connection",         "timeout",     "CLUSTERDOWN", "TRYAGAIN",
+      "too many redirections", "wrong value", "other error"};
+  const auto format = [](std::uint64_t us) {
+    return us == frequency::kForever ? "until a repair" : "for " + format_time({us});
+  };
+  std::vector<std::string> sentences, losses, errors;
+  const frequency::Distribution& wait = estimate.get(Measure::longest_wait);
+  const auto is_outage = [](std::uint64_t us) { return us >= sim::milliseconds(100).us; };
+  const std::string typical = format(wait.median()), worst_wait = format(wait.worst());
+  const std::string slot =
+      estimate.size.slots > 0 ? "moving slot" : "slot with keys";  // has traffic
+  if (is_outage(wait.median())) {
+    sentences = {"A " + slot + " is typically down " + typical +
+                 (typical == worst_wait ? "" : ", at worst " + worst_wait) + "."};
+  } else if (is_outage(wait.worst())) {
+    sentences = {"A " + slot + " typically stays up, and at worst is down " + worst_wait + "."};
+  } else {
+    sentences = {"No " + slot + " is down for more than " + format_time({wait.worst()}) + "."};
   }
-  for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
-    if (each->first >= Damage::unavailable) add(describe_damage(each->first).clause, each->second);
+  if (estimate.size.traffic == 0) sentences.clear();
+  const auto add = [&](std::uint64_t count, const char* noun) {
+    if (count > 0) losses.push_back(format_count(count, noun));
+  };
+  add(estimate.get(Measure::unowned_slots).worst(), "slot");
+  add(std::max(estimate.get(Measure::lost_keys).worst(),
+               estimate.get(Measure::unreadable_keys).worst()),
+      "key");
+  add(estimate.get(Measure::lost_writes).worst(), "acknowledged write");
+  if (const auto runs = estimate.get(Measure::lost_writes).count_above_zero())
+    losses.back() +=
+        (losses.size() > 1 ? " (writes in " : " (in ") + format_count(runs, "run") + ")";
+  if (!losses.empty()) {
+    const bool is_lag = estimate.count_damaged() == 0 && has_default_checks(estimate.scenario);
+    sentences.push_back((is_lag ? "The failover loses up to " : "Lost or unreadable: up to ") +
+                        join_with_and(losses) + ".");
   }
-  for (const auto& [damage, count] : estimate.documented_counts | std::views::reverse)
-    add(fmt::format("{} (documented)", describe_damage(damage).clause), count);
-  // A procedure may have done no damage only because it has stopped early.
-  if (const std::string stop = estimate.describe_usual_stop(); !stop.empty()) {
-    lines.push_back(stop);
-  } else if (estimate.count_permanent() == 0 && estimate.unfinished_runs > 0) {
-    add("the procedure does not finish", estimate.unfinished_runs);
+  for (std::size_t i = 0; i < kErrors.size() && !is_outage(wait.worst()); ++i) {
+    if (estimate.extent[static_cast<std::size_t>(Measure::failed_commands) + i].worst() > 0)
+      errors.push_back(kErrors[i]);
   }
-  if (estimate.runs_without_fault > 0) {
-    lines.push_back(fmt::format("not counted: {} in which a fault could not occur",
-                                format_count(estimate.runs_without_fault, "run")));
+  if (!errors.empty() && losses.empty()) sentences.push_back("Errors: " + join(errors, ", ") + ".");
+  return join_with_spaces(sentences);
+}
+
+std::string describe_safer_choice(const CheckResult& check) {
+  std::vector<std::string> lines, tried;
+  const auto shown =
+      check.has_timed_damage() ? std::nullopt : find_reported_property(*check.search);
+  if (const auto finding = shown && check.search->violations[*shown]
+                               ? check.search->violations[*shown]->finding
+                               : std::nullopt)
+    lines.push_back(cause::describe_workaround(*finding));
+  const Alternative* best = nullptr;
+  for (const Alternative& each : check.alternatives) {
+    if (each.estimate.runs > 0 && each.estimate.unchecked.empty()) tried.push_back(each.name);
+    if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
+      best = &each;
   }
-  if (!estimate.unchecked.empty()) lines.push_back("incomplete: " + estimate.unchecked);
-  return join(lines, "\n");
+  if (best) lines.push_back("Use " + describe_alternative(*best) + ". That is safer, not safe.");
+  if (!lines.empty() || !check.fixes.empty()) return join(lines, "\n");
+  if (!tried.empty()) return "Tried, but not clearly safer: " + join_with_and(tried) + ".";
+  if (!check.alternatives.empty()) return "Not tried: too few runs for a comparison; raise --runs.";
+  if (check.server && check.estimate && check.estimate->count_damaged() > 0)
+    return "Not tried with --server.";
+  return check.verdict.answer == Answer::fail ? "No alternative was tried." : "";
+}
+
+std::string describe_setting(const CheckResult& check) {
+  const CheckTarget& target = check.target();
+  std::string text = target.whole().title;
+  if (check.estimate) {
+    const frequency::OperationSize& size = check.estimate->size;
+    text += fmt::format("; {}, {} commands/s", format_count(size.keys, "key"),
+                        format_number(size.traffic));
+  }
+  std::string reduction = target.kept_nodes;
+  if (target.has_fewer_keys || target.has_fewer_slots)
+    reduction +=
+        (reduction.empty() ? "the search keeps" : "; and") + std::string(" a few slots and keys");
+  return make_sentence(text) + (reduction.empty() ? "" : " " + make_sentence(reduction));
 }
 
 struct MeasureText {
@@ -84,12 +186,14 @@ struct MeasureText {
 };
 constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"duration_us", "duration of the procedure"},
+    {"slots_moved", "slots moved"},
     {"slots_without_owner", "slots without an owner"},
     {"keys_lost", "initial keys lost"},
     {"keys_unreadable", "keys that exist, but are unreadable"},
     {"writes_lost", "acknowledged writes lost"},
     {"unavailable_us", "longest wait for a key"},
     {"commands", "commands until the cluster is stable"},
+    {"redirected", "  served after MOVED or ASK"},
     {"failed_connection", "  failed: no connection"},
     {"failed_timeout", "  failed: no reply in 2 s"},
     {"failed_clusterdown", "  failed: CLUSTERDOWN"},
@@ -101,7 +205,6 @@ constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
 
 // Leaves out what no run has had, and says so for what a user would look for.
 std::string format_extent(const Estimate& estimate) {
-  using frequency::Measure;
   std::vector<TableRow> rows = {{"", "median", "worst", "in runs"}};
   std::vector<std::string> absent;
   bool has_failed_command = false;
@@ -123,12 +226,10 @@ std::string format_extent(const Estimate& estimate) {
     has_failed_command = measure >= Measure::failed_commands;
   }
   if (!has_failed_command) absent.emplace_back("commands failed");
-  const bool has_commands =
-      estimate.extent[static_cast<std::size_t>(Measure::commands)].worst() > 0;
-  if (!has_commands)
-    absent.resize(estimate.extent[static_cast<std::size_t>(Measure::lost_keys)].worst() == 0);
+  const bool has_commands = estimate.get(Measure::commands).worst() > 0;
+  if (!has_commands) absent.resize(estimate.get(Measure::lost_keys).worst() == 0);
   if (!absent.empty()) rows.push_back({"in no run: " + join(absent, ", ")});
-  return format_table(rows, /*indent=*/10).replace(0, 7, "Extent:");
+  return format_table(rows, /*indent=*/11).replace(0, 6, "Extent");
 }
 
 std::string describe_fault_window(const Estimate& estimate) {
@@ -215,42 +316,66 @@ std::string describe_conditions(const Estimate& estimate) {
          "; while no step is taken, the counts are from a sample of the traffic";
 }
 
-std::string format_estimate(const CheckResult& check, const std::string& show_command) {
+std::string describe_frequency(const CheckResult& check) {
   const Estimate& estimate = check.estimate.value();
-  const BriefAnswer& searched = check.untimed_verdict;
-  std::string example_line;
-  if (const auto& run = check.example) {
-    example_line = format_answer_line(
-        "Example:",
-        fmt::format("in the run with --seed {}{}, {}.{}", run->seed,
-                    run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
-                    format_headline(*run->violation), run->cause.empty() ? "" : " " + run->cause));
-    example_line += fmt::format("{:10}{} --seed {}\n", "", show_command, run->seed);
+  if (estimate.runs == 0) return "Unknown: " + estimate.unchecked + ".";
+  std::string text = describe_damaged_runs(check);
+  const std::optional<std::size_t> shown = find_reported_property(*check.search);
+  if (check.untimed_verdict.scope.needs_refusal) {
+    text = "Unknown; list the fault 'out-of-memory' to measure it. Without a refusal: " + text;
+  } else if (estimate.lacks_client_of(check.untimed_verdict)) {
+    text = "Unknown, since the failure needs a client; see --traffic. Without one: " + text;
+  } else if (shown && count_faults(*check.search->search.properties[*shown].run) == 0 &&
+             estimate.window.us > 0) {
+    text = "This needs no fault; --crash none measures that. " + text;
+  } else if (estimate.count_damaged() == 0 && check.verdict.answer == Answer::fail &&
+             check.verdict.delays > 0u) {
+    text += " Unlike these, the run above has a delayed link or timer.";
   }
-  if (estimate.runs == 0)
-    return format_answer_line("Often:", summarize_estimate(estimate)) + example_line;
-  return format_answer_line("Often:", format_damage_lines(estimate, searched)) +
-         format_extent(estimate) + example_line +
-         format_answer_line("Window:", describe_fault_window(estimate)) +
-         format_answer_line("Timing:", describe_conditions(estimate));
+  // A procedure may have done no damage only because it has stopped early.
+  if (const std::string stop = estimate.describe_usual_stop(); !stop.empty()) {
+    if (stop != check.verdict.unchecked) text += " " + make_sentence(stop);
+  } else if (estimate.unfinished_runs > 2 * estimate.count_damaged()) {
+    text += fmt::format(" The procedure stops early in {} of the {}.",
+                        format_number(estimate.unfinished_runs), format_number(estimate.runs));
+  }
+  if (estimate.runs_without_fault > 0)
+    text += fmt::format(" In {} more, a fault could not occur.",
+                        format_number(estimate.runs_without_fault));
+  return estimate.unchecked.empty() ? text : text + " Incomplete: " + estimate.unchecked + ".";
 }
 
-std::string summarize_estimate(const Estimate& estimate) {
-  if (estimate.runs == 0) {
-    return "the frequency is unknown, since " + (estimate.unchecked.empty()
-                                                     ? "no timed run can inject every fault"
-                                                     : estimate.unchecked);
+std::string describe_alternative(const Alternative& alternative) {
+  return fmt::format("{} ({}): damage in {}", alternative.name, alternative.option,
+                     format_damaged_share(alternative.estimate, "runs"));
+}
+
+std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {
+  if (check.target().is_textbook()) return {{"Model", check.target().title}};
+  return {{"How often", check.estimate ? describe_frequency(check) : ""},
+          {"Worst run",
+           check.has_worse_timed_run() && check.worst_run && !check.worst_run->causes.empty()
+               ? describe_timed_damage(*check.worst_run) + ": " + check.worst_run->causes.back()
+               : ""},
+          {"Clients",
+           check.estimate && check.estimate->runs > 0 ? describe_clients(*check.estimate) : ""},
+          {"Fix", join(check.fixes, "\n")},
+          {"Safer", describe_safer_choice(check)},
+          {"Setting", describe_setting(check)}};
+}
+
+std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {
+  const Estimate& estimate = check.estimate.value();
+  std::string text = format_extent(estimate);
+  if (const auto& run = check.example) {
+    text += format_answer_line(
+        "Example", fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
+                               run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
+                               describe_timed_damage(*run), join_with_spaces(run->causes)));
+    text += fmt::format("{:11}{} --seed {}\n", "", show_command, run->seed);
   }
-  const std::uint64_t permanent = estimate.count_permanent();
-  std::string text = fmt::format(
-      "permanent damage in {} of {}, {}", permanent == 0 ? "none" : format_number(permanent),
-      format_count(estimate.runs, "timed run"), format_frequency(permanent, estimate));
-  if (const std::uint64_t count = estimate.count(Damage::unavailable))
-    text += ", and a slot without an owner until a manual failover in " +
-            format_frequency(count, estimate);
-  if (estimate.window.us > 0) text += ", in a window of " + format_time(estimate.window);
-  if (permanent == 0) return text;
-  return text + "; most often, " + describe_damage(estimate.find_most_frequent()).clause;
+  return text + format_answer_line("Window", describe_fault_window(estimate)) +
+         format_answer_line("Timing", describe_conditions(estimate));
 }
 
 Json estimate_to_json(const Estimate& estimate) {
@@ -285,6 +410,8 @@ Json estimate_to_json(const Estimate& estimate) {
     json["extent"][kMeasureTexts[i].json_name] = {{"median", to_json(values.median())},
                                                   {"worst", to_json(values.worst())},
                                                   {"runs", values.count_above_zero()}};
+    json["worst_run"]["seed"] = estimate.worst().seed;
+    json["worst_run"][kMeasureTexts[i].json_name] = to_json(estimate.worst().extent[i]);
   }
   return json;
 }

@@ -1,4 +1,4 @@
-// The part of a report that says how often damage occurs.
+// The part of a report that says how often damage occurs, and what helps.
 #pragma once
 
 #include <string>
@@ -9,11 +9,16 @@
 
 namespace slotlab::cli {
 
-// Returns the lines "Often:", "Extent:", "Example:", "Window:" and "Timing:".
-// REQUIRES: there is an estimate.
-std::string format_estimate(const CheckResult& check, const std::string& show_command);
-// Returns one clause, such as "permanent damage in 116 of 200 timed runs, 58 % (51 % to 65 %)".
-std::string summarize_estimate(const frequency::Estimate& estimate);
+// Returns the labels and texts of the lines from "How often" to "Setting". A line that
+// does not apply has no text. REQUIRES: the question has a target.
+std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check);
+
+// These REQUIRE an estimate with runs, except the first, which is the text of "How often".
+std::string describe_frequency(const CheckResult& check);
+std::string describe_alternative(const Alternative& alternative);
+// Returns what --verbose adds: the lines "Extent", "Example", "Window" and "Timing".
+std::string format_estimate_details(const CheckResult& check, const std::string& show_command);
+
 std::string describe_conditions(const frequency::Estimate& estimate);  // as one list
 // Returns "100 slots, 300 keys and 1,000 commands per second".
 std::string describe_size(const frequency::OperationSize& size);

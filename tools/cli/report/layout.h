@@ -8,10 +8,13 @@
 
 namespace slotlab::cli {
 
+// Returns the width of the terminal, but at least 40, or 80 if standard output is no terminal.
+std::size_t count_columns();
+
 // Returns `prefix` followed by `text`, wrapped at spaces to `columns`. Continuation lines are
 // indented by the width of `prefix`. Newlines in `text` are kept, and the result ends with one.
 std::string wrap_text(const std::string& prefix, const std::string& text,
-                      std::size_t columns = 100);
+                      std::size_t columns = count_columns());
 // Returns `text` as a paragraph after a `label` of up to 11 characters, or "" if `text` is empty.
 std::string format_labelled_paragraph(const std::string& label, const std::string& text);
 // Like wrap_text(), but joins `parts` with commas and breaks lines only between them. The parts
@@ -23,7 +26,7 @@ using TableRow = std::vector<std::string>;
 
 // Returns the rows, indented by `indent` spaces, with left-aligned cells two spaces apart.
 // The last cell of a row does not widen its column, so a short row can span the remaining ones.
-// It wraps at 100 columns. Colour codes take no width.
+// It wraps at count_columns(). Colour codes take no width.
 std::string format_table(const std::vector<TableRow>& rows, std::size_t indent = 0);
 
 }  // namespace slotlab::cli

@@ -61,6 +61,19 @@ std::string format_sample_banner(Status status, const std::string& damage,
   return format_banner(yellow("INCONCLUSIVE"), text);
 }
 
+std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases) {
+  constexpr std::size_t kMaxKinds = 12, kMaxAlignedWidth = 48;
+  std::vector<TableRow> rows = {{cases, "damage, worst first", "example"}};
+  for (const auto& [damage, count, example] : kinds | std::views::take(kMaxKinds)) {
+    rows.push_back({fmt::format("{:>{}}", count, rows[0][0].size()), damage});
+    if (damage.size() > kMaxAlignedWidth) rows.push_back({"", ""});
+    rows.back().push_back(example);
+  }
+  if (kinds.size() > kMaxKinds)
+    rows.push_back({"", fmt::format("and {} more; see --json", kinds.size() - kMaxKinds)});
+  return kinds.empty() ? "" : "\n" + format_table(rows, /*indent=*/2);
+}
+
 void require_writable_logs(const std::string& trace, const std::vector<std::string>& names) {
   if (trace.empty() || sim::is_stream(trace)) return;
   for (const std::string& name : names)

@@ -67,6 +67,16 @@ Json tolerated_to_json(const properties::Violation& violation);
 //         Tested 20 runs.         <- one line for each of `clauses`
 std::string format_sample_banner(Status status, const std::string& damage,
                                  const std::vector<std::string>& clauses);
+// A line of the summary of `fuzz` and `test`.
+struct FailureKind {
+  std::string damage;   // It is true of each of its cases.
+  std::size_t count;    // of these
+  std::string example;  // the arguments that select one of them
+};
+
+// Returns a table of at most 12 kinds, in their order. `cases` is the heading of the counts.
+std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases);
+
 // Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
 // Returns the line that names them below the verdict, or "" if there are none.
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases);

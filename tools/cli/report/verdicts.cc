@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -55,6 +56,13 @@ Json bounded_search_to_json(const SearchResult& result) {
           {"walks", result.bounded->walks}};
 }
 
+Json extent_to_json(const Extent& extent) {
+  return {{"slots_without_owner", map_to_vector(extent.unowned_slots, protocol::format_slot_range)},
+          {"keys_lost", extent.lost_keys},
+          {"keys_unreadable", extent.unreadable_keys},
+          {"writes_lost", extent.lost_writes}};
+}
+
 Json property_result_to_json(const CheckTarget& target, const SearchResult& result,
                              std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
@@ -78,7 +86,9 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
   json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
   json["outcome"] = violation ? Json(violation->outcome) : Json();
-  json["cause"] = violation ? text_or_null(violation->cause) : Json();
+  json["cause"] = violation ? text_or_null(join_with_spaces(violation->list_causes())) : Json();
+  json["headline"] = violation ? Json(violation->headline) : Json();
+  json["extent"] = violation ? extent_to_json(violation->extent) : Json();
   json["chain"] = violation ? Json::array() : Json();
   for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
     const auto& [event, row, node, kind, text] = violation->chain[i];
@@ -112,8 +122,8 @@ void add_property_finding(const CheckTarget& target, const SearchResult& result,
   report.findings.push_back(
       {.property = property.name,
        .severity = property.severity,
-       .outcome = violation ? violation->outcome : describe_verdict(target, result, index),
-       .cause = violation ? violation->cause : "",
+       .outcome = violation ? violation->headline : describe_verdict(target, result, index),
+       .cause = violation ? join_with_spaces(violation->list_causes()) : "",
        .details = {{"expected", meets_expectation(target, result, index)}}});
 }
 

@@ -4,6 +4,7 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/check_report.h"
+#include "tools/cli/web/server/browser.h"
 
 void slotlab::os::run_pinned_workers(unsigned count, const std::function<void(unsigned)>& work) {
   for (unsigned worker = 0; worker < count; ++worker) work(worker);
@@ -22,6 +23,7 @@ const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions&) { return nullptr; }
+void open_answer_page(const CheckResult&) { throw InputError("--open: this build has no page"); }
 CaseReport make_server_report(const CheckResult&, const AnswerParts&) { return {}; }
 
 }  // namespace slotlab::cli

@@ -368,13 +368,17 @@ Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRu
   Json json;
   json["lines"] = learn::list_trace_lines(run.trace);
   json["origin"] = run.origin;
-  for (const char* key : {"violation", "cause", "severity"}) json[key] = "";
-  const std::optional<RunSummary> summary = show::summarize_selected_run(target, run);
+  json["violation"] = json["severity"] = "";
+  json["causes"] = Json::array();
+  const std::optional<ViolationSummary> summary = show::summarize_selected_run(target, run);
   if (!summary) return json;
-  json["violation"] =
-      run.violation.empty() ? fmt::format("'{}' is violated", run.trace.property) : run.violation;
-  json["cause"] = summary->cause;
-  if (summary->is_violation) json["severity"] = severity_name(summary->violation.severity);
+  json["violation"] = summary->headline;
+  json["severity"] = severity_name(summary->violation.severity);
+  for (const ViolationSummary::Link& link : summary->chain)
+    json["causes"].push_back({{"event", link.event}, {"text", link.text}});
+  if (!summary->chain.empty())
+    json["lines"] =
+        learn::list_trace_lines(show::extend_trace(target, run.trace, summary->chain.back().event));
   return json;
 }
 

@@ -13,7 +13,7 @@
 //              {"result", "lines"}. If the request has the learner's procedure as "text",
 //              suggests a change to it instead; {"status", "reason", "advice", "text"}
 //   export     returns the session as the text of two files; {"trace", "scenario"}
-//   search     checks "scenario"; {"scenario", "lines", "origin", "violation", "cause"}
+//   search     checks "scenario"; {"scenario", "lines", "origin", "violation", "causes"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
 //   procedure  model-checks the procedure "text" for the level; {"status", "reason", "extent",
 //              "scenario", "lines"}

@@ -189,7 +189,7 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
 void RandomFaults::send_command(const InjectedFault& injection) {
   const sim::Fault& fault = injection.fault;
   ++scheduled_;
-  context_.call("fault", fault.actor, scenario::make_fault_command(fault.kind),
+  context_.call(kFaultCaller, fault.actor, scenario::make_fault_command(fault.kind),
                 context_.loop.allocate_connection(), [this, injection](const auto& reply) {
                   --scheduled_;
                   if (reply && !reply->is_error()) injected_.push_back(injection);

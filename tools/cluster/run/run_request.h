@@ -25,11 +25,14 @@ struct DebugTarget;
 namespace slotlab::run {
 
 struct Cause {
-  std::string text = {};       // the chain of reasons, or else the last changes
-  std::string mechanism = {};  // cause::name_chain(); empty if no reason is known
-  std::string entry = {};      // "docs/findings.md, finding 2"; empty if it is undocumented
+  std::string introduction = {};  // says what the sentences are, unless they explain the violation
+  std::vector<std::string> sentences = {};  // the chain of reasons, or else the last changes
+  std::string mechanism = {};               // cause::name_chain(); empty if no reason is known
+  std::string entry = {};       // "docs/findings.md, finding 2"; empty if it is undocumented
+  std::string workaround = {};  // of that entry
+
   bool is_documented() const { return !entry.empty(); }
-  auto members() { return std::tie(text, mechanism, entry); }  // for serialization
+  auto members() { return std::tie(introduction, sentences, mechanism, entry, workaround); }
 };
 
 struct RunViolation : properties::Violation {
@@ -63,6 +66,8 @@ struct Breakpoint {
   // Receives the event's label. The servers wait until it returns.
   std::function<void(const std::string&, const std::vector<cluster::DebugTarget>&)> on_stop = {};
 };
+
+inline constexpr const char* kFaultCaller = "fault";  // of a fault that is a command, in a trace
 
 // One injection of a fault of the scenario.
 struct PlannedFault {

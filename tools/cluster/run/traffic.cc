@@ -89,13 +89,13 @@ void Traffic::schedule_next() {
 
 void Traffic::update() {
   if (!is_running_ || !is_thinned_ || compute_sampling_gap(measure_idle_time()) > interval_) return;
-  count(count_due_commands(), last_error_);  // They were due before the change.
+  count(count_due_commands(), now(), last_error_);  // They were due before the change.
   schedule_next();
 }
 
 void Traffic::stop() {
   if (!std::exchange(is_running_, false)) return;
-  count(unsent_ + (is_thinned_ ? count_due_commands() : 0), last_error_);
+  count(unsent_ + (is_thinned_ ? count_due_commands() : 0), now(), last_error_);
   const auto is_drained = [&] { return idle_clients_.size() == clients_.size(); };
   context_.advance(cluster::kCommandTimeout, is_drained);
   if (outage_start_) {  // It may have ended since the last probe.
@@ -153,10 +153,11 @@ void Traffic::send(Request request) {
   const Target& target = *request.target;
   request.version = target.is_writing ? std::nullopt : std::optional(target.version);
   const protocol::Args args = request.args;
-  client->execute_on(select_node(target), args,
-                     [this, client, sent = std::move(request)](const auto& exchange) {
+  const std::string node = select_node(target);
+  client->execute_on(node, args,
+                     [this, client, node, sent = std::move(request)](const auto& exchange) {
                        idle_clients_.push_back(client);
-                       on_done(sent, exchange);
+                       on_done(sent, exchange, node);
                      });
 }
 
@@ -174,7 +175,8 @@ void Traffic::on_exchange(const cluster::Exchange& exchange) {
   }
 }
 
-void Traffic::on_done(const Request& request, const cluster::Exchange& exchange) {
+void Traffic::on_done(const Request& request, const cluster::Exchange& exchange,
+                      const std::string& first_node) {
   const sim::Duration wait = now() - request.sent;
   std::optional<ClientError> error = classify_reply(exchange, wait);
   if (!error) report_.longest_wait = std::max(report_.longest_wait, wait);
@@ -184,7 +186,13 @@ void Traffic::on_done(const Request& request, const cluster::Exchange& exchange)
   } else if (!error && !has_valid_values(request, *exchange.reply)) {
     error = ClientError::wrong_value;
   }
-  if (request.weight > 0) count(request.weight, last_error_ = error);
+  if (request.weight == 0) return;
+  // MOVED corrects the map of the clients, so it does not count for the rest of a sample.
+  const bool was_redirected = exchange.node != first_node;
+  const std::uint64_t rest =
+      was_redirected && request.target->node != first_node ? request.weight - 1 : 0;
+  count(request.weight - rest, request.sent, last_error_ = error, was_redirected);
+  if (rest > 0) count(rest, request.sent, error);
 }
 
 void Traffic::record_write(const Request& request, const cluster::Exchange& exchange) {
@@ -219,7 +227,12 @@ bool Traffic::has_valid_values(const Request& request, const protocol::Reply& re
   return true;
 }
 
-void Traffic::count(std::uint64_t commands, std::optional<ClientError> error) {
+void Traffic::count(std::uint64_t commands, sim::Instant due, std::optional<ClientError> error,
+                    bool was_redirected) {
+  using enum CommandResult;
+  const CommandResult result = error ? failed : was_redirected ? redirected : served;
+  if (context_.request.records) report_.samples.push_back({due, commands, result});
+  if (result == redirected) report_.redirected += commands;
   report_.commands += commands;
   if (error) report_.errors.at(static_cast<std::size_t>(*error)) += commands;
 }
@@ -244,7 +257,8 @@ void Traffic::follow_outage(const Request& request, std::optional<ClientError> e
 void Traffic::record_client_reply(const cluster::Exchange& exchange) {
   const bool is_routing =
       is_call_of(exchange.args, "ASKING") || is_call_of(exchange.args, "CLUSTER");
-  if (!is_routing && !exchange.redirection()) count(1, classify_reply(exchange, /*wait=*/{}));
+  if (!is_routing && !exchange.redirection())
+    count(1, now(), classify_reply(exchange, /*wait=*/{}));
 }
 
 std::uint64_t Traffic::weigh_write(const std::string& key) const {

@@ -33,8 +33,19 @@ enum class ClientError : std::uint8_t {
 };
 inline constexpr std::size_t kClientErrorCount = 7;
 
+enum class CommandResult : std::uint8_t { served, redirected, failed };
+
+// Commands with the same result, which were due at the traffic's rate up to `time`.
+struct CommandSample {
+  sim::Instant time;
+  std::uint64_t commands = 0;
+  CommandResult result = CommandResult::served;
+};
+
 struct ClientReport {
   std::uint64_t commands = 0;
+  std::uint64_t redirected = 0;             // of these, those that succeed after MOVED or ASK
+  std::vector<CommandSample> samples = {};  // of all commands; only with RunRequest::records
   std::array<std::uint64_t, kClientErrorCount> errors = {};
   sim::Duration longest_wait = {};  // for a key: until a reply, or from an error until a success
   bool is_still_waiting = false;    // at the end
@@ -87,10 +98,12 @@ class Traffic {
   std::string select_node(const Target& target);
   void send(Request request);
   void on_exchange(const cluster::Exchange& exchange);
-  void on_done(const Request& request, const cluster::Exchange& exchange);
+  void on_done(const Request& request, const cluster::Exchange& exchange,
+               const std::string& first_node);
   void record_write(const Request& request, const cluster::Exchange& exchange);
   bool has_valid_values(const Request& request, const protocol::Reply& reply) const;
-  void count(std::uint64_t commands, std::optional<ClientError> error);
+  void count(std::uint64_t commands, sim::Instant due, std::optional<ClientError> error,
+             bool was_redirected = false);
   void follow_outage(const Request& request, std::optional<ClientError> error);
 
   RunContext& context_;

@@ -26,7 +26,7 @@ using crash_points::Cell;
 using crash_points::CellLabel;
 using crash_points::CrashGrid;
 
-constexpr std::size_t kGridWidth = 100, kCellWidth = 5, kCellGap = 2;
+constexpr std::size_t kCellWidth = 5, kCellGap = 2;
 
 // A terminal shows the grid during the search. An inconclusive cell without a reason is yet to run.
 bool is_pending_cell(const Cell& cell) {
@@ -58,7 +58,7 @@ std::string format_crash(const crash_points::CrashSpec& crash) {
   return fmt::format("{}{} {}", crash.process, role, crash_kind_name(crash.kind));
 }
 
-// Formats the columns from `column` on. Those that exceed kGridWidth go into further tables.
+// Formats the columns from `column` on. Those that exceed the width go into further tables.
 std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
   TableRow headings = {"before or during step"};
   std::vector<TableRow> rows;
@@ -80,7 +80,7 @@ std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
     std::size_t cell_width = std::max(kCellWidth, label.size());
     for (const auto& text : texts) cell_width = std::max(cell_width, strip_colours(text).size());
     width += kCellGap + cell_width;
-    if (width > kGridWidth && column > first_column) break;
+    if (width > count_columns() && column > first_column) break;
     headings.push_back(fmt::format("{:<{}}", label, cell_width));
     for (std::size_t row = 0; row < rows.size(); ++row) rows[row].push_back(texts[row]);
   }
@@ -275,7 +275,7 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
   const std::uint64_t keys = cells.front().estimate.size.keys;
   conclude_answers(
       map_to_vector(cells, &Cell::answer), "case",
-      fmt::format("of a crash or a failover while a slot with {} moves", format_count(keys, "key")),
+      fmt::format("of a crash or a failover in a migration of {}", format_count(keys, "key")),
       report);
   std::vector<TableRow> legend = list_meanings(cells);
   legend.push_back(

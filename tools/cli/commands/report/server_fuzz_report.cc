@@ -26,7 +26,7 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kMaxReportedServerEvents = 60;
+constexpr std::size_t kMaxReportedServerEvents = 10;
 
 std::string format_server_signature(const run::Signature& signature) {
   const char* separator = signature.detail.empty() || signature.operations.empty() ? "" : "; ";
@@ -75,17 +75,18 @@ std::string format_server_finding(const run::Finding& finding, const std::string
       severity == sim::Severity::documented ? "documented risk" : severity_name(severity), server);
   const run::Cause& cause = finding.violation.cause;
   std::string text =
-      format_banner(red("FAIL"), make_sentence(headline) + (cause.text.empty() ? "" : "\n") +
-                                     format_cause(cause));
+      format_banner(red("FAIL"), make_sentence(headline) + " " + cause.introduction) +
+      format_causes(cause.sentences);
   text += "\n" + format_trigger(finding) + "\n" + lines;
-  text += format_answer_line("Violates:", finding.signature.check);
+  text += format_answer_line("Violates", finding.signature.check);
+  text += format_answer_line("Safer", cause.workaround);
   std::string found = format_occurrences(finding.occurrences);
   if (finding.operations_after < finding.operations_before) {
     found += fmt::format("; shrunk from {} to {}", finding.operations_before,
                          format_count(finding.operations_after, "operation"));
   }
-  text += format_answer_line("Found in:", found) + "Repeat:   " + commands.reproduce + "\n";
-  return commands.replay.empty() ? text : text + "Watch:    " + commands.replay + "\n";
+  text += format_answer_line("Found in", found) + "Repeat     " + commands.reproduce + "\n";
+  return commands.replay.empty() ? text : text + "Watch      " + commands.replay + "\n";
 }
 
 std::string describe_documented_loss(const run::CampaignResult& result) {
@@ -100,30 +101,14 @@ std::string format_campaign_statistics(const run::CampaignResult& result) {
   for (const auto& [signature, occurrences] : result.known) {
     const std::string detail = format_server_signature(signature);
     text += format_answer_line(
-        "Not new:",
+        "Not new",
         fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
                     detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
   }
-  for (const auto& [signature, occurrences] : result.tolerated) {
-    text += format_answer_line("Also:",
-                               fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
-                                           format_outcome(result.tolerated_outcomes.at(signature)),
-                                           format_occurrences(occurrences), signature.check,
-                                           severity_name(signature.severity)));
-  }
-  std::vector<std::string> extent = {
-      describe_campaign(result),
-      format_number(result.virtual_time.us / sim::seconds(1).us) + " s of simulated time"};
-  for (const auto& [kind, count] : result.operations)
-    extent.push_back(fmt::format("{} ({})", printable(kind), format_number(count)));
-  text +=
-      format_answer_line("Scenario:", printable(result.title)) + wrap_list("Runs:     ", extent);
   for (const auto& [reason, occurrences] : result.unchecked)
-    text += format_answer_line("Unchecked:",
+    text += format_answer_line("Unchecked",
                                printable(reason) + ", in " + format_occurrences(occurrences));
-  if (!result.findings.empty()) return text;  // A failure is valid whatever was assumed.
-  return text + wrap_list("Checked:  ", result.checks) +
-         format_answer_line("Assumes:", join_assumptions(result.assumptions));
+  return text;
 }
 
 Json occurrences_to_json(const run::Signature& signature, const run::Occurrences& occurrences) {
@@ -141,7 +126,8 @@ ReportedFinding report_server_finding(const run::Finding& finding,
   ReportedFinding reported{.property = finding.signature.check,
                            .severity = finding.signature.severity,
                            .outcome = format_outcome(finding),
-                           .cause = finding.violation.cause.text,
+                           .cause = finding.violation.cause.introduction +
+                                    join_with_spaces(finding.violation.cause.sentences),
                            .commands = commands};
   Json& json = reported.details;
   json = occurrences_to_json(finding.signature, finding.occurrences);
@@ -190,6 +176,26 @@ std::string describe_campaign(const run::CampaignResult& result) {
                      result.server, format_early_stop(result.stopped_by));
 }
 
+std::string format_campaign_details(const run::CampaignResult& result) {
+  std::string text;
+  for (const auto& [signature, occurrences] : result.tolerated) {
+    text += format_answer_line("Also",
+                               fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
+                                           format_outcome(result.tolerated_outcomes.at(signature)),
+                                           format_occurrences(occurrences), signature.check,
+                                           severity_name(signature.severity)));
+  }
+  std::vector<std::string> extent = {
+      describe_campaign(result),
+      format_number(result.virtual_time.us / sim::seconds(1).us) + " s of simulated time"};
+  for (const auto& [kind, count] : result.operations)
+    extent.push_back(fmt::format("{} ({})", printable(kind), format_number(count)));
+  text +=
+      format_answer_line("Scenario", printable(result.title)) + wrap_list("Runs       ", extent);
+  return text + wrap_list("Checked    ", result.checks) +
+         format_answer_line("Assumes", join_assumptions(result.assumptions));
+}
+
 Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<FindingCommands>& commands, const std::string& lines,
                             const std::vector<std::string>& doubts, const std::string& sizes) {
@@ -232,7 +238,9 @@ Report make_campaign_report(const run::CampaignResult& result,
   const std::string scope = format_campaign_statistics(result);
   report.text += scope;
   add_check_cases(report, result.checks,
-                  {.dialect = result.server, .summary = join(clauses, " "), .note = scope});
+                  {.dialect = result.server,
+                   .summary = join(clauses, " "),
+                   .note = scope + format_campaign_details(result)});
   return report;
 }
 

@@ -21,6 +21,9 @@ Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<std::string>& doubts = {},
                             const std::string& sizes = {});
 
+// Returns the milder violations, the operations, the checks and the assumptions.
+std::string format_campaign_details(const run::CampaignResult& result);
+
 // Returns a phrase such as "50 runs with random timing on Redis 8.8.0".
 std::string describe_campaign(const run::CampaignResult& result);
 

@@ -102,7 +102,7 @@ std::string format_replays(const ServerAnswer& answer, const Confirmation* shown
     for (const std::string_view line : select_log_lines(replay.log)) {
       if (each.verdict != ReplayVerdict::confirmed) lines.push_back("log: " + printable(line));
     }
-    text += format_answer_line("Server:", join(lines, "\n"));
+    text += format_answer_line("Server", join(lines, "\n"));
   }
   return text;
 }
@@ -139,7 +139,7 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
   if (brief.answer == Answer::fail) return describe_answer(brief);
   const bool is_missed = has_failed && brief.status == Status::passed;
   if (is_missed) return "it has missed this failure; " + describe_answer(brief);
-  const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "no failure; ";
+  const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "";
   return prefix + describe_answer(brief);
 }
 
@@ -181,8 +181,9 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
   for (const Confirmation& each : result.replays) {
     if (!each.is_failure) continue;
     const auto& summary = answer.model ? answer.model->violations[*each.index] : std::nullopt;
-    report.findings.push_back({each.property, each.outcome->severity, format_outcome(*each.outcome),
-                               summary ? summary->cause : ""});
+    report.findings.push_back({each.property, each.outcome->severity,
+                               summary ? summary->headline : format_outcome(*each.outcome),
+                               summary ? join_with_spaces(summary->list_causes()) : ""});
   }
   AnswerParts parts = answer.parts;
   parts.server = format_replays(answer, shown);
@@ -195,7 +196,7 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
                                     : fmt::format("the one with --seed {} fails too: {}",
                                                   result.runs->findings.front().occurrences.seed,
                                                   runs.findings.front().outcome);
-    parts.server += format_answer_line("Runs:", describe_campaign(*result.runs) + "; " + failure);
+    parts.server += format_answer_line("Runs", describe_campaign(*result.runs) + "; " + failure);
   }
   if (answer.model && (shown || report.unchecked.empty() || result.has_unexpected_goal)) {
     SearchResult model = *answer.model;
@@ -232,14 +233,12 @@ CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts
       report.trace = make_trace(answer.check.target(), *answer.model, *shown->index);
   } else {
     const AnswerScope scope = answer.model ? answer.model->scope : AnswerScope();
-    const std::string lines = format_answer_line("Model:", describe_model(answer, has_failed_run)) +
-                              format_answer_line("Nodes:", scope.kept_nodes) +
+    const std::string lines = format_answer_line("Model", describe_model(answer, has_failed_run)) +
                               format_replays(answer, shown);
     worded = make_campaign_report(*result.runs, list_finding_commands(answer), lines,
                                   list_doubts(answer),
                                   check.server->has_diverged ? "" : describe_server_sizes(scope));
-    if (answer.model && answer.parts.verbose)
-      worded.text += "\n" + format_verdict_table(answer.check.target(), *answer.model);
+    if (parts.verbose) worded.text += format_campaign_details(*result.runs);
     if (has_failed_run) {
       report.trace = result.runs->findings.front().trace;
       report.logs = result.runs->findings.front().logs;

@@ -21,6 +21,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/test/command_log.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
@@ -60,9 +61,6 @@ using test::TestRun;
 using test::ToolTestOptions;
 using RunGroup = std::vector<const TestRun*>;
 
-constexpr std::size_t kMaxCausesShown = 3;
-constexpr std::size_t kMaxRowsShown = 12;      // per group of runs
-constexpr std::size_t kMaxFaultsShown = 16;    // per row
 constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
 
 bool is_incomplete(const TestOutcome& outcome) {
@@ -80,22 +78,6 @@ std::set<std::string> list_violated_properties(const TestOutcome& outcome,
     if (each.severity >= min_severity) out.insert(each.property);
   }
   return out;
-}
-
-// Groups the runs that are not clean by their worst violations, the most severe group first.
-std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
-  // The worst severity, whether the run timed out or is inconclusive, and the worst properties.
-  using Key = std::tuple<std::optional<sim::Severity>, bool, bool, std::set<std::string>>;
-  std::map<Key, RunGroup, std::greater<>> groups;
-  for (const TestRun& run : runs) {
-    const TestOutcome& outcome = run.outcome;
-    if (is_clean(outcome)) continue;
-    const bool is_inconclusive = !outcome.inconclusive.empty();
-    const auto worst_properties = list_violated_properties(outcome, outcome.severity());
-    const Key key{outcome.severity(), outcome.timed_out, is_inconclusive, worst_properties};
-    groups[key].push_back(&run);
-  }
-  return map_to_vector(groups, [](const auto& entry) { return entry.second; });
 }
 
 RunGroup list_all_runs(const CampaignResult& result) {
@@ -137,73 +119,62 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
   return text;
 }
 
-// Formats the faults of a run. The last has no command number, which the row already shows.
-std::string format_run_faults(const TestRun& run) {
-  const std::vector<test::TestFault>& faults = run.request.faults;
-  std::string text;
-  for (std::size_t i = 0; i + 1 < faults.size(); ++i) {
-    text += fmt::format("{} (command {}), then ", faults[i].text, faults[i].command());
-  }
-  return text + faults.back().text;
+std::string format_run_causes(const TestRun& run) {
+  return format_answer_line("Cause", join(run.outcome.causes, "\n"));
 }
 
-// Lists the causes of the runs' violations, the most frequent first.
-std::string format_causes(const RunGroup& group) {
-  std::vector<std::string> causes;
-  std::map<std::string, std::size_t> counts;
-  for (const TestRun* run : group) {
-    for (const std::string& cause : run->outcome.causes) {
-      if (++counts[cause] == 1) causes.push_back(cause);
+// Returns the options that select the seed and the faults of a run.
+std::string format_run_selection(const TestRun& run) {
+  std::vector<std::string> words;
+  if (run.request.seed != 1) words = {fmt::format("--seed {}", run.request.seed)};
+  if (run.request.faults.empty()) words.emplace_back("--seeds 1 --faults 0");
+  for (const test::TestFault& fault : run.request.faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers)
+      words.push_back("--inject " + shell_quote(serve::format_trigger(trigger)));
+  }
+  // If `slotlab test` stopped the program early, the replay must stop it at the same command.
+  if (run.outcome.stopped_at != 0)
+    words.push_back(fmt::format("--inject '{} abort'", run.outcome.stopped_at));
+  return join_with_spaces(words);
+}
+
+auto rank_test_violation(const test::TestViolation& violation) {
+  return std::pair(violation.severity, frequency::identify_damage(violation));
+}
+
+// Groups the runs that are not clean by their worst violation, and describes one of the worst.
+std::string format_run_groups(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
+  std::map<std::pair<std::pair<sim::Severity, frequency::Damage>, std::string>, RunGroup,
+           std::greater<>>
+      groups;
+  for (const TestRun& run : runs) {
+    if (is_incomplete(run.outcome) && run.outcome.severity() != sim::Severity::permanent) {
+      groups[{{sim::Severity::permanent, {}},
+              run.outcome.timed_out ? "unknown: timeout" : "unknown"}]
+          .push_back(&run);
+    } else if (!is_clean(run.outcome)) {
+      const auto& worst =
+          *std::ranges::max_element(run.outcome.violations, {}, rank_test_violation);
+      groups[{rank_test_violation(worst),
+              fmt::format("{} ({})", frequency::describe_damage_kind(worst),
+                          severity_name(worst.severity))}]
+          .push_back(&run);
     }
   }
-  std::ranges::stable_sort(causes, std::greater(), [&](const auto& each) { return counts[each]; });
-  if (group.size() > 1 && causes.size() > kMaxCausesShown) causes.resize(kMaxCausesShown);
-  std::string text;
-  for (const std::string& cause : causes) {
-    const std::size_t count = counts[cause];
-    const std::string share = count < group.size() ? " (" + format_count(count, "run") + ")" : "";
-    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause + share);
-  }
-  return text;
-}
-
-// Formats the runs whose last fault is at the same command, apart from its slots and keys:
-//   12  CLUSTER SETSLOT 7 NODE B (and 3 similar)
-//         A crashes, B crashes
-std::string format_fault_row(const RunGroup& row) {
-  std::vector<std::string> faults;
-  std::set<std::uint64_t> commands;
-  for (const TestRun* run : row) {
-    commands.insert(run->request.faults.back().command());
-    append_if_absent(faults, format_run_faults(*run));
-  }
-  const test::RunRequest& first = row.front()->request;
-  const test::TestFault& last = first.faults.back();
-  std::string text = fmt::format("{:>4}  {}", last.command(), last.command_text);
-  if (first.seed != 1) text += fmt::format(" (seed {})", first.seed);
-  if (commands.size() != 1) text += fmt::format(" (and {} similar)", commands.size() - 1);
-  return text + "\n" + wrap_list("        ", faults, kMaxFaultsShown);
-}
-
-std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
-  std::vector<std::string> shapes;  // A shape is a command without its slots and keys.
-  std::map<std::string, RunGroup> rows;
-  for (const TestRun* run : group) {
-    const std::string& shape = run->request.faults.back().command_shape;
-    if (!rows.contains(shape)) shapes.push_back(shape);
-    rows[shape].push_back(run);
-  }
-  std::string text = format_outcome(options, group.front()->outcome);
-  text +=
-      fmt::format("{} of this kind, by command and fault:\n", format_count(group.size(), "run"));
-  for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsShown); ++i)
-    text += format_fault_row(rows[shapes[i]]);
-  if (rows.size() > kMaxRowsShown) {
-    text += fmt::format("      ({}; see --json)\n",
-                        format_count(rows.size() - kMaxRowsShown, "other command"));
-  }
-  return text + format_causes(group) + "Replay: " + format_replay_command(options, *group.front()) +
-         "\n";
+  if (groups.empty()) return "\n";
+  for (auto& [kind, group] : groups)  // The simplest is the example.
+    std::ranges::stable_sort(group, {},
+                             [](auto* run) { return format_run_selection(*run).size(); });
+  const auto kinds = map_to_vector(groups, [](const auto& each) {
+    return FailureKind{each.first.second, each.second.size(),
+                       format_run_selection(*each.second[0])};
+  });
+  const TestRun& worst = *groups.begin()->second.front();
+  const std::vector<std::string>& causes = worst.outcome.causes;
+  return format_failure_kinds(kinds, "runs") + "\n" +
+         format_answer_line(
+             "Example", causes.empty() ? "" : worst.request.faults.back().text + ": " + causes[0]) +
+         "Details    " + format_replay_command(options, worst) + "\n";
 }
 
 // Lists the commands of the program's first invocation, without the middle of a long list.
@@ -235,7 +206,7 @@ std::string format_test_run(const ToolTestOptions& options, const TestRun& run) 
       run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
       format_count(run.faultable_count, "command"), run.outcome.termination);
   if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
-  return text + format_outcome(options, run.outcome) + format_causes({&run}) +
+  return text + format_outcome(options, run.outcome) + format_run_causes(run) +
          format_program_output(options, run);
 }
 
@@ -303,10 +274,10 @@ std::string format_test_coverage(const ToolTestOptions& options, const CampaignR
   if (const std::uint64_t writes = result.baselines.front().outcome.client_writes) {
     parts.push_back(format_count(writes, "client write") + " in the first run");
   }
-  std::string text = wrap_list("Coverage:   ", parts);
+  std::string text = wrap_list("Coverage   ", parts);
   if (const std::size_t count = count_real_time_runs(result)) {
     text +=
-        wrap_text("Timing:     ",
+        wrap_text("Timing     ",
                   fmt::format("not deterministic: in {}, the program waited on a real timer and "
                               "the cluster followed the real clock, so a replay may differ",
                               format_count(count, "run")));
@@ -409,14 +380,12 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
 
 // Describes the worst finding, or else the first documented loss, or returns "".
 std::string describe_test_damage(const CampaignResult& result, const Report& report) {
+  std::vector<test::TestViolation> all;
+  for (const TestRun* run : list_all_runs(result)) append_range(all, run->outcome.violations);
   if (!report.findings.empty())
-    return std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
-  for (const TestRun* run : list_all_runs(result)) {
-    const auto* loss =
-        find_first_if(run->outcome.violations, &test::TestViolation::is_documented_loss);
-    if (loss) return properties::format_outcome(*loss);
-  }
-  return "";
+    return format_test_violation(*std::ranges::max_element(all, {}, rank_test_violation));
+  const auto* loss = find_first_if(all, &test::TestViolation::is_documented_loss);
+  return loss ? properties::format_outcome(*loss) : "";
 }
 
 // A program that moves only one batch of keys passes on slots that have no more.
@@ -447,26 +416,24 @@ std::string format_test_banner(const ToolTestOptions& options, const CampaignRes
 }
 
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
-  std::string text = fmt::format("\nProgram: {}\n", fmt::join(options.program, " "));
+  std::string text;
   if (result.status == Status::passed) text += format_caveats_of_pass(options, result);
   const TestRun& baseline = select_baseline(options, result);
-  text += "\n" + format_test_run(options, baseline);
-  if (baseline.request.seed != options.seed)
-    text += "Replay: " + format_replay_command(options, baseline) + "\n";
-  if (result.runs.empty()) {
-    text += format_command_log(baseline);
-  } else if (!options.requested.empty()) {  // --inject gives a single run
-    text += "\n" + format_test_run(options, result.runs.front()) +
-            format_command_log(result.runs.front());
-  } else {
-    text += "\n" + format_run_totals(result.runs);
-    for (const RunGroup& group : group_runs(result.runs))
-      text += "\n" + format_run_group(options, group);
+  if (!is_clean(baseline.outcome) || result.runs.empty())
+    text += "\n" + format_test_run(options, baseline);
+  const bool is_single_run = !options.requested.empty() || options.max_faults == 0;
+  if (baseline.request.seed != options.seed || (result.runs.empty() && !is_single_run))
+    text += "Details    " + format_replay_command(options, baseline) + "\n";
+  if (is_single_run) {
+    if (!result.runs.empty()) text += "\n" + format_test_run(options, result.runs.front());
+    text += format_command_log(select_listed_run(options, result)) + "\n";
+  } else if (!result.runs.empty()) {
+    text += "\n" + format_run_totals(result.runs) + format_run_groups(options, result.runs);
   }
-  text += "\n" + format_test_coverage(options, result);
+  text += format_test_coverage(options, result);
   const std::vector<std::string> unchecked = list_unchecked(options, result);
-  if (!unchecked.empty()) text += wrap_list("Not checked: ", unchecked);
-  return text + format_assumptions(result.assumptions);
+  if (!unchecked.empty()) text += wrap_list("Unchecked  ", unchecked);
+  return text + format_answer_line("More", "--json has every run and the assumptions.");
 }
 
 Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
@@ -510,7 +477,7 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
       name += fmt::format(", command {}: {}", fault.command(), fault.text);
     }
     add(name, status,
-        strip_colours(format_outcome(options, run->outcome)) + format_causes({run}) +
+        strip_colours(format_outcome(options, run->outcome)) + format_run_causes(*run) +
             format_program_output(options, *run) + format_replay_command(options, *run));
     if (status == ExitStatus::failure) cases.back().severity = run->outcome.severity();
   }
@@ -547,16 +514,7 @@ void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& re
 
 std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run) {
   std::string text = "slotlab test " + shell_quote(options.scenario.file);
-  if (run.request.seed != 1) text += fmt::format(" --seed {}", run.request.seed);
-  if (run.request.faults.empty()) text += " --seeds 1 --faults 0";
-  text += format_test_options(options);
-  for (const test::TestFault& fault : run.request.faults) {
-    for (const serve::FaultTrigger& trigger : fault.triggers)
-      text += " --inject " + shell_quote(serve::format_trigger(trigger));
-  }
-  // If `slotlab test` stopped the program early, the replay must stop it at the same command.
-  if (run.outcome.stopped_at != 0)
-    text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
+  text += format_test_options(options) + " " + format_run_selection(run);
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);
   return text;

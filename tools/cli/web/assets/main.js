@@ -9,6 +9,7 @@ import { catalog, hasEngine } from "./engine.js";
 import { makeLink, openPlace } from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
 import { splitLine } from "./narration.js";
+import { drawReport } from "./plot.js";
 import { layOutStage } from "./stage.js";
 import { app, getOwnEntry, listLines, listSolved, saveProgress, shows,
   subscribe } from "./state.js";
@@ -68,6 +69,7 @@ function drawNewSession() {
   }
   document.title = `${app.info.title} · Slotlab`;
   resetConsole();
+  drawReport();
   drawPage();
   if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
 }
@@ -101,6 +103,7 @@ byId("theme").onclick = () => {
 document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
 addEventListener("resize", () => shrinkToFit(byId("task-body")));
+addEventListener("resize", drawReport);
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 addEventListener("hashchange", openLink);
 openLink();

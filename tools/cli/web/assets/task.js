@@ -10,7 +10,7 @@ import { catalog, hasEngine } from "./engine.js";
 import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
-import { app, findLast, isSolved } from "./state.js";
+import { app, findLast, isSolved, listLines, listPath } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
@@ -92,13 +92,27 @@ const makeCrashReplayPanel = ({ title, kind, text }) => ({
     button("replay", "Replay", replayFromStart)],
 });
 
-// Without a violation, `origin` has the check's answer, and says which run is shown instead.
-function drawCheckResult({ violation, severity, origin, cause, assumptions }) {
-  const section = (title, text) => text && [el("h3", {}, title), el("p", {}, toSentence(text))];
-  const failure = el("p", { class: `result ${severity === "permanent" ? "bad" : "warn"}` },
-    `FAIL: ${violation} (${severity || "violated"})`);
-  return [violation ? failure : section("Result", origin), section("Cause", cause),
-    assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
+// A cause leads to its event, whose number is that of a line of the run.
+function drawCause({ event, text }, i) {
+  const findEntry = () => listPath(findLast()).findLast((each) => listLines(each).length <= event);
+  const isCurrent = listLines().length === event;
+  return el("li", { class: isCurrent ? "current" : "" },
+    el("button", { "data-key": `cause ${i}`, onclick: () => goTo(findEntry) },
+      el("span", { class: "mark" }, i + 1), el("span", {}, text)));
+}
+
+// Without a violation, `origin` says which run is shown instead. Only `check` gives an `answer`,
+// which can be that of a timed run or of a binary.
+function drawCheckResult({ violation, severity, origin, causes, assumptions, answer }) {
+  const result = answer ?? (violation && { word: "FAIL", text: violation, severity });
+  const isClear = /^(PASS|NO FAILURE)/.test(result.word);
+  const kind = result.severity === "permanent" ? "bad" : isClear ? "good" : "warn";
+  return [result && el("p", { class: `result ${kind}` }, `${result.word}: ${result.text}`,
+    result.severity && ` (${result.severity})`),
+  !(answer ? answer.is_of_run : violation) && [el("h3", {}, answer ? "Shown here" : "Result"),
+    el("p", {}, toSentence(violation ? `in the model, ${violation}` : origin))],
+  causes.length > 0 && el("ol", { id: "causes", "aria-label": "Causes" }, causes.map(drawCause)),
+  assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
 }
 
 // Offers the command that one of the scenario's operators or clients would send next.
@@ -108,7 +122,7 @@ const drawNextCommand = ([text, line], i) => el("li", { class: "current" },
 
 const makeScenarioPanel = (info, run) => ({
   kicker: `${app.place.finding ? "Finding" : "Scenario"} · ${info.dialect}`,
-  title: info.title,
+  title: run?.title ?? info.title,
   intro: [el("p", {}, info.description), run && drawCheckResult(run)],
   steps: hasEngine ? app.current.next_commands.map(drawNextCommand) : [],
   actions: [app.root.next && button("replay", "Replay from the start", replayFromStart, "primary"),

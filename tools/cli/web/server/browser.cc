@@ -8,6 +8,8 @@
 #include <filesystem>
 
 #include "sim/base/input_error.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/web/server/render_page.h"
 
 extern char** environ;
 
@@ -45,6 +47,13 @@ std::string choose_page_path() {
     throw InputError("cannot create a temporary directory; name a file with --out");
   }
   return directory + "/slotlab.html";
+}
+
+void open_answer_page(const CheckResult& check) {
+  const std::string page = render_answer_page(check), path = choose_page_path();
+  write_file("--open", path, kPageFile, page);
+  write_err(open_in_browser(path) ? "slotlab: opening " + path + "\n"
+                                  : "slotlab: cannot start a browser; open " + path + " in one\n");
 }
 
 }  // namespace slotlab::cli

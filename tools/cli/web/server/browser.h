@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "tools/analysis/check/check.h"
+
 namespace slotlab::cli {
 
 // Starts the desktop's opener for a URL or an absolute path, and does not wait for it. Returns
@@ -12,5 +14,9 @@ bool open_in_browser(const std::string& location);
 // Returns the path of a page in a new private directory, which outlives the program.
 // ERRORS: throws InputError if the directory cannot be created.
 std::string choose_page_path();
+
+// Writes the page of `check --open` to such a path, opens it, and names it on standard error.
+// REQUIRES: the question is about a scenario. ERRORS: throws InputError if it cannot be written.
+void open_answer_page(const CheckResult& check);
 
 }  // namespace slotlab::cli

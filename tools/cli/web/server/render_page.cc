@@ -9,6 +9,8 @@
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
 #include "tools/analysis/learn/level.h"
+#include "tools/analysis/search/trace_replay.h"
+#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
@@ -61,20 +63,8 @@ Json make_page_catalog(bool has_engine) {
   return data;
 }
 
-}  // namespace
-
-std::string render_learn_page(bool is_served) {
-  if (!is_served && page_engine().empty()) {
-    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
-  }
-  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
-  data["served"] = is_served;
-  return fill_template(data, is_served ? "" : page_engine());
-}
-
-std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
-  const std::string_view engine = page_engine();
-  Json data = make_page_catalog(!engine.empty());
+Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run) {
+  Json data = make_page_catalog(!page_engine().empty());
   data["run"] = selected_run_to_page_json(target, run);
   data["run"]["assumptions"] = format_assumptions(target.assumptions);
   Json request{{"op", "open"},
@@ -87,7 +77,59 @@ std::string render_page(const CheckTarget& target, const show::SelectedRun& run)
     throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
   }
   data["name"] = target.name;
-  return fill_template(data, engine);
+  return data;
+}
+
+Json plot_to_json(const frequency::RecordedRun& run, const frequency::Estimate& estimate) {
+  const frequency::RunPlot& plot = run.plot;
+  return {{"seed", run.seed},
+          {"runs", estimate.runs},
+          {"slots", estimate.size.slots},
+          {"damage", run.violation ? describe_timed_damage(run) : ""},
+          {"writes_lost", run.get(frequency::Measure::lost_writes)},
+          {"scale_break", plot.scale_break.us},
+          {"bins", map_to_vector(plot.bins,
+                                 [](auto& bin) {
+                                   return Json{{"end", bin.end.us}, {"commands", bin.commands}};
+                                 })},
+          {"moved", map_to_vector(plot.moved_slots,
+                                  [](auto& each) { return Json{each.first.us, each.second}; })},
+          {"marks", map_to_vector(plot.marks, [](auto& mark) {
+             return Json{{"time", mark.time.us}, {"kind", mark.kind}, {"text", mark.text}};
+           })}};
+}
+
+}  // namespace
+
+std::string render_learn_page(bool is_served) {
+  if (!is_served && page_engine().empty()) {
+    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
+  }
+  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
+  data["served"] = is_served;
+  return fill_template(data, is_served ? "" : page_engine());
+}
+
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
+  return fill_template(make_run_page_data(target, run), page_engine());
+}
+
+std::string render_answer_page(const CheckResult& check) {
+  const show::SelectedRun run = show::select_searched_run(check.target(), *check.search);
+  Json data = make_run_page_data(load_trace_target(run.trace, SearchKind::exact), run);
+  data["run"]["assumptions"] = format_assumptions(check.search->assumptions);
+  data["run"]["title"] = check.target().whole().title;
+  BriefAnswer verdict = check.verdict;
+  if (verdict.answer == Answer::fail) verdict.delays.reset();
+  data["run"]["answer"] = {
+      {"word", answer_name(verdict.answer)},
+      {"text", describe_answer(verdict)},
+      {"severity", verdict.violation ? severity_name(verdict.violation->severity) : ""},
+      {"is_of_run", verdict.violation && verdict.headline == data["run"].value("violation", "")},
+      {"lines", list_closing_lines(check)}};
+  if (check.worst_run && !check.worst_run->plot.bins.empty())
+    data["run"]["plot"] = plot_to_json(*check.worst_run, *check.estimate);
+  return fill_template(data, page_engine());
 }
 
 }  // namespace slotlab::cli

@@ -17,4 +17,7 @@ std::string render_learn_page(bool is_served);
 // REQUIRES: `target` is a scenario, and `run` replays on it.
 std::string render_page(const CheckTarget& target, const show::SelectedRun& run);
 
+// Returns that page for the run of a check, with its answer and the plot of its worst timed run.
+std::string render_answer_page(const CheckResult& check);
+
 }  // namespace slotlab::cli

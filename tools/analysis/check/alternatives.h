@@ -1,0 +1,35 @@
+// Asks the user's question of the other method of migration and of the other server, so that a
+// report can name one that does less damage.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/search/variation.h"
+
+namespace slotlab {
+
+struct Alternative {
+  std::string name, option;  // "Valkey 9", "--dialect valkey-9"
+  frequency::Estimate estimate = {};
+  // Its 95 % interval of damage is wholly lower, and not just because its window is longer.
+  bool is_safer = false;
+};
+
+struct AlternativeRequest {
+  std::optional<Variation> standard = {};  // the options of a question without a file
+  bool varies_server = true;
+  std::uint64_t seed = 1;
+};
+
+// Returns the alternatives to which the question applies. Together, they get as many timed runs as
+// `own`, the estimate for `target`. With `varies_server`, the last get none if a share would be
+// too small to show that one is safer. REQUIRES: own.runs > 0.
+std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
+                                          const AlternativeRequest& request,
+                                          const SearchOptions& search,
+                                          const AnalysisContext& context);
+
+}  // namespace slotlab

@@ -153,6 +153,9 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
     if (check.has_timed_damage())
       text += fmt::format("\nThis is the worst timed run (--seed {}). The search has missed this.",
                           check.estimate->worst().seed);
+    if (const auto& faults = check.estimate->worst().faults;
+        check.has_timed_damage() && !faults.empty())
+      text += " The run has the " + join(faults, ", and the ") + ".";
     banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
              (verdict.unchecked.empty() ? "" : banner);
   }

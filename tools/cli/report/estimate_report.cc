@@ -88,8 +88,9 @@ std::string describe_damaged_runs(const CheckResult& check) {
   }
   for (const auto& [damage, count] : estimate.documented_counts)
     add(damage, count, " (documented)");
-  const bool is_other =
-      total > 0 && !as_severe.contains(headline) && estimate.count(Damage::unavailable) == 0;
+  const bool is_other = total > 0 && !estimate.counts.contains(headline) &&
+                        !estimate.documented_counts.contains(headline) &&
+                        estimate.count(Damage::unavailable) == 0;
   const char* subject = is_other ? "Other damage" : "Damage";
   if (!has_default_checks(estimate.scenario) || is_transient) subject = "A lasting violation";
   return fmt::format("{} in {}{}{}.", subject, share, kinds.empty() ? "" : ": ",

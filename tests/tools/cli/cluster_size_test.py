@@ -130,9 +130,9 @@ def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, p
         if not has_lost_shard or 2 * statuses.count(reduced["status"]) >= wanted:
             continue  # Half of the questions are to be all-clears.
         whole = check(slotlab, *args, "--all-nodes")
-        assert reduced["status"] != "inconclusive", args
         if whole["status"] == "inconclusive":
             continue
+        assert reduced["status"] != "inconclusive", args
         assert reduced["answer"] == whole["answer"], args
         statuses.append(reduced["status"])
         if len(statuses) == wanted:

@@ -311,7 +311,7 @@ def test_campaign_cause_of_a_long_fix(slotlab, write_file, seed):
     """A long nodes.conf is read at intervals. A gives up slot 0 before its new owner is read."""
     args = ["--server", install_server(CURRENT[0]), "--runs", 1, "--seed", seed]
     report = run_to_verdict(slotlab, "check", write_file(FIX_WITH_LONG_CONFIG), *args)
-    order = r"(\w) takes slot 0, .* on BUMPEPOCH\. A gives up slot 0 to \1"
+    order = r"(\w) takes slot 0, .* on BUMPEPOCH\. A gives up its slots to \1"
     assert re.search(order, report["findings"][0]["cause"])
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the layering, restricted interfaces, vocabulary, function lengths and file format.
+"""Checks the layering, restricted interfaces, function lengths and file format.
 
 Usage: lint.py [ROOT]
 Prints one `file:line: error: message` per violation and exits with status 1 if there is any.
@@ -24,8 +24,6 @@ MAX_FUNCTION_LINES = 70
 
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
-TERM = re.compile(r"\b(?:" + "|".join(f"({term})" for term in rules.VOCABULARY) + r")\b")
-ANY_TERM = re.compile(r"\b(?:" + "|".join(rules.VOCABULARY) + r")\b")  # much faster than TERM
 # The first group is kept: include directives, and numbers, which may contain digit separators.
 LEXEME = re.compile(r'''(\#\s*include\s+\S+|\b\d[\w']*)|//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\2"'''
                     r'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+\'''', re.S)
@@ -213,20 +211,6 @@ def check_text(root, name, lines):
         yield len(lines) - 1, "empty last line"
 
 
-def split_words(text):
-    """Returns `text` in lower case, with spaces between the words of its identifiers."""
-    return re.sub(r"([A-Z])(?<=[a-z].)", r" \1", text).replace("_", " ").replace("-", " ").lower()
-
-
-def check_vocabulary(name, lines):
-    replacements = list(rules.VOCABULARY.values())
-    if not ANY_TERM.search(split_words("\n".join([name, *lines]))):
-        return
-    for number, line in [(1, name), *enumerate(lines, 1)]:
-        if rules.VOCABULARY_MARKER not in line and (match := TERM.search(split_words(line))):
-            yield number, f"nonstandard term '{match[0]}'; use: {replacements[match.lastindex - 1]}"
-
-
 def list_anchors(lines):
     """Returns the anchor of each heading, as GitHub and the site derive it."""
     headings = [line.lstrip("#").strip() for _, line in enumerate_prose(lines)
@@ -288,8 +272,6 @@ def check_file(root, name, files, defining_files):
         yield 1, "not UTF-8 text; binary files belong in tests/data"
         return
     yield from check_text(root, name, lines)
-    if not name.startswith(rules.VOCABULARY_EXEMPT):
-        yield from check_vocabulary(name, lines)
     if name.endswith((".h", ".cc")):
         code = strip_comments_and_literals(lines)
         yield from check_source(root, name, lines, code)

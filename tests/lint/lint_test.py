@@ -99,8 +99,7 @@ def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):
 @pytest.mark.parametrize("body, message", [
     ("// " + "x" * 98, "101 columns"), ("int a; ", "trailing whitespace"), ("\tint a;", "tab"),
     ("// TO" "DO", "unfinished"), ('auto p = "/' 'tmp/x";', "machine-specific"),
-    ("// It is lost for good.", "use: permanently"), ("struct SlotFate;", "'fate'"),
-    ("int mend_min;", "'mend'"), ("// See docs/a.md.", "does not exist"), ("", "empty last line")])
+    ("// See docs/a.md.", "does not exist"), ("", "empty last line")])
 def test_rejects_line(check, body, message):
     [error] = check({"sim/base/a.h": make_header(body)})
     assert error.startswith("3: ") and message in error

@@ -1,4 +1,4 @@
-"""The tables that lint.py enforces: layers, restricted interfaces and vocabulary."""
+"""The tables that lint.py enforces: layers and restricted interfaces."""
 
 import collections
 
@@ -53,8 +53,7 @@ BANS = [
     Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
         "use the workers of sim/parallel", ("sim/parallel/", "sim/search/", "sim/os/")),
     Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
-        ("tools/cli/report/colour", "tools/cli/commands/cluster_source", "tools/cli/mpi_context",
-         "sim/os/child_process")),
+        ("tools/cli/report/colour", "tools/cli/mpi_context", "sim/os/child_process")),
     Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
         ("sim/parallel/", "sim/search/", "sim/os/", "tools/cli/wasm/")),
@@ -115,49 +114,3 @@ PROPERTY_NAME_FILES = ("models/properties/", "models/scenario/default_checks.cc"
                        "tools/analysis/compare/walk_generator.cc", "models/textbook/")
 # These are also the names of states and keys.
 AMBIGUOUS_PROPERTY_NAMES = {"paused", "partitioned", "goal"}
-
-# Nonstandard term -> the term to use. Identifiers and file names are split into words first.
-VOCABULARY = {
-    r"mend(?:s|ed|ings?)?": "repair, recover or fix",
-    r"bends?|bent": "mutate",
-    r"for good": "permanently",
-    r"for ever": "forever",
-    r"by chance": "randomly",
-    r"he|him|his|himself": "it",
-    r"anew|afresh": "again",
-    r"tell(?:s|ing)? apart": "distinguish",
-    r"told": "sent, reported or formatted",
-    r"eyes|beliefs?": "view",
-    r"story|stories": "counterexample or trace",
-    r"the long run": "liveness",
-    r"at rest": "quiescent",
-    r"deaths?": "crash",
-    r"stands? still": "is paused",
-    r"call(?:s|ed)? off": "cancel",
-    r"on (?:its|their) way|under way": "in flight",
-    r"ends well": "succeeds",
-    r"spoil(?:s|t|ed)?": "corrupt",
-    r"befalls?|strikes?": "is injected",
-    r"temptations?": "unsafe action",
-    r"remed(?:y|ies)": "repair plan",
-    r"fates?": "status",
-    r"deeds?": "event summary",
-    r"strangers?": "unknown node",
-    r"news": "update",
-    r"laws?": "property test",
-    r"hunt(?:s|ed|er|ing)?": "random search",
-    r"verbs?": "command",
-    r"floors": "layers",
-    r"rooms": "modules",
-    r"waist": "core interface",
-    r"doors?": "port",
-    r"folders?": "directory",
-    r"whoever|somebody|anybody|nobody": "the name of the role",
-    r"processor time": "CPU time",
-    r"build servers?": "CI",
-    r"engine for browsers": "WebAssembly module",
-    r"server driven": "atomic slot migration",
-}
-# Files that have to quote such terms. Elsewhere, a line can be exempted with this marker.
-VOCABULARY_EXEMPT = ("tests/lint/", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE")
-VOCABULARY_MARKER = "NOLINT(vocabulary)"

@@ -125,10 +125,10 @@ class PageServer {
     if (!has_token) {
       return format_response("403 Forbidden", "Open the address that 'slotlab learn' printed.\n");
     }
-    if (path == root_ && request.method() == http::verb::get) {  // NOLINT(vocabulary)
+    if (path == root_ && request.method() == http::verb::get) {
       return format_response("200 OK", page_, "text/html");
     }
-    if (path == root_ + "api" && request.method() == http::verb::post) {  // NOLINT(vocabulary)
+    if (path == root_ + "api" && request.method() == http::verb::post) {
       return format_response("200 OK", api_.handle(request.body()), "application/json");
     }
     return format_response("404 Not Found", "No such page.\n");

@@ -31,7 +31,8 @@ void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& 
                           : setslot(context, command.args);
   if (reply.is_error())
     context.record(Effect::end_setslot, Trigger::replication, {.message = reply.text});
-  if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);
+  // This comes last, because a replica that follows its last slot closes the link first.
+  acknowledge(context, command.master, command.offset);
 }
 
 // The backlog of a promoted replica also has messages of its former master.

@@ -53,18 +53,17 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
   if (!settings.allow_replica_migration || !settings.failure_detection) return {};
   if (me.master == kNoNode || !state.memory.state_ok) return {};
   const auto all_working = count_working_replicas(state);
-  std::size_t max_replicas = 0;
+  std::size_t max_replicas = 0, my_shard_replicas = 0;
   std::vector<NodeId> orphans;
   for (const auto& [master, record] : state.config.nodes) {
-    if (record.replica || record.handshake) continue;
+    if (record.replica || record.handshake || record.fail) continue;
     const std::size_t working = all_working[protocol::index(master)];
     max_replicas = std::max(max_replicas, working);
-    if (working == 0 && !record.fail && is_migration_target(state, master) &&
-        owns_slots(state, master)) {
+    if (master == me.master) my_shard_replicas = working;
+    if (working == 0 && is_migration_target(state, master) && owns_slots(state, master)) {
       orphans.push_back(master);
     }
   }
-  const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
   if (max_replicas < 2 || my_shard_replicas != max_replicas) return {};
   // Only the barrier also excludes replicas that are PFAIL.
   std::vector<NodeId> healthy = find_replicas(state, me.master);

@@ -159,7 +159,9 @@ Reply trim_slots(Context& context, const Args& args) {
   if (auto rejection = read_ranges(args, 3, ranges)) return *std::move(rejection);
   for (const SlotRange& range : ranges) {
     for (Slot slot = range.first; slot <= range.last; ++slot) {
-      if (find_slot_owner(context, slot) != context.me()) continue;
+      const std::optional<SlotClass> index = context.settings.slots.find_class(slot);
+      const bool is_importing = index && context.config().importing_from[*index] != kNoNode;
+      if (find_slot_owner(context, slot) != context.me() && !is_importing) continue;
       return err(fmt::format("the slot {} is served by this node", slot));
     }
   }

@@ -353,7 +353,7 @@ bool configure_import_start(const NodeState& state, const NodeSettings& settings
   step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
   step.delay_max = sim::milliseconds(1000);
   if (job.retried && !state.memory.attached.empty()) step.budget = settings.import_retry_budget;
-  const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
+  const bool blocked = state.jobs.pending_trims.overlaps(job.slots) || writes_are_paused(state);
   return job.is_import && !blocked &&
          (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
 }
@@ -427,7 +427,8 @@ TimerHandler make_job_handler(decltype(TimerHandler::fire) fire) {
 }  // namespace
 
 void begin_import(Context& context, Job& job) {
-  if (!context.state.jobs.pending_trims.empty() || writes_are_paused(context.state)) return;
+  if (context.state.jobs.pending_trims.overlaps(job.slots) || writes_are_paused(context.state))
+    return;
   const NodeId owner = find_common_owner(context.state, job.slots);
   begin_attempt(job);
   std::string obstacle = check_task_slots(context, job.slots);

@@ -43,18 +43,20 @@ std::string format_unknown_node(const Context& context, Action action, const Arg
   return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
 }
 
-// Parses the optional trailing "TIMEOUT ms".
+// Parses each "TIMEOUT ms" among the trailing arguments, and ignores the others.
 // SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
 std::optional<Reply> parse_timeout(const Args& args, Request& request) {
-  const std::size_t at = request.action == Action::stable ? 4 : 5;
-  if (args.size() <= at || to_lower(args[at]) != "timeout") return std::nullopt;
-  if (args.size() == at + 1) return err("Missing timeout value");
-  const std::optional<std::int64_t> ms = read_number<std::int64_t>(args[at + 1]);
-  if (!ms) return err("timeout is not an integer or out of range");
-  if (*ms < 0) return err("timeout is negative");
-  if (*ms > kMaxMilliseconds) return err("timeout is out of range");
-  constexpr std::int64_t kLongestWaitMs = 1'000'000'000'000;  // virtual time must not overflow
-  request.timeout_ms = static_cast<std::uint64_t>(std::min(*ms, kLongestWaitMs));
+  const std::size_t first = request.action == Action::stable ? 4 : 5;
+  for (std::size_t at = first; at < args.size(); ++at) {
+    if (to_lower(args[at]) != "timeout") continue;
+    if (args.size() == at + 1) return err("Missing timeout value");
+    const std::optional<std::int64_t> ms = read_number<std::int64_t>(args[at + 1]);
+    if (!ms) return err("timeout is not an integer or out of range");
+    if (*ms < 0) return err("timeout is negative");
+    if (*ms > kMaxMilliseconds) return err("timeout is out of range");
+    constexpr std::int64_t kLongestWaitMs = 1'000'000'000'000;  // virtual time must not overflow
+    request.timeout_ms = static_cast<std::uint64_t>(std::min(*ms, kLongestWaitMs));
+  }
   return std::nullopt;
 }
 

@@ -253,6 +253,15 @@ TEST(ReplicaMigration, TakesReplicaFromMasterWithMostReplicas) {
   EXPECT_TRUE(replica_migration_targets(b1.state, *b1.settings).empty());
 }
 
+// SOURCE: Redis 7.0.15, max_slaves and this_slaves in clusterCron.
+TEST(ReplicaMigration, IgnoresTheReplicasOfAFailedMaster) {
+  Harness b1(B1);
+  b1.config().nodes[D] = {.replica = true, .master = B};
+  b1.state.memory.peers[C].migrate_target = true;
+  b1.record(B).fail = true;
+  EXPECT_TRUE(replica_migration_targets(b1.state, *b1.settings).empty());
+}
+
 TEST(FailoverTimer, IsDisabledAfterManualFailoverRequestsVotes) {
   Harness a1(A1, failover_options(), true);
   a1.state.memory.manual = {.running = true, .can_start = true, .offset_known = true};

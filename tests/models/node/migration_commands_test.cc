@@ -158,5 +158,14 @@ TEST(MigrationCommands, MigrateslotsReportsFirstError) {
   EXPECT_EQ(a.run_text("CLUSTER CANCELSLOTMIGRATIONS"), "ERR No migrations ongoing");
 }
 
+// SOURCE: the reply of Redis 8.6.2.
+TEST(MigrationCommands, TrimslotsKeepsTheKeysOfAnImportingSlot) {
+  MigrationHarness b(B, "redis-8");
+  b.setslot("7 IMPORTING A");
+  b.put_key(kSlot7);
+  EXPECT_EQ(b.run_text("TRIMSLOTS RANGES 1 7 7"), "ERR the slot 7 is served by this node");
+  EXPECT_EQ(b.state.keys[kSlot7].size(), 1u);
+}
+
 }  // namespace migration_commands_test
 }  // namespace slotlab::node

@@ -60,7 +60,9 @@ TEST(MigrationTimers, TargetTimersPerPhase) {
   b.config().owner[kSlot7] = B;  // the step still runs and finds nothing to import
   EXPECT_EQ(b.timers(), Lines{"begins the import of 7: 900 to 1000 ms"});
   b.config().owner[kSlot7] = A;
-  b.state.jobs.pending_trims.add(kAnchorC);
+  b.state.jobs.pending_trims.add(kAnchorC);  // On Redis 8.6.2, only its own slots delay an import.
+  EXPECT_EQ(b.timers().size(), 1u);
+  b.state.jobs.pending_trims.add(kSlot7);
   EXPECT_EQ(b.timers(), Lines{});
   b.state.jobs = {};
   b.set_phase(JobPhase::streaming);

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures the mutation score of models/node; see docs/internals/conformance.md.
 
-Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale,
-or if --branches finds a branch without a run; 2 if the measurement failed; 3 if --minutes ran out.
+Exit status: 0 if the whole sample was measured; 1 if --max-unexplained is exceeded, reasons.toml is
+stale or --branches finds a branch without a run; 2 if the measurement failed; 3 if time ran out.
 """
 
 import argparse
@@ -24,9 +24,13 @@ import suite
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
+TRANSCRIPTS = "scenarios/transcripts"
 SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # timed simulations of a whole cluster
 KINDS = ("unit tests", "transcripts", "scenarios")
 KILLED = tuple(f"killed by {kind}" for kind in (*KINDS, "replays"))
+EXCUSED = "survived, excused"
+# A crash or a hang fails the tests too, but does not show that they check the behaviour.
+EXPLAINED = (*KILLED, EXCUSED, "crashed", "timed out")
 
 
 class Runner:
@@ -74,7 +78,7 @@ class Runner:
                 yield "unit tests", suite + name
             else:
                 suite = name
-        for path in sorted(ROOT.glob("scenarios/transcripts/**/*.json")):
+        for path in sorted(ROOT.glob(f"{TRANSCRIPTS}/**/*.json")):
             servers = json.loads(path.read_text(encoding="utf-8"))["server"]
             for server in [servers] if isinstance(servers, str) else servers:
                 run = f"{server.replace(' ', '-')}/{path.relative_to(ROOT).as_posix()}"
@@ -114,6 +118,11 @@ class Runner:
         return "survived"
 
 
+def locate_transcript(run):
+    """Returns the test for a run of `compare` such as "transcript/meet"."""
+    return f"redis-7.0.15/{TRANSCRIPTS}/{run.removeprefix('transcript/')}.json"
+
+
 class SuiteRunner(Runner):
     """Uses only the suite of `slotlab compare` as tests. Real servers are the oracle."""
 
@@ -148,7 +157,7 @@ class SuiteRunner(Runner):
             dialect = self.measure_dialect(server)
             for name in self.send({"kind": "suite", "dialect": dialect}):
                 if name.startswith("transcript/"):
-                    transcripts.add(f"redis-7.0.15/tests/data/{name.replace('/', 's/')}.json")
+                    transcripts.add(locate_transcript(name))
                 else:
                     tests.append(({"run": name, "dialect": dialect}, server))
         self.runs = list(pool.map(measure_run, tests))
@@ -224,6 +233,19 @@ def read_mutants(build):
     return mutants
 
 
+def read_reasons():
+    """Returns the keys of the mutants that are believed to be equivalent."""
+    reasons = tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]
+    if not all(each.get("why", "").strip() for each in reasons):
+        raise ValueError(f"{REASONS.name}: a reason is empty")
+    return {(each["at"], change) for each in reasons for change in each["changes"]}
+
+
+def measure_unexplained(outcomes):
+    """Returns the percentage of mutants that survive without a reason."""
+    return 100 * sum(each not in EXPLAINED for each in outcomes) / len(outcomes)
+
+
 def wilson_interval(successes, n):
     """Returns the 95 % Wilson score interval of a proportion."""
     z = 1.96
@@ -249,10 +271,7 @@ def summarize(outcomes):
 def measure(options):
     deadline = time.monotonic() + 60 * options.minutes
     mutants = read_mutants(options.build)
-    excused = {
-        (each["at"], each["change"])
-        for each in tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]
-    }
+    excused = read_reasons()
     stale = excused - {mutant["key"] for mutant in mutants}
     sample = [mutant for mutant in mutants if options.only in mutant["label"]]
     if options.excused:
@@ -276,13 +295,14 @@ def measure(options):
         for mutant, outcome in zip(sample, pool.map(classify, sample)):
             if outcome is None:
                 break
-            if mutant["key"] in excused and outcome == "survived":
-                outcome = "survived, excused"
-            if mutant["key"] in excused and outcome in KILLED:
+            is_excused = mutant["key"] in excused
+            if is_excused and outcome in ("survived", "changed no run", "not reached"):
+                outcome = EXCUSED
+            if is_excused and outcome in KILLED:
                 stale.add(mutant["key"])
             outcomes.append(outcome)
             by_directory[os.path.dirname(mutant["file"])].append(outcome)
-            if outcome not in KILLED:
+            if outcome not in (*KILLED, EXCUSED):
                 print(
                     f"[{len(outcomes)}/{len(sample)}] {outcome}: "
                     f"#{mutant['number']} {mutant['label']}",
@@ -303,10 +323,9 @@ def measure(options):
     if len(outcomes) < len(sample):
         print(f"inconclusive: time ran out after {len(outcomes)} of {len(sample)} mutants")
         return 3
-    is_low = 100 * sum(each in KILLED for each in outcomes) < options.minimum * len(outcomes)
-    if is_low:
-        print(f"the score is below {options.minimum} %")
-    return 1 if stale or is_low else 0
+    unexplained = measure_unexplained(outcomes)
+    print(f"{unexplained:.1f} % survive without a reason (limit: {options.max_unexplained:g} %)")
+    return 1 if stale or unexplained > options.max_unexplained else 0
 
 
 def main():
@@ -324,7 +343,9 @@ def main():
     )
     parser.add_argument("--replays", type=int, default=40, help="limit of replays per mutant")
     parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
-    parser.add_argument("--minimum", type=int, default=0, help="lowest passing score, in percent")
+    parser.add_argument(
+        "--max-unexplained", type=float, default=100, help="percentage that may survive unexcused"
+    )
     parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
     group = parser.add_argument_group("the suite of `compare` (docs/internals/conformance.md)")
     group.add_argument("--branches", action="store_true", help="list the branches without a run")

@@ -147,3 +147,14 @@ def test_runs_without_a_divergence_do_not_kill():
     assert classify_runs(replay("confirmed"), count=3) == "replay limit reached"
     assert classify_runs(replay("inconclusive")) == "inconclusive"
     assert classify_runs({"result": "crashed"}) == "crashed"
+
+
+def test_a_transcript_of_the_suite_is_found():
+    path = mutants.locate_transcript("transcript/meet").partition("/")[2]
+    assert (mutants.ROOT / path).is_file()
+
+
+def test_only_a_detected_or_excused_mutant_is_explained():
+    explained = ["killed by scenarios", "crashed", "timed out", mutants.EXCUSED]
+    others = ["survived", "inconclusive", "not reached", "replay limit reached"]
+    assert [mutants.measure_unexplained(each) for each in (explained, others)] == [0, 100]

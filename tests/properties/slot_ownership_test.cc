@@ -3,9 +3,10 @@
 // See docs/internals/conformance.md.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <rapidcheck/gtest.h>
+#include <rapidcheck.h>
 
 #include <algorithm>
+#include <boost/math/distributions/binomial.hpp>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -164,12 +165,19 @@ std::string format_failure(const ClusterCase& cluster) {
          "check: {eventually-always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n";
 }
 
+// Whether `count` of `cases` is plausible for a generator with at least this share. The chance of a
+// false alarm is below 1e-7.
+testing::AssertionResult has_share(int count, int cases, double share) {
+  if (cdf(boost::math::binomial(cases, share), count) >= 1e-7) return testing::AssertionSuccess();
+  return testing::AssertionFailure() << "only " << count << " of " << cases << " cases";
+}
+
 TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
   std::optional<ClusterCase> smallest;
   constexpr CaseLimits kLimits{.masters = 5, .replicas = 5};
   int cases = 0, failovers = 0, delays = 0, equal_epochs = 0, five_masters = 0, two_replicas = 0;
   std::map<std::size_t, int> dialects;
-  rc::detail::checkGTest([&] {
+  const bool holds = rc::check([&] {
     const ClusterCase cluster = *rc::gen::map(
         rc::gen::oneOf(generate_cluster_case(kLimits), generate_failover_case(kLimits)),
         [](ClusterCase raw) { return enforce_preconditions(std::move(raw), std::nullopt); });
@@ -196,6 +204,11 @@ TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
         check_ownership(*smallest, !has_failover_and_migration(*smallest), /*explains=*/true);
     FAIL() << outcome.counterexample << "To repeat it: slotlab check " << kFailureFile;
   }
+  ASSERT_TRUE(holds);
+  // The claim would also hold for cases in which nothing happens.
+  ASSERT_TRUE(has_share(failovers, cases, 0.5));
+  ASSERT_TRUE(has_share(equal_epochs, cases, 0.12));
+  ASSERT_TRUE(has_share(delays, cases, 0.35));
   fmt::print(
       "No slot is left without an owner in {} cases of {} server versions.\n"
       "{} had a failover, {} a delay, and {} two masters with equal config epochs.\n"

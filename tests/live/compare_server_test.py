@@ -187,6 +187,14 @@ def test_command_shows_what_a_difference_means_for_a_client(slotlab, tmp_path):
     assert "--verbose lists and --accept includes" in text
 
 
+def test_command_reports_a_replica_that_lacks_the_link_of_the_model(slotlab, tmp_path):
+    """N refuses CLUSTER REPLICATE. The model's N then loads a snapshot, which once crashed."""
+    new = patch_server(install_server("valkey-9.1.0"), "replicate\0", "replicatx\0", tmp_path)
+    args = ("--against", install_server("valkey-9.1.0"), "--only", "directed/sync-with-open-slots")
+    (found,) = slotlab.json("compare", new, *args, status=1)["findings"]
+    assert "on N, connection to A (old: opened; new: none)" in json.dumps(found)
+
+
 def test_command_adds_a_script(slotlab, tmp_path, write_file):
     new = patch_server("redis-server", "out of range slot", "out of range SLOT", tmp_path)
     script = 'runs: {same: "<open>; look", typo: "A: PING; A: CLUSTER ADDSLOTS 99999"}'

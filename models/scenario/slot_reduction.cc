@@ -117,6 +117,14 @@ Reduced reduce_keys(const Scenario& whole) {
   Scenario scenario = whole;
   scenario.timing.keys.reset();
   const std::set<Slot> moved = list_first_moved_slots(whole);
+  // A slot that has keys only in the timed runs could lose none in the search.
+  const std::map<Slot, std::uint32_t> counts = count_keys(whole);
+  for (NodeSpec& node : scenario.nodes) {
+    for (const Slot slot : moved) {
+      if (whole.timing.keys > 0u && !counts.contains(slot) && scenario.find_owner(slot) == &node)
+        node.key_ranges.push_back({{{slot, slot}}, *whole.timing.keys});
+    }
+  }
   std::uint32_t greatest = 0;  // number of keys in a slot that has lost some
   for (NodeSpec& node : scenario.nodes) {
     const std::vector<KeysInRange> ranges = std::exchange(node.key_ranges, {});

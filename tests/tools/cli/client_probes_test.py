@@ -75,6 +75,17 @@ def test_slot_of_an_atomic_migration_has_a_key(slotlab, write_file, step, dialec
     assert "no-keys" not in slotlab.json("check", *args)["assumptions"]
 
 
+@pytest.mark.parametrize("operator", ("tool: rebalance 7.0, weights: {A: 1, B: 3}",
+                                      "tool: reshard 7.0, from: A, to: B, count: 100"))
+def test_keys_of_the_timed_runs_are_searched_too(slotlab, write_file, operator):
+    """Redis does not replicate the importing state, so B1 does not serve the moved keys."""
+    nodes = "A: {slots: [0-99]}, B: {slots: [100-199]}, C: {slots: [200-299]}, B1: {replica-of: B}"
+    path = write_file(f"title: t\ncluster: {{{nodes}}}\noperator: {{{operator}}}\n")
+    args = ("check", path, "--failover", "B", "--delays", 0, "--keys", 10)
+    assert "keys" in slotlab.output(*args, status=1).split("\n\n")[0]
+    assert "no-keys" not in slotlab.json(*args, status=1)["assumptions"]
+
+
 def test_command_to_a_bystander_does_not_change_the_destination(slotlab, write_file):
     text = make_scenario([*DOCUMENTED[:-1], "to: C, send: CLUSTER SETSLOT 7 NODE A"])
     assert "B still owns" not in slotlab.output("check", write_file(text))

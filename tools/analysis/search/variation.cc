@@ -235,7 +235,7 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   scenario.title += ", in the order " + list;
 }
 
-// The search gets no more keys than the scenario has. If one MIGRATE moves all keys of the timed
+// In the search, a slot that has keys gets no more. If one MIGRATE moves all keys of the timed
 // runs, it does so in the search too.
 void set_keys_per_slot(std::uint32_t count, scenario::Scenario& scenario) {
   scenario.timing.keys = count;

@@ -30,7 +30,7 @@ const char* to_text(StopCause cause) {
 }
 
 std::string format_stop_cause(StopCause cause) {
-  if (cause == StopCause::interrupt) return "interrupted by Ctrl-C";
+  if (cause == StopCause::interrupt) return "interrupted";
   if (cause == StopCause::decided) return "all properties decided";
   if (cause == StopCause::states) return "state limit reached";
   return std::string(to_text(cause)) + " limit reached";

@@ -211,8 +211,9 @@ void add_fault_options(CLI::App& command, Variation& variation) {
                  "The node crashes and stays down; --crash none asks without a fault");
   add_repeatable(command, "--restart", "NODE", variation.restart,
                  "The node crashes and restarts at any later time");
-  add_repeatable(command, "--failover", "NODE", variation.failover,
-                 "A replica of this master gets CLUSTER FAILOVER, as in a rolling update");
+  add_repeatable(
+      command, "--failover", "NODE", variation.failover,
+      "A replica of this master gets CLUSTER FAILOVER, as in one step of a rolling update");
   add_repeatable(command, "--pause", "NODE", variation.pause, "The node stalls for a while");
   add_repeatable(command, "--partition", "NODE", variation.partition,
                  "The node is cut off for a while; with A,B only the link between these two fails");

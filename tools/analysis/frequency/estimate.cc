@@ -200,7 +200,7 @@ DamageText describe_damage(Damage damage) {
       {"OTHER", "other permanent damage, such as a shard with two masters"},
       {"OPEN", "a slot stays open"},
       {"SPLIT", "the nodes never agree on the owner"},
-      {"KEYS", "keys are lost or unreadable"},
+      {"KEYS", "data is lost or unreadable"},
       {"WRITES", "a failover is undone, which can lose acknowledged writes"},
       {"LOST", "a slot is left without an owner"},
   }};

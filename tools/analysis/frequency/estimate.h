@@ -82,7 +82,7 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
 
 struct DamageText {
   const char* word;    // for a table; in upper case for a failure
-  const char* clause;  // "keys are lost or unreadable"
+  const char* clause;  // "data is lost or unreadable"
 };
 DamageText describe_damage(Damage damage);
 // Returns a short clause for all violations with this identify_damage() and property.

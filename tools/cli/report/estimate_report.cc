@@ -115,7 +115,10 @@ std::string describe_clients(const Estimate& estimate) {
     sentences = {"A " + slot + " is typically down " + typical +
                  (typical == worst_wait ? "" : ", at worst " + worst_wait) + "."};
   } else if (is_outage(wait.worst())) {
-    sentences = {"A " + slot + " typically stays up, and at worst is down " + worst_wait + "."};
+    const std::uint64_t runs = find_or_default(wait.runs_by_value, frequency::kForever);
+    sentences = {fmt::format("A {} typically stays up, and {} is down {}.", slot,
+                             runs > 0 ? "in " + format_count(runs, "run") : "at worst",
+                             worst_wait)};
   } else {
     sentences = {"No " + slot + " is down for more than " + format_time({wait.worst()}) + "."};
   }
@@ -161,10 +164,19 @@ std::string describe_safer_choice(const CheckResult& check) {
   if (best) lines.push_back("Use " + describe_alternative(*best) + ". That is safer, not safe.");
   if (!lines.empty() || !check.fixes.empty()) return join(lines, "\n");
   if (!tried.empty()) return "Tried, but not clearly safer: " + join_with_and(tried) + ".";
+  for (const Alternative& each : check.alternatives) {
+    for (const std::string& reason : {check.estimate->unchecked, each.estimate.unchecked})
+      if (!reason.empty()) return "Not compared: " + reason + ".";
+  }
   if (!check.alternatives.empty()) return "Not tried: too few runs for a comparison; raise --runs.";
   if (check.server && check.estimate && check.estimate->count_damaged() > 0)
     return "Not tried with --server.";
-  return check.verdict.answer == Answer::fail ? "No alternative was tried." : "";
+  if (check.verdict.answer != Answer::fail) return {};
+  const bool can_leave_slot_open = check.estimate && check.estimate->unfinished_runs > 0 &&
+                                   check.estimate->size.slots > 0 &&
+                                   !scenario::starts_atomic_migration(check.estimate->scenario);
+  return can_leave_slot_open ? "If it stops, complete it by hand: --cluster fix can delete keys."
+                             : "No alternative was tried.";
 }
 
 std::string describe_setting(const CheckResult& check) {

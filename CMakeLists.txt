@@ -1,6 +1,6 @@
 # Each static library is one translation unit; see docs/internals/architecture.md.
 cmake_minimum_required(VERSION 3.25)
-project(slotlab VERSION 0.1.0 LANGUAGES CXX
+project(slotlab VERSION 1.0.0 LANGUAGES CXX
         DESCRIPTION "A deterministic simulator and model checker for Redis Cluster slot migration")
 
 option(SLOTLAB_WERROR "Treat warnings as errors" OFF)
@@ -8,9 +8,7 @@ option(SLOTLAB_SANITIZE "Build with address and undefined-behaviour sanitizers" 
 option(SLOTLAB_STATIC "Link the program statically (Debian only)" OFF)
 option(SLOTLAB_MPI "Support distributed searches with MPI" OFF)
 option(SLOTLAB_UNITY "Compile each target as one translation unit" ON)
-set(SLOTLAB_EDITED "" CACHE STRING "Sources being edited, relative to this directory")
 option(SLOTLAB_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
-option(SLOTLAB_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 
 include(cmake/build_settings.cmake)
 

@@ -20,7 +20,6 @@ dependencies:
   - xxhash
   - yaml-cpp
   # For the tests.
-  - benchmark
   - diff-cover
   - gcovr
   - git

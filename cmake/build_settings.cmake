@@ -45,7 +45,7 @@ if(SLOTLAB_SANITIZE)
 endif()
 
 # Most of the time to compile a source goes into headers that all sources share. Each target is
-# therefore one translation unit, and its sources in SLOTLAB_EDITED are a second one.
+# therefore one translation unit, except in the preset `debug`.
 set(CMAKE_UNITY_BUILD ${SLOTLAB_UNITY})
 # A unit needs up to 3 GiB.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
@@ -74,14 +74,7 @@ function(slotlab_sources target)
     add_dependencies(${target} ${target}_sources)
   endif()
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-  foreach(source IN LISTS sources)
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE name)
-    if(name IN_LIST SLOTLAB_EDITED)
-      set_source_files_properties(${source} PROPERTIES UNITY_GROUP edited)
-    else()
-      set_source_files_properties(${source} PROPERTIES UNITY_GROUP all)
-    endif()
-  endforeach()
+  set_source_files_properties(${sources} PROPERTIES UNITY_GROUP all)
 endfunction()
 
 # slotlab_library(<name> SOURCES <argument of slotlab_sources>... LINKS lib... [OPTIMIZE flag])

@@ -14,7 +14,7 @@ jobs:
       fail-fast: false
       matrix:
         shard: [slow, realtime, servers, exhaustive, clients, mpi, wasm, release, sanitize, fuzz,
-                lint, conda, mutants]
+                lint, conda, mutants, frequencies]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.

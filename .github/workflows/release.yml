@@ -1,4 +1,4 @@
-# Publishes the static binary, the Debian package and a container image for a tag such as v0.1.0.
+# Publishes the static binary, the Debian package and a container image for a tag such as v1.0.0.
 name: release
 on:
   push:

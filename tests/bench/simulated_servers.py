@@ -1,0 +1,70 @@
+#!/usr/bin/env python3
+"""Compares the timed runs of the model with those of binaries under the same conditions."""
+
+import argparse
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+MAX_DIFFERENCE = 0.1  # between the frequencies on the model and on a binary
+MAX_MISSES = 2
+# A short node timeout makes a run of the binaries cheap. Half of the faults outlast it.
+SETTINGS = """servers: {node-timeout-ms: 1500}
+timed-runs: {restart: 100ms-4s, pause: 100ms-4s}
+"""
+FAULTS = [f"--{kind} {node}" for kind in ("crash", "restart", "pause") for node in "AB"]
+QUESTIONS = [
+    *(("redis-8", f"{fault} --keys 20") for fault in FAULTS),
+    *(("redis-8", f"{fault} --keys 1") for fault in ("--crash A", "--crash B")),
+    *(("redis-8", f"{fault} --keys 100") for fault in ("--restart B", "--crash B")),
+    ("redis-8", "--crash any --keys 20"),
+    ("redis-8", "--crash B --keys 5 --slots 0-99"),
+    *(("redis-8", f"{fault} --keys 20 --atomic") for fault in FAULTS[1:4]),
+    *(("valkey-9", f"{fault} --keys 20") for fault in FAULTS),
+    *(("valkey-9", f"{fault} --keys 20 --atomic") for fault in (*FAULTS[:2], FAULTS[5])),
+]
+
+
+def check(program, *args):
+    command = [program, "check", *args, "--delays", "0", "--json"]
+    return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout)
+
+
+def measure_shares(program, dialect, question, server, runs):
+    """Yields the share of runs with permanent damage, on the model and then on the binary."""
+    with tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory) / "question.yaml"
+        words = question.split()  # a fault, the keys, and further options
+        keys, options = words[2:4], [*words[:2], *words[4:], "--masters", "3"]
+        check(program, *options, "--dialect", dialect, "--no-frequency", "--out", path)
+        path.write_text(path.read_text() + SETTINGS)
+        for backend in ((), ("--server", server)):
+            args = (path, *keys, "--dialect", dialect, "--runs", str(runs), *backend)
+            result = check(program, *args)["timed_runs"]
+            assert result["runs"] == runs, f"{question}: some runs have no result: {result}"
+            yield result["damage"]["permanent"]["runs"] / runs
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    for name in ("program", "redis_8", "valkey_9"):
+        parser.add_argument(name)
+    parser.add_argument("--runs", type=int, default=200)
+    options = parser.parse_args()
+    servers, misses = {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, 0
+    print(f"{f'Permanent damage in {options.runs} runs':<44}{'Model':>7}{'Binary':>8}")
+    for dialect, question in QUESTIONS:
+        model, binary = measure_shares(
+            options.program, dialect, question, servers[dialect], options.runs)
+        differs = round(abs(model - binary), 9) > MAX_DIFFERENCE
+        misses += differs
+        print(f"{dialect:<10}{question:<34}{model:>7.1%}{binary:>8.1%}{'  differs' * differs}",
+              flush=True)
+    print(f"{len(QUESTIONS) - misses} of {len(QUESTIONS)} questions agree")
+    return 0 if misses <= MAX_MISSES else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

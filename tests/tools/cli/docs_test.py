@@ -21,8 +21,8 @@ from harness import HANG_SECONDS, ROOT, make_workspace, mask_text
 
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
-# The whole table takes minutes.
-SHORTER = {"slotlab crash-points": "slotlab crash-points --delays 0 --no-frequency"}
+# These take minutes, so they get a smaller search and no timed runs.
+SLOW = re.compile(r"slotlab crash-points$|slotlab check grow\.yaml .*")
 
 
 def list_documents():
@@ -160,7 +160,8 @@ def test_other_commands(start_shell, document, backend):
         if select_backend(command) != backend:
             continue
         # A fixed port may be in use, and `serve` ends only at the end of a pipe.
-        adapted = re.sub(r" --port \d+| <.*", "", SHORTER.get(command, command))
+        adapted = re.sub(r" --port \d+| <.*", "", command)
+        adapted = SLOW.sub(r"\g<0> --delays 0 --no-frequency", adapted)
         process = start_shell(f"exec {adapted}")
         if command.startswith("slotlab learn"):
             assert "http://127.0.0.1" in process.stdout.readline(), command

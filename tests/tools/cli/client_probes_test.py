@@ -76,7 +76,7 @@ def test_slot_of_an_atomic_migration_has_a_key(slotlab, write_file, step, dialec
 
 
 @pytest.mark.parametrize("operator", ("tool: rebalance 7.0, weights: {A: 1, B: 3}",
-                                      "tool: reshard 7.0, from: A, to: B, count: 100"))
+                                      "tool: reshard 7.0, from: [A], to: B, slots: 50"))
 def test_keys_of_the_timed_runs_are_searched_too(slotlab, write_file, operator):
     """Redis does not replicate the importing state, so B1 does not serve the moved keys."""
     nodes = "A: {slots: [0-99]}, B: {slots: [100-199]}, C: {slots: [200-299]}, B1: {replica-of: B}"

@@ -119,10 +119,11 @@ Reduced reduce_keys(const Scenario& whole) {
   const std::set<Slot> moved = list_first_moved_slots(whole);
   // A slot that has keys only in the timed runs could lose none in the search.
   const std::map<Slot, std::uint32_t> counts = count_keys(whole);
-  for (NodeSpec& node : scenario.nodes) {
-    for (const Slot slot : moved) {
-      if (whole.timing.keys > 0u && !counts.contains(slot) && scenario.find_owner(slot) == &node)
-        node.key_ranges.push_back({{{slot, slot}}, *whole.timing.keys});
+  const Scenario timed = add_timed_keys(whole);
+  for (std::size_t i = 0; i < timed.nodes.size(); ++i) {
+    for (const KeysInRange& keys : timed.nodes[i].key_ranges) {
+      if (keys.count > 0 && !counts.contains(keys.slots.value.first))
+        scenario.nodes[i].key_ranges.push_back(keys);
     }
   }
   std::uint32_t greatest = 0;  // number of keys in a slot that has lost some
@@ -149,8 +150,7 @@ Reduced reduce_keys(const Scenario& whole) {
       if (step.move) reduce_batch(step.move->batch);
     }
   }
-  const std::uint64_t kept = count_all_keys(scenario),
-                      total = count_all_keys(add_timed_keys(whole));
+  const std::uint64_t kept = count_all_keys(scenario), total = count_all_keys(timed);
   if (kept == total) return {scenario};
   return {scenario, {fmt::format("{} of {}", kept, format_count(total, "key"))}};
 }

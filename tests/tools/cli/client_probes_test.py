@@ -1,5 +1,7 @@
 """Scenarios without clients, or without keys in the slot at risk, that must not pass."""
 
+import json
+
 import pytest
 
 IMPORTING = "to: B, send: CLUSTER SETSLOT 7 IMPORTING A"
@@ -84,6 +86,16 @@ def test_keys_of_the_timed_runs_are_searched_too(slotlab, write_file, operator):
     args = ("check", path, "--failover", "B", "--delays", 0, "--keys", 10)
     assert "keys" in slotlab.output(*args, status=1).split("\n\n")[0]
     assert "no-keys" not in slotlab.json(*args, status=1)["assumptions"]
+
+
+def test_keys_of_a_slot_that_is_taken_without_a_migration_are_searched(slotlab, write_file):
+    commands = ("DELSLOTS 7", "ADDSLOTS 7", "BUMPEPOCH")
+    path = write_file(json.dumps({
+        "title": "t", "cluster": {"A": {"slots": ["0-99"]}, "B": {"slots": ["100-199"]}},
+        "operator": {"steps": [{"step": number, "to": "B", "send": f"CLUSTER {each}"}
+                               for number, each in enumerate(commands, 1)]},
+        "check": {"always": ["no-key-loss"]}}))
+    slotlab.expect(1, "slot 7", "check", path, "--keys", 20, "--delays", 0)
 
 
 def test_command_to_a_bystander_does_not_change_the_destination(slotlab, write_file):

@@ -337,12 +337,13 @@ def test_a_seed_names_one_run(slotlab, tmp_path, server):
         slotlab.expect(status, "crash A", "show", path, "--seed", seed, *server)
 
 
-# The search has no key to lose. The timed runs have five, which the procedure leaves behind.
+# The procedure moves the one key of the search. It leaves behind the other four of the timed runs.
 LEAVES_KEYS = """title: t
-cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}}
+cluster: {A: {slots: [7, anchor], keys: {7: [gve]}}, B: {slots: [anchor]}}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 3, to: A, send: MIGRATE B gve 0 5000}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 timed-runs: {keys: 5}
 check: {always: [no-key-loss]}

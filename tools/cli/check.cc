@@ -286,7 +286,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_server_check(command, options.server_options);
   add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
             "Number of timed runs that estimate how often damage occurs (default: 200, on a binary "
-            "20), and of the runs of a binary with random timing (default: 50)");
+            "20, fewer if large), and of the runs of a binary with random timing (default: 50)");
   command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
   add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first run (default: 1)");
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},

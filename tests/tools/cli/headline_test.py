@@ -227,6 +227,11 @@ def test_safer_alternative_is_what_its_option_gives(timed):
     timed.expect(1, "not clearly safer", "check", "--masters", 2, "--crash", "A", "--runs", 20)
 
 
+def test_interrupted_reshard_has_a_warning_about_fix(timed):
+    question = "check --failover B --dialect valkey-9 --runs 10 --delays 1".split()
+    timed.expect(1, "Plan no failover meanwhile. If it stops, do not run --cluster fix", *question)
+
+
 def test_finding_has_its_workaround(slotlab):
     slotlab.expect(0, "Safer Run one migration at a time", "check", "findings/moves-both-ways")
 

@@ -172,11 +172,15 @@ std::string describe_safer_choice(const CheckResult& check) {
   if (check.server && check.estimate && check.estimate->count_damaged() > 0)
     return "Not tried with --server.";
   if (check.verdict.answer != Answer::fail) return {};
-  const bool can_leave_slot_open = check.estimate && check.estimate->unfinished_runs > 0 &&
-                                   check.estimate->size.slots > 0 &&
-                                   !scenario::starts_atomic_migration(check.estimate->scenario);
-  return can_leave_slot_open ? "If it stops, complete it by hand: --cluster fix can delete keys."
-                             : "No alternative was tried.";
+  const bool fault_interrupts_six_steps =
+      shown && count_faults(*check.search->search.properties[*shown].run) > 0 && check.estimate &&
+      check.estimate->unfinished_runs > 0 && check.estimate->size.slots > 0 &&
+      !scenario::starts_atomic_migration(check.estimate->scenario);
+  if (!fault_interrupts_six_steps) return "No alternative was tried.";
+  return contains(check.estimate->scenario.faults, sim::FaultKind::failover,
+                  &scenario::FaultSpec::kind)
+             ? "Plan no failover meanwhile. If it stops, do not run --cluster fix."
+             : "If it stops, do not run --cluster fix, which can delete keys.";
 }
 
 std::string describe_setting(const CheckResult& check) {

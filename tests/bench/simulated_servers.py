@@ -32,8 +32,8 @@ def check(program, *args):
     return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout)
 
 
-def measure_shares(program, dialect, question, server, runs):
-    """Yields the share of runs with permanent damage, on the model and then on the binary."""
+def count_runs(program, dialect, question, server, runs):
+    """Yields the runs with permanent damage and without a verdict, of the model and the binary."""
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory) / "question.yaml"
         words = question.split()  # a fault, the keys, and further options
@@ -43,8 +43,7 @@ def measure_shares(program, dialect, question, server, runs):
         for backend in ((), ("--server", server)):
             args = (path, *keys, "--dialect", dialect, "--runs", str(runs), *backend)
             result = check(program, *args)["timed_runs"]
-            assert result["runs"] == runs, f"{question}: some runs have no result: {result}"
-            yield result["damage"]["permanent"]["runs"] / runs
+            yield result["damage"]["permanent"]["runs"], runs - result["runs"]
 
 
 def main():
@@ -54,13 +53,15 @@ def main():
     parser.add_argument("--runs", type=int, default=200)
     options = parser.parse_args()
     servers, misses = {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, 0
-    print(f"{f'Permanent damage in {options.runs} runs':<44}{'Model':>7}{'Binary':>8}")
+    print(f"{f'Permanent damage in {options.runs} runs':<44}{'Model':>7}{'Binary':>8}  No verdict")
     for dialect, question in QUESTIONS:
-        model, binary = measure_shares(
-            options.program, dialect, question, servers[dialect], options.runs)
-        differs = round(abs(model - binary), 9) > MAX_DIFFERENCE
+        damaged, unknown = zip(
+            *count_runs(options.program, dialect, question, servers[dialect], options.runs))
+        # A run without a verdict counts as a difference.
+        differs = abs(damaged[0] - damaged[1]) + sum(unknown) > MAX_DIFFERENCE * options.runs
         misses += differs
-        print(f"{dialect:<10}{question:<34}{model:>7.1%}{binary:>8.1%}{'  differs' * differs}",
+        shares = "".join(f"{count / options.runs:>8.1%}" for count in damaged)
+        print(f"{dialect:<10}{question:<33}{shares}{sum(unknown):>12}{'  differs' * differs}",
               flush=True)
     print(f"{len(QUESTIONS) - misses} of {len(QUESTIONS)} questions agree")
     return 0 if misses <= MAX_MISSES else 1

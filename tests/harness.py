@@ -212,8 +212,8 @@ def patch_server(server, old, new, directory):
 
 
 def make_workspace(directory):
-    """Links scenarios/ and tests/ into `directory`, so that examples can run and write there."""
-    for name in ("scenarios", "tests"):
+    """Links parts of the checkout into `directory`, so that examples can run and write there."""
+    for name in ("docs", "scenarios", "tests"):
         (directory / name).symlink_to(ROOT / name)
     return directory
 

@@ -109,7 +109,7 @@ def compare_timed_runs(program, baseline):
     args = "crash.yaml --dialect redis-8,valkey-9 --keys 1000 --runs 100".split()
     own, old = measure_pair(make_check(program, *args, "--traffic", "0"),
                             make_check(baseline, *args))
-    yield Row("200 timed runs, 1,000 idle keys", "s", own.seconds, old.seconds, NO_SLOWER / 3)
+    yield Row("200 timed runs, 1,000 idle keys", "s", own.seconds, old.seconds, 1 / 3)
 
 
 def is_met(row):

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "tests/properties/cluster_case.h"
 #include "tools/analysis/search/engines.h"
 #include "tools/analysis/search/timeline.h"

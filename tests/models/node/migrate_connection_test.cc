@@ -141,7 +141,7 @@ TEST(MigrateConnection, ReusesConnectionIdsExceptUnderHandover) {
   }
 }
 
-// The reply to AUTH is examined only with the reply for a key, and try_again reads it anew.
+// The reply to AUTH is examined only with the reply for a key, and a retry reads it again.
 TEST(MigrateConnection, RetryForgetsRepliesOfResetConnection) {
   Source a;
   const auto first = a.start(kMigrate + " AUTH secret");

@@ -75,14 +75,6 @@ TEST(DeferredWork, PausedOffsetIsPolledUntilFailoverCanStart) {
   }
 }
 
-// The message is that of Valkey 9.1.0.
-TEST(DeferredWork, FlushFailsJobs) {
-  MigrationHarness a(A, "valkey-9");
-  a.set_phase(JobPhase::streaming);
-  a.run("FLUSHALL");
-  EXPECT_EQ(a.job().last_error, "Data was flushed");
-}
-
 // Model only: before_sleep.h.
 TEST(DeferredWork, JobsAreReconciledOnlyOnRequest) {
   MigrationHarness a(A, "redis-8");

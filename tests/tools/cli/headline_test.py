@@ -209,6 +209,20 @@ def test_report_has_the_point(slotlab, tmp_path, question, phrases):
     assert shown.split("\n\n")[:2] == text.split("\n\n")[:2]
 
 
+def test_two_masters_of_a_shard_have_a_cause(slotlab, write_file):
+    """A keeps slot 7 in the failover, so it loses its last slot to another shard."""
+    path = write_file("""title: t
+dialect: valkey-9
+cluster: {masters: 3, replicas: 1}
+servers: {allow-replica-migration: false}
+operator: {steps: [{step: 1, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B}]}
+check: {eventually-always: [one-master-per-shard]}
+""")
+    text = slotlab.output("check", path, "--failover", "A", status=1)
+    assert re.search("A1 replaces A.* A gives up slot 7.* stays an empty master", flatten(text))
+    assert "No cause" not in text
+
+
 def test_shrinking_adds_no_delay(slotlab):
     """The loss does not need A1, but with 0 delays it gets both batches before the crash."""
     trace = slotlab.json("check", "--crash", "B", "--between", "3,4", status=1)["trace"]

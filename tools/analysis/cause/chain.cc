@@ -59,6 +59,21 @@ class ChainSearch {
       add_with_epoch(index_.find_last(successor, {promote}, loss->event), Weight::essential);
   }
 
+  // Adds how each node has become a master, and why it has stayed one without its slots.
+  void explain_masters(const std::vector<std::string>& nodes) {
+    for (const std::string& node : nodes) {
+      const Entry promotion = keep_if_change(index_.find_last(node, {promote}, end()));
+      add(promotion, Weight::essential);
+      const Entry stay = index_.find_last(node, {stay_master}, end());
+      if (stay <= promotion) continue;
+      const Entry last_loss = find_last_if(history_, [&](const RecordedReason& each) {
+        return each.effect == give_up_slot && each.node == node && each.event == stay->event;
+      });
+      add(last_loss, Weight::essential);
+      add(stay, Weight::essential);
+    }
+  }
+
   void explain_open_slot(const std::vector<std::string>& nodes) {
     for (const std::string& node : nodes.empty() ? index_.nodes() : nodes) {
       const Entry opening = index_.find_last(node, {start_import, start_migration}, end());
@@ -774,6 +789,7 @@ void explain_damage(ChainSearch& search, const properties::Violation& violation,
   const std::string& check = violation.detected_by();
   const std::vector<std::string>& nodes = violation.nodes;
   if (check == properties::kNoAccidentalMerge) return search.explain_merge();
+  if (check == properties::kOneMasterPerShard) return search.explain_masters(nodes);
   if (check == properties::kNoUndoneFailover && nodes.size() == 2)
     return search.explain_undone_failover(nodes[0], nodes[1]);
   if (check == properties::kNoOpenSlots || check == properties::kMigrationPeersAreMasters)

@@ -56,9 +56,10 @@ properties::Violation identify_violation(const RunHistory& history, const sim::P
   const Classification& run = history.result();
   const std::string name = name_explained_property(run, checked);
   properties::Violation violation{.property = name, .severity = run.severity};
-  // These two concern a replica and its master, as in "the failover from B to B1 is undone".
+  // These concern two nodes of a shard, as in "the failover from B to B1 is undone".
   const bool is_undone_failover = run.damage == properties::Damage::Kind::undone_failover;
-  if (is_undone_failover || name == properties::kReplicasHaveMaster)
+  if (is_undone_failover || name == properties::kReplicasHaveMaster ||
+      name == properties::kOneMasterPerShard)
     violation.nodes = run.outcome.nodes;
   if (subject == Subject::neither) return violation;
   if (subject == Subject::key) violation.key = history.key();

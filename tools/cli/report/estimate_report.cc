@@ -193,8 +193,8 @@ std::string describe_setting(const CheckResult& check) {
   }
   std::string reduction = target.kept_nodes;
   if (target.has_fewer_keys || target.has_fewer_slots)
-    reduction +=
-        (reduction.empty() ? "the search keeps" : "; and") + std::string(" a few slots and keys");
+    reduction += (reduction.empty() ? "the search keeps a" : "; it has") +
+                 std::string(" few slots and keys");
   return make_sentence(text) + (reduction.empty() ? "" : " " + make_sentence(reduction));
 }
 

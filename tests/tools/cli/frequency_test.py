@@ -98,6 +98,7 @@ def test_a_window_selects_the_instants(slotlab, write_file):
     assert count(estimate(slotlab, *args, "2,3", status=0), "permanent") == 0
 
 
+@pytest.mark.large_sample
 def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab):
     # SOURCE: a real server lost the slot in 1 of 40 trials that killed it on that reply, and in 0
     # of 140 with a random pause. The model does in 74 of 5,000 runs.
@@ -150,6 +151,7 @@ def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
 
 
+@pytest.mark.large_sample
 def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slotlab):
     """Redis does not replicate the importing state, so a promoted replica hides the moved keys."""
     # Of 1,000 runs, 161 lose keys and 7 have other damage: at 95 %, over 0.138 and under 0.015.
@@ -231,6 +233,7 @@ def test_each_dialect_has_its_frequency(slotlab):
     "dialect, accepted, true",
     [("redis-8", (0.29, 0.79), (0.468, 0.611)), ("valkey-9", (0, 0.09), (0, 0.019))],
 )
+@pytest.mark.large_sample
 def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, accepted, true):
     args = (RESHARD, "--crash", "A", "--keys", 100, "--dialect", dialect, "--runs", 200)
     result = slotlab.run("check", *args, "--delays", 0, "--seed", SEED, "--json")
@@ -302,6 +305,7 @@ operators:
         ("--restart B --between 3,4", "WRITES", 31 / 200, (0.160, 0.195)),
     ],
 )
+@pytest.mark.large_sample
 def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_server, true):
     args = (*question.split(), "--traffic", 0, "--runs", 1400)
     result = estimate(slotlab, write_file(SHORT_TIMEOUT), *args)

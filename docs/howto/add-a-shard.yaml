@@ -16,5 +16,5 @@ cluster:
   K: {slots: [13653-15018]}
   L: {slots: [15019-16383]}
   New: {}
-operator: {tool: rebalance 8.0, use-empty-masters: true}
+operator: {tool: rebalance 8.0, use-empty-masters: true}  # valkey-cli 8.0 and later, six steps
 servers: {allow-replica-migration: false}  # see finding 9

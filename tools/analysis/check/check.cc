@@ -4,6 +4,7 @@
 
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/search/engines.h"

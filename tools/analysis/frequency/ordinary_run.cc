@@ -10,6 +10,7 @@
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/text.h"
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"

@@ -54,13 +54,10 @@ std::string name_explained_property(const Classification& run, const sim::Proper
 properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked,
                                          Subject subject) {
   const Classification& run = history.result();
-  const std::string name = name_explained_property(run, checked);
-  properties::Violation violation{.property = name, .severity = run.severity};
-  // These concern two nodes of a shard, as in "the failover from B to B1 is undone".
-  const bool is_undone_failover = run.damage == properties::Damage::Kind::undone_failover;
-  if (is_undone_failover || name == properties::kReplicasHaveMaster ||
-      name == properties::kOneMasterPerShard)
-    violation.nodes = run.outcome.nodes;
+  properties::Violation violation{.property = name_explained_property(run, checked),
+                                  .severity = run.severity};
+  // Some violations concern only nodes, as in "the failover from B to B1 is undone".
+  if (!run.outcome.slots && run.outcome.key.empty()) violation.nodes = run.outcome.nodes;
   if (subject == Subject::neither) return violation;
   if (subject == Subject::key) violation.key = history.key();
   return properties::at_slot(history.roles(), history.slot(), violation);

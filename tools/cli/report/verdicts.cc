@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/search/verdict_text.h"

@@ -16,6 +16,7 @@ from harness import (
     THREE_NODES,
     TRANSCRIPT,
     WRONG_ORDER,
+    Slotlab,
     assert_rejected,
 )
 
@@ -274,12 +275,17 @@ def test_failed_writes(slotlab, args):
 
 
 def test_every_numeric_option_names_its_range(slotlab):
+    # Newer versions of CLI11 check the combination of arguments before their values.
+    slotlab = Slotlab(slotlab.path, makes_timed_runs=True)  # --runs excludes --no-frequency
+    prerequisites = {"--stop-at": ("--server", "redis-server")}
+    operands = {"show": [RIGHT_ORDER], "serve": [RIGHT_ORDER], "test": [RIGHT_ORDER, "--", "true"]}
     tried = set()
     for command in slotlab.list_commands():
         page = slotlab.output(command, "--help")
         for option in re.findall(r"(?m)^ +(--[a-z-]+) (?:N|K|TIME|SIZE|RANGE)\b", page):
             for value in ("9" * 30, "9" * 12 + "h"):
-                result = slotlab.run(command, option, value)
+                required = (*prerequisites.get(option, ()), *operands.get(command, ()))
+                result = slotlab.run(command, option, value, *required)
                 assert_rejected(result, option)
                 assert re.search(r"from \d\w* to \d", result.stderr)
             tried.add((command, option))

@@ -41,9 +41,8 @@ struct CallResult {
 struct StoredKey {
   std::string digest;                     // equal for equal values
   std::optional<std::string> value = {};  // known only for model nodes
-  std::int64_t ttl_ms = -1;               // likewise; as from PTTL, so -1 means none
 };
-using StoredKeys = std::map<std::string, StoredKey>;
+using StoredKeys = std::vector<std::optional<StoredKey>>;  // nullopt for a missing key
 
 // A restart, a change of role or a similar event of a node, which periodic snapshots could miss.
 struct NodeEvent {
@@ -143,8 +142,8 @@ class Cluster {
   // the last case the command may be executed later.
   virtual std::optional<protocol::Reply> query(const std::string& node,
                                                const protocol::Args& args) = 0;
-  // Returns those of `keys` that the node stores in database 0, including the keys that Redis 8
-  // hides in slots that it does not own. Returns nullopt if they are unknown. Takes no time.
+  // Returns what database 0 holds for each of `keys`, in their order, also if Redis 8 hides a key
+  // in a slot that it does not own. Returns nullopt if that is unknown. Takes no time.
   virtual std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                                      const std::vector<std::string>& keys) = 0;
   // Whether a partition separates the node from one that is not down, in either direction.

@@ -142,7 +142,7 @@ bool ReasonRecorder::has_lost(const std::string& key) const {
     if (!is_claimed(node->view, slot) && !(self.master && contains_slot(self.importing, slot)))
       return false;
     const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node->name, {key});
-    return !stored || stored->contains(key);
+    return !stored || stored->front().has_value();
   };
   const auto is_deletion = [&](const RecordedReason& change) {
     return change.effect == Effect::remove_key && change.trigger == Trigger::command &&
@@ -206,8 +206,9 @@ void ReasonRecorder::observe_keys(Node& node, const protocol::SlotRanges& slots,
   if (!stored) return;
   protocol::Reason arrival{.effect = Effect::store_key};
   removal.effect = Effect::remove_key;
-  for (const std::string& key : wanted) {
-    const bool is_stored = stored->contains(key);
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    const std::string& key = wanted[i];
+    const bool is_stored = stored->at(i).has_value();
     if (is_stored ? !node.keys.insert(key).second : node.keys.erase(key) == 0) continue;
     protocol::Reason& change = is_stored ? arrival : removal;
     change.keys.push_back(key);
@@ -497,7 +498,7 @@ void ReasonRecorder::record_moved_keys(Node& source, const protocol::Args& migra
   for (const std::string& key : migrate) {  // any argument that names a key of the source
     if (target == nullptr || !source.keys.contains(key)) continue;
     const auto stored = cluster_.read_stored_keys(source.name, {key});
-    if (!stored || stored->contains(key)) continue;
+    if (!stored || stored->front().has_value()) continue;
     source.keys.erase(key);
     target->keys.insert(key);
     const protocol::SlotRanges slots = {{protocol::key_slot(key), protocol::key_slot(key)}};

@@ -99,17 +99,13 @@ std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& 
                                                              const std::vector<std::string>& keys) {
   if (status(name) >= sim::Status::down) return std::nullopt;  // down or permanently_down
   const node::Node& model = node(name);
-  StoredKeys result;
-  for (const std::string& key : keys) {
+  return map_to_vector(keys, [&](const std::string& key) -> std::optional<StoredKey> {
     const node::Keys& stored =
         model.state().keys[*model.settings().slots.find_class(protocol::key_slot(key))];
     const auto entry = stored.find(key);
-    if (entry == stored.end()) continue;
-    result[key] = {.digest = entry->second, .value = entry->second};
-    if (const auto* expiry = find_or_null(model.state().expires, key))
-      result[key].ttl_ms = static_cast<std::int64_t>(node::remaining_ms(model.settings(), *expiry));
-  }
-  return result;
+    if (entry == stored.end()) return std::nullopt;
+    return StoredKey{.digest = entry->second, .value = entry->second};
+  });
 }
 
 }  // namespace slotlab::cluster

@@ -250,8 +250,8 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
     }
     const std::optional<StoredKeys> hidden = cluster_.read_stored_keys(node.name, candidates);
     if (!hidden) node.error = kUnknownKeys;
-    for (const auto& entry : hidden.value_or(StoredKeys{})) {
-      node.keys[protocol::key_slot(entry.first)].push_back(entry.first);
+    for (std::size_t i = 0; hidden && i < candidates.size(); ++i) {
+      if (hidden->at(i)) node.keys[protocol::key_slot(candidates[i])].push_back(candidates[i]);
     }
   }
   append_range(snapshot.nodes, old_identities_);

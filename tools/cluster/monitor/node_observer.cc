@@ -90,8 +90,9 @@ bool NodeObserver::read_batch(const std::string& name, std::span<const KnownKey>
   const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, names);
   if (!stored) return false;
   ObservedNode& node = nodes_.at(name);
-  for (const KnownKey key : keys) {
-    const StoredKey* const value = find_or_null(*stored, keys_.name(key));
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const KnownKey key = keys[i];
+    const std::optional<StoredKey>& value = stored->at(i);
     const KeyContents* const contents = value ? find_contents(name, key, *value) : nullptr;
     if (value && !contents) {  // Keep the last known contents, and mark them as uncertain.
       if (!node.keys.find(key)) node.keys.set(key, &unknown_contents_);

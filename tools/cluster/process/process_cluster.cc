@@ -164,11 +164,11 @@ std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& no
   append_range(args, keys);
   const std::optional<protocol::Reply> reply = query(node, args);
   if (!reply || reply->items.size() != keys.size()) return std::nullopt;
-  StoredKeys result;
+  StoredKeys result(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const std::string& digest = reply->items[i].text;
     const bool exists = digest.find_first_not_of('0') != std::string::npos;  // all zeros: no key
-    if (exists) result[keys[i]] = {digest};
+    if (exists) result[i] = StoredKey{digest};
   }
   return result;
 }

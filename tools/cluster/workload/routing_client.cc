@@ -31,10 +31,10 @@ std::optional<protocol::Reply> read_from_down_cluster(Cluster& cluster, const st
   if (!view->claims(slot) && !(is_asking && contains_slot(myself.importing, slot))) return {};
   const std::vector<std::string> keys(args.begin() + 1, args.end());
   const auto stored = cluster.read_stored_keys(node, keys);
+  if (!stored) return {};
   std::vector<protocol::Reply> values;
-  for (const std::string& name : keys) {
-    const StoredKey* const key = stored ? find_or_null(*stored, name) : nullptr;
-    if (!stored || (key ? !key->value : contains_slot(myself.migrating, slot))) return {};
+  for (const std::optional<StoredKey>& key : *stored) {
+    if (key ? !key->value : contains_slot(myself.migrating, slot)) return {};
     values.push_back(key ? protocol::Reply::bulk(*key->value) : protocol::Reply::nil());
   }
   return args[0] == "GET" ? values.front() : protocol::Reply::array(std::move(values));
@@ -48,7 +48,7 @@ std::string find_ask_target(Cluster& cluster, const std::string& node, const std
   const auto* open = find_by(view->myself().migrating, &protocol::OpenSlot::slot, slot);
   const protocol::NodeLine* target = open ? view->find_node(open->id) : nullptr;
   const auto stored = target ? cluster.read_stored_keys(node, {key}) : std::nullopt;
-  return stored && stored->empty() ? cluster.find_name(target->address()) : "";
+  return stored && !stored->front() ? cluster.find_name(target->address()) : "";
 }
 
 }  // namespace

@@ -50,6 +50,21 @@ def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open
     assert (f"stops {step},{step + 1}" in failures) == bool(open_on)
 
 
+def test_a_finding_names_the_property_as_the_scenario_does(slotlab, write_file):
+    path = write_file("""title: An abort leaves the slot open
+cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}}
+operator: {migrate: 7, to: B, fair: true}
+check: {leads-to: [{operator-aborted: no-open-slots}]}
+""")
+    for command in (
+        ("check", path, "--abort"),
+        ("check", path, "--abort", "--dialect", "redis-8,valkey-9"),
+        ("crash-points", path, "--process", "operator"),
+    ):
+        names = {each["property"] for each in slotlab.json(*command, status=1)["findings"]}
+        assert names == {"operator-aborted leads to no-open-slots"}, command
+
+
 @pytest.mark.no_sanitize
 def test_orders_identifies_critical_steps(slotlab):
     report = slotlab.json("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", status=1)

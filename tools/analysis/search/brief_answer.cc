@@ -34,6 +34,7 @@ BriefAnswer make_brief_answer(const SearchResult& result) {
   if (result.answer == Answer::fail) {
     if (!reported || !result.violations[*reported]) return brief;  // It has no counterexample.
     brief.violation = result.violations[*reported]->violation;
+    brief.violation->report_as(result.search.properties[*reported].name);
     brief.headline = result.violations[*reported]->headline;
     brief.extent = result.violations[*reported]->extent;
     brief.delays = result.origins.at(*reported).delays;

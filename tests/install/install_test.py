@@ -112,7 +112,7 @@ def test_consumer_finds_the_package(tmp_path, programs):
 
 def find_cell(slotlab, args, bounds):
     """Returns the first cell of `crash-points` in a question's window, or None for other faults."""
-    rows = {"--crash": "crashes", "--restart": "restarts"}
+    rows = {"--crash": "crashes", "--restart": "restarts", "--failover": "fails over"}
     if "--between" not in args or args[-4] not in rows:
         return None
     *size, fault, node, _, window = args

@@ -33,6 +33,7 @@ scenario::Scenario make_scenario(const History& history) {
   for (std::uint64_t i = 0; i < history.seed % 6; ++i) std::ranges::next_permutation(epochs);
   std::string text = fmt::format(R"(
 title: A history
+dialect: redis-7.0
 servers: {{node-timeout-ms: 2000, persist-keys: {}}}
 cluster:
   A: {{epoch: {}, slots: [0-5460], keys: {{3300: [b]}}}}

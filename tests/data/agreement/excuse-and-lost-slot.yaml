@@ -1,4 +1,5 @@
 title: A key dies with its node, and the slot is lost by a wrong order of steps
+dialect: redis-7.0
 cluster:
   A: {epoch: 1, slots: [3300, anchor], keys: {3300: [b]}}
   B: {epoch: 2, slots: [anchor]}

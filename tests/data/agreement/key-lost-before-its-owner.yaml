@@ -1,4 +1,5 @@
 title: B takes a slot without its key, and then crashes
+dialect: redis-7.0
 cluster:
   A: {epoch: 1, slots: [3300, anchor], keys: {3300: [b]}}
   B: {epoch: 2, slots: [anchor]}

@@ -1,4 +1,5 @@
 title: Two of three masters die, and their replicas cannot be elected
+dialect: redis-7.0
 cluster:
   A: {slots: [3300, anchor], keys: {3300: ["{b}1"]}}
   B: {slots: [anchor]}

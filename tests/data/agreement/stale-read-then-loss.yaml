@@ -1,4 +1,5 @@
 title: A stale read, and later the key is destroyed
+dialect: redis-7.0
 cluster:
   A: {slots: [3300, anchor], keys: {3300: ["{b}1"]}}
   B: {slots: [7365, anchor]}

@@ -1,4 +1,5 @@
 title: After a failover, the operator strands a key
+dialect: redis-7.0
 cluster:
   A: {slots: [3300, anchor], keys: {3300: ["{b}1"]}}
   A1: {replica-of: A}

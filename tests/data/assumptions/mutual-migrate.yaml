@@ -1,5 +1,6 @@
 title: Two nodes MIGRATE to each other
 description: Both nodes block until MIGRATE times out, as it always does on real servers.
+dialect: redis-7.0
 cluster:
   A: {slots: [12182, anchor], keys: {12182: [foo]}}
   B: {slots: [5061, anchor], keys: {5061: [bar]}}

@@ -1,6 +1,6 @@
 title: t
 dialect: redis-8
-cluster: {A: {slots: [7]}, B: {slots: [8]}, C: {slots: [9]}}
+cluster: {A: {slots: [7], keys: {}}, B: {slots: [8]}, C: {slots: [9]}}
 operators:
   m:
     steps:

@@ -1,5 +1,6 @@
 title: Dropped replies in the step windows of another operator
 description: Regression test. The checker must finish without an internal error.
+dialect: redis-7.0
 cluster: {A: {slots: [7, anchor]}, B: {slots: [3300, anchor]}}
 operators:
   first:

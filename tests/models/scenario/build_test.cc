@@ -30,7 +30,7 @@ CompiledScenario build_with(const std::string& extra, const std::string& cluster
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]})"
                                             : cluster;
-  const std::string text = "title: t\ndescription: t\ncluster:" + nodes + "\n" + extra +
+  const std::string text = "title: t\ndialect: redis-7.0\ncluster:" + nodes + "\n" + extra +
                            "check:\n  always: [slot-has-owner]\nexpect: {slot-has-owner: holds}\n";
   return build(load_text(text, "test"), options);
 }

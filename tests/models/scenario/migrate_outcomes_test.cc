@@ -23,7 +23,7 @@ std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b,
   const auto keys = [](const std::string& names) {
     return names.empty() ? std::string() : ", keys: {7: [" + names + "]}";
   };
-  return "title: t\ndescription: t\ncluster:\n"
+  return "title: t\ndialect: redis-7.0\ncluster:\n"
          "  A: {slots: [7, anchor]" +
          keys(at_a) +
          "}\n"

@@ -25,6 +25,7 @@ struct Case {
 Classification classify_case(const Case& input) {
   std::string text = R"(
 title: A history
+dialect: redis-7.0
 cluster:
   A: {epoch: 1, slots: [3300, anchor], keys: {3300: [b]}}
   B: {epoch: 2, slots: [7, anchor]}

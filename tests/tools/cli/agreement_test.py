@@ -142,7 +142,7 @@ def test_other_cluster_is_not_a_disagreement(on_server):
 
 TWO_CLUSTERS = """title: t
 cluster:
-  A: {slots: [7, anchor]}
+  A: {slots: [7, anchor], keys: {}}
   B: {slots: [anchor]}
   X: {joined: false, epoch: 9}
 operator:

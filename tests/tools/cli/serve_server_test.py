@@ -150,7 +150,7 @@ def test_create_a_cluster_from_empty_nodes(serve, pytestconfig):
 
 NAMED_NODES = """title: Named nodes
 cluster:
-  A: {slots: [3300], ip: 127.0.0.2, hostname: a.test}
+  A: {slots: [3300], keys: {}, ip: 127.0.0.2, hostname: a.test}
   A1: {replica-of: A, ip: 127.0.0.3, hostname: a1.test}
   B: {slots: [anchor], ip: 127.0.0.4, hostname: b.test}
   N: {joined: false, ip: 127.0.0.5}

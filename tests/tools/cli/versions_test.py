@@ -105,7 +105,7 @@ def test_failure_names_the_release_that_stands_in(slotlab, write_file, dialect, 
     """A gives the slot to a node that never takes it, so every release fails without a fault."""
     path = write_file("""
 title: Only the source is involved
-cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}}
+cluster: {A: {slots: [7, anchor], keys: {}}, B: {slots: [anchor]}, C: {slots: [anchor]}}
 operator:
   steps:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}

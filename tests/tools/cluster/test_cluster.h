@@ -12,6 +12,7 @@ namespace slotlab::cluster {
 inline scenario::Scenario make_two_masters() {
   scenario::Scenario scenario = scenario::load_text(R"(
 title: Two masters
+dialect: redis-7.0
 cluster:
   A: {slots: [0-8191]}
   B: {slots: [8192-16383]}

@@ -20,6 +20,7 @@ lesson: |
 hide: [epochs, time, views]
 commands: [SET ...]
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

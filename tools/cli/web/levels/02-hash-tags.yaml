@@ -14,6 +14,7 @@ hide: [epochs, time, views]
 commands: [SET ..., MSET ...]
 node: B
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

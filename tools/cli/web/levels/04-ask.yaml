@@ -15,6 +15,7 @@ lesson: |
 hide: [epochs, time]
 slot: 749
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

@@ -18,6 +18,7 @@ steps-in-order: true
 slot: 749
 crash-map: [operator, A, B]
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

@@ -12,6 +12,7 @@ lesson: |
 commands: [SET alice *]
 slot: 749
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {epoch: 4, slots: [0-748, 749, 750-5460]}
     B: {epoch: 7, slots: [5461-10922]}

@@ -14,6 +14,7 @@ lesson: |
 steps-in-order: true
 slot: 749
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {epoch: 2, slots: [0-748, 749, 750-5460]}
     B: {epoch: 2, slots: [5461-10922]}

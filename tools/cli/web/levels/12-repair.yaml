@@ -17,6 +17,7 @@ hide: [state]
 commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ..., CLUSTER SETSLOT ...]
 slot: 11879
 scenario: |
+  dialect: redis-7.0
   cluster:
     A: {slots: [0-5460], keys: {11879: [eve]}}
     B: {slots: [5461-10922]}

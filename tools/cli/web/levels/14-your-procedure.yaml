@@ -17,6 +17,7 @@ lesson: |
 slot: 749
 crash-map: [operator, B]
 scenario: |
+  dialect: redis-7.0
   cluster:
     # The IDs decide who wins the collision of epochs. With them, no order is left open.
     A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice, "{alice}:cart"]},

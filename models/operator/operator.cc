@@ -205,6 +205,8 @@ void Operator::start_tool_plan() {
   ToolPlan tool_plan = compute_plan(*config_->tool, state_.snapshots);
   state_.finished = 0;
   state_.planned = true;
+  idle_reason_ =
+      tool_plan.error.empty() ? tool_plan.idle_reason : "it stops with \"" + tool_plan.error + '"';
   if (!tool_plan.error.empty()) {
     state_.error = tool_plan.error;
     end(Progress::refused);

@@ -88,6 +88,8 @@ class Operator final : public sim::Actor {
   bool is_refused() const { return state_.progress == Progress::refused; }
   // Returns the error that ended the plan, with node ids replaced by names, or an empty string.
   std::string format_error() const;
+  // Returns why a reshard or a rebalance has planned no move, as a clause, or an empty string.
+  const std::string& idle_reason() const { return idle_reason_; }
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -145,6 +147,7 @@ class Operator final : public sim::Actor {
   std::shared_ptr<const BoundPlan> plan_;
   std::shared_ptr<const BoundPlan> probe_plan_;  // kept for restarts; null unless this is a tool
   OperatorState state_;
+  std::string idle_reason_;  // It affects no later event, and so is not a part of the state.
 };
 
 }  // namespace slotlab::oper

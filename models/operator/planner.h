@@ -42,6 +42,7 @@ class Planner {
   bool is_redis_trib() const { return tool_.version == ToolVersion::redis_trib_3_0; }
   bool empty() const { return plan_.steps.empty(); }
   void fail(std::string message) { plan_.error = std::move(message); }
+  void do_nothing(std::string reason) { plan_.idle_reason = std::move(reason); }
   ToolPlan finish();
 
  private:

@@ -59,11 +59,26 @@ std::vector<NodeSlots> collect_allocations(const Tool& tool,
   for (std::size_t i = 0; i < snapshots.size(); ++i) {
     if (!snapshots[i].replied || !snapshots[i].master) continue;
     NodeSlots allocation{.node = static_cast<std::uint8_t>(i), .slots = snapshots[i].slots};
+    for (const auto& [slot, omitted] : tool.omitted_slots) {
+      if (contains(snapshots[i].slots, slot)) append_range(allocation.slots, omitted);
+    }
+    std::ranges::stable_sort(allocation.slots);
     if (i < tool.weights.size()) allocation.weight = tool.weights[i];
     if (allocation.slots.empty() && !tool.use_empty_masters) allocation.weight = 0;
     allocations.push_back(std::move(allocation));
   }
   return allocations;
+}
+
+std::string explain_empty_plan(const Tool& tool, const std::vector<NodeSlots>& masters) {
+  if (tool.kind == ToolKind::reshard) return "no source is a master with slots";
+  const auto* empty = find_first_if(masters, [](const auto& each) { return each.slots.empty(); });
+  if (empty && !tool.use_empty_masters) {
+    return fmt::format("it ignores the empty master {} without 'use-empty-masters: true'",
+                       tool.nodes[empty->node].name);
+  }
+  if (std::ranges::none_of(masters, &NodeSlots::weight)) return "every weight is 0";
+  return fmt::format("every master is within the threshold of {} % of its share", tool.threshold);
 }
 
 }  // namespace
@@ -122,16 +137,21 @@ void plan_multi_slot(const Tool& tool, Planner& planner,
                     tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
   }
   std::vector<NodeSlots> allocations = collect_allocations(tool, snapshots);
+  std::vector<SlotMove> moves;
   if (tool.kind == ToolKind::rebalance) {
-    planner.move_slots(compute_rebalance_moves(std::move(allocations), tool.threshold));
+    moves = compute_rebalance_moves(allocations, tool.threshold);
   } else if (!snapshots[tool.to].replied || !snapshots[tool.to].master) {
-    planner.fail("The specified node is not known or not a master");
+    return planner.fail("The specified node is not known or not a master");
   } else {
     std::erase_if(allocations, [&](const NodeSlots& entry) {
       return entry.node == tool.to || !contains(tool.sources, entry.node);
     });
-    planner.move_slots(compute_reshard_moves(std::move(allocations), tool.to, tool.count));
+    moves = compute_reshard_moves(allocations, tool.to, tool.count);
   }
+  if (moves.empty()) return planner.do_nothing(explain_empty_plan(tool, allocations));
+  planner.move_slots(filter_to_vector(moves, [&](const SlotMove& move) {
+    return std::ranges::binary_search(snapshots[move.from].slots, move.slot);  // It is not omitted.
+  }));
 }
 
 }  // namespace slotlab::oper

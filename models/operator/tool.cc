@@ -62,7 +62,7 @@ void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeSnap
   if (std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open)) {
     return planner.fail("Please fix your cluster problems before resharding");
   }
-  if (snapshots[tool.to].owns) return;
+  if (snapshots[tool.to].owns) return planner.do_nothing("its destination already owns the slot");
   if (!snapshots[tool.from].owns || !snapshots[tool.to].replied || !snapshots[tool.to].master) {
     return planner.fail(
         "the source does not own the slot, or the target is not a reachable master");

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -64,6 +65,9 @@ struct Tool : ToolOptions {
   std::vector<protocol::Identity> nodes = {};  // in the order in which the tool visits them
   std::vector<std::uint8_t> sources = {};      // reshard with `count`: indices into `nodes`
   std::vector<std::uint16_t> weights = {};     // rebalance: indexed by node; defaults to 1
+  // For a reduced cluster: the slots that it lacks, by the slot with which they change their owner.
+  // The tool plans with all slots, and skips the moves of these.
+  std::map<protocol::Slot, std::vector<protocol::Slot>> omitted_slots = {};
 };
 
 // Sentinel for an absent index into Tool::nodes.
@@ -97,8 +101,9 @@ void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& 
                         std::int64_t number, std::vector<NodeSnapshot>& snapshots);
 
 struct ToolPlan {
-  Plan steps;         // empty if there is nothing to do
-  std::string error;  // non-empty if the tool declines to run
+  Plan steps;                    // empty if there is nothing to do
+  std::string error;             // non-empty if the tool declines to run
+  std::string idle_reason = {};  // reshard and rebalance: why there is nothing to do, as a clause
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in

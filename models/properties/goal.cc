@@ -410,4 +410,21 @@ Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
   return Parser(text, roles, names, snapshot).parse();
 }
 
+GoalOperands list_goal_operands(std::string_view text) {
+  GoalOperands operands;
+  const std::vector<Token> tokens = tokenize(text.substr(0, kMaxGoalBytes));
+  for (std::size_t i = 0; i + 2 < tokens.size(); ++i) {
+    if (tokens[i + 1].text != "(") continue;
+    const std::string &function = tokens[i].text, &operand = tokens[i + 2].text;
+    if (function == "slots") {
+      operands.counts_slots = true;
+    } else if (function == "key") {
+      operands.keys.push_back(operand);
+    } else if (const auto range = protocol::parse_slot_range(operand)) {
+      operands.slots.push_back(*range);
+    }
+  }
+  return operands;
+}
+
 }  // namespace slotlab::properties

@@ -35,6 +35,15 @@ sim::Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
                           const std::vector<std::string>& names,
                           const ClusterSnapshot* snapshot = nullptr);
 
+// The slots and keys that a goal reads.
+struct GoalOperands {
+  std::vector<protocol::SlotRange> slots = {};
+  std::vector<std::string> keys = {};
+  bool counts_slots = false;
+};
+// Ignores what is malformed, which parse_goal() reports.
+GoalOperands list_goal_operands(std::string_view text);
+
 // Evaluates a goal on a snapshot. Terms about all nodes ignore those outside the cluster. The
 // verdict is `inconclusive` if the state of a node is unknown.
 // ERRORS: as for parse_goal().

@@ -24,6 +24,23 @@ SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return subtract_ranges(a, subtract_ranges(a, b));
 }
 
+std::vector<Slot> list_slots(const SlotRanges& ranges) {
+  std::vector<Slot> slots;
+  for (const SlotRange range : ranges) {
+    for (Slot slot = range.first; slot <= range.last; ++slot) slots.push_back(slot);
+  }
+  return slots;
+}
+
+SlotRanges join_slots(const std::vector<Slot>& slots) {
+  SlotRanges ranges;
+  for (const Slot slot : slots) {
+    if (ranges.empty() || ranges.back().last + 1 != slot) ranges.push_back({slot, slot});
+    ranges.back().last = slot;
+  }
+  return ranges;
+}
+
 bool contains_slot(const SlotRanges& slots, Slot slot) {
   return std::ranges::any_of(slots, [&](SlotRange range) { return range.contains(slot); });
 }

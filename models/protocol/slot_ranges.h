@@ -17,6 +17,9 @@ inline const SlotRanges kEverySlot = {{0, kSlots - 1}};
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b);
 
+std::vector<Slot> list_slots(const SlotRanges& ranges);  // in the order of the ranges
+SlotRanges join_slots(const std::vector<Slot>& slots);   // Consecutive slots become one range.
+
 bool contains_slot(const SlotRanges& slots, Slot slot);
 bool contains_slot(const std::vector<OpenSlot>& slots, Slot slot);
 

@@ -339,13 +339,22 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   tool.version = falls_back ? oper::ToolVersion::redis_cli_7_0 : spec.version;
   tool.slot = spec.slot.value;
   tool.nodes = list_initial_identities(layout);
-  const std::map<std::string, std::uint16_t> weights(spec.weights.begin(), spec.weights.end());
   for (std::uint8_t number = 0; number < tool.nodes.size(); ++number) {
     const Sourced<std::string> name{tool.nodes[number].name};
     if (name == spec.from) tool.from = number;
     if (name == spec.to) tool.to = number;
     if (contains(spec.sources, name)) tool.sources.push_back(number);
-    tool.weights.push_back(find_or_default(weights, name.value, 1));
+    tool.weights.push_back(spec.get_weight(name.value));
+  }
+  // A tool moves the lowest slots first, so an omitted slot has moved if the next higher one has.
+  for (const NodeSpec& node : layout.scenario->nodes) {
+    if (node.omitted_slots.empty()) continue;
+    const std::vector<protocol::Slot> owned = list_owned_slots(node);
+    for (const protocol::Slot slot : protocol::list_slots(node.omitted_slots)) {
+      const auto next = std::ranges::upper_bound(owned, slot);
+      SIM_ASSERT(next != owned.end());
+      tool.omitted_slots[*next].push_back(slot);
+    }
   }
   return tool;
 }
@@ -406,6 +415,8 @@ sim::Window make_window(const Scenario& scenario, const WindowSpec& spec, sim::A
   sim::Window window{.actor = actor};
   if (spec.after) window.first = number(*spec.after) + 1;
   if (spec.before) window.last = number(*spec.before);
+  for (const WindowSpec& other : spec.others)
+    window.others.push_back(make_window(scenario, other, actor));
   return window;
 }
 

@@ -1,4 +1,4 @@
-// Finds the involved shards, groups the others by their role, and keeps a few of each group.
+// Keeps the involved shards, groups the others by their role, and keeps a few of each group.
 // A shard has the name of its initial master.
 #include "models/scenario/bystander_reduction.h"
 
@@ -10,13 +10,10 @@
 #include <set>
 
 #include "models/properties/names.h"
-#include "models/protocol/key_slot.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
-#include "models/scenario/script.h"
-#include "models/scenario/slot_reduction.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -86,7 +83,9 @@ bool can_prune(const Scenario& scenario) {
   if (scenario.current_epoch && std::ranges::any_of(scenario.nodes, has_open_epoch)) return false;
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::Step& step : op.steps) {
-      if (depends_on_all_nodes(scenario, step)) return false;
+      if (depends_on_all_nodes(scenario, step) ||
+          find_counted_state(op.steps, step) == CountedState::slots)
+        return false;
     }
   }
   return has_predictable_moves(scenario) && !scenario.has_check(properties::kFailoverPossible) &&
@@ -104,11 +103,22 @@ void erase_steps(Scenario& scenario, const std::function<bool(const oper::Step&)
   for (FaultSpec& fault : scenario.faults) {
     if (!fault.window) continue;
     const oper::Plan& steps = scenario.get_operator(fault.window->operator_name).steps;
-    widen(fault.window->after, steps.rbegin(), steps.rend());
-    widen(fault.window->before, steps.begin(), steps.end());
-    if (!fault.window->after && !fault.window->before) fault.window.reset();
+    bool is_always_open = false;
+    for (WindowSpec* window : list_windows(*fault.window)) {
+      widen(window->after, steps.rbegin(), steps.rend());
+      widen(window->before, steps.begin(), steps.end());
+      is_always_open |= !window->after && !window->before;
+    }
+    if (is_always_open) fault.window.reset();
   }
   for (OperatorSpec& op : scenario.operators) std::erase_if(op.steps, is_erased);
+}
+
+std::set<std::string> select_representatives(const Scenario& scenario, const NodeNames& masters) {
+  std::set<std::string> selected;
+  for (const auto& [name, other] : assign_representatives(scenario, masters))
+    selected.insert(other);
+  return selected;
 }
 
 // Returns the owners of `moved` slots that the search can do without. It keeps the `needed` ones,
@@ -120,18 +130,22 @@ std::set<std::string> list_spare_sources(const Scenario& scenario,
   for (const protocol::Slot slot : moved)
     append_if_absent(sources, scenario.find_owner(slot)->name.value);
   if (sources.size() <= 2) return {};
-  for (const auto& key : list_client_keys(scenario)) {
-    const protocol::Slot slot = protocol::key_slot(key);
-    if (contains(moved, slot)) needed.insert(scenario.find_owner(slot)->name.value);
+  // Sources differ in the keys that they move, and in whether they then become replicas.
+  const std::map<protocol::Slot, std::uint32_t> keys = count_keys(scenario);
+  std::map<std::pair<std::set<std::uint32_t>, bool>, NodeNames> alike;
+  for (const std::string& name : sources) {
+    std::set<std::uint32_t> counts;
+    bool keeps_slot = scenario.node(name)->anchor;
+    for (const protocol::Slot slot : list_owned_slots(*scenario.node(name))) {
+      if (contains(moved, slot)) {
+        counts.insert(find_or_default(keys, slot));
+      } else {
+        keeps_slot = true;
+      }
+    }
+    alike[{counts, keeps_slot}].push_back(name);
   }
-  const auto is_emptied = [&](const std::string& name) {  // It then becomes a replica.
-    const NodeSpec& node = *scenario.node(name);
-    const auto moves = [&](protocol::Slot slot) { return contains(moved, slot); };
-    return !node.anchor && std::ranges::all_of(list_owned_slots(node), moves);
-  };
-  needed.merge(select_representatives(scenario, filter_to_vector(sources, is_emptied)));
-  needed.merge(
-      select_representatives(scenario, filter_to_vector(sources, std::not_fn(is_emptied))));
+  for (const auto& [kind, names] : alike) needed.merge(select_representatives(scenario, names));
   if (needed.size() < 2) needed.insert(sources.front());
   if (needed.size() < 2) needed.insert(sources.back());
   std::set<std::string> spare(sources.begin(), sources.end());
@@ -139,9 +153,66 @@ std::set<std::string> list_spare_sources(const Scenario& scenario,
   return spare;
 }
 
+// Makes a rebalance plan only the moves between the pairs of nodes in `kept`, even without the
+// other masters. The weight of each master becomes the number of slots that it is to end with.
+void restrict_rebalance(const std::vector<oper::SlotMove>& kept, Scenario& scenario,
+                        OperatorSpec& op) {
+  const auto get_nodes = [](const oper::SlotMove& move) { return std::pair(move.from, move.to); };
+  std::vector<std::ptrdiff_t> gains(scenario.nodes.size());
+  std::vector<protocol::Slot> others;
+  for (const oper::SlotMove& move : list_all_planned_moves(scenario, op)) {
+    if (contains(kept, get_nodes(move), get_nodes)) {
+      --gains[move.from];
+      ++gains[move.to];
+    } else {
+      others.push_back(move.slot);
+    }
+  }
+  std::map<std::string, std::ptrdiff_t> shares;
+  std::ptrdiff_t total_share = 0, total_weight = 0;
+  for (std::size_t i = 0; i < gains.size(); ++i) {
+    NodeSpec& node = scenario.nodes[i];
+    if (node.replica_of) continue;
+    node.omitted_slots =
+        protocol::subtract_ranges(node.omitted_slots, protocol::join_slots(others));
+    shares[node.name.value] = std::ssize(list_owned_slots(node)) +
+                              std::ssize(protocol::list_slots(node.omitted_slots)) + gains[i];
+    total_share += shares[node.name.value];
+    total_weight += op.tool->get_weight(node.name.value);
+  }
+  const ToolSpec stated = *op.tool;
+  op.tool->threshold = 0;
+  op.tool->weights.clear();
+  for (const std::string& name : scenario.node_names()) {
+    // A replica that is promoted before the tool plans counts with its own weight.
+    const std::string master = find_initial_shard(scenario, name);
+    const std::ptrdiff_t weight = stated.get_weight(name);
+    const std::ptrdiff_t share = weight == stated.get_weight(master)
+                                     ? shares.at(master)
+                                     : total_share * weight / std::max(total_weight, weight + 1);
+    op.tool->weights.emplace_back(name, share);
+  }
+}
+
+// Makes a reshard take from its other sources what it did, as nearly as its rounding allows.
+void restrict_reshard(const std::vector<oper::SlotMove>& kept, const std::set<std::string>& spare,
+                      const Scenario& scenario, OperatorSpec& op) {
+  const auto remains = [&](auto move) { return contains(kept, move.from, &oper::SlotMove::from); };
+  op.tool->count = static_cast<std::uint16_t>(
+      std::ranges::count_if(list_all_planned_moves(scenario, op), remains));
+  std::erase_if(op.tool->sources, [&](const auto& source) {
+    return spare.contains(find_initial_shard(scenario, source.value));
+  });
+  const auto is_planned = [&](auto move) {
+    return contains(list_planned_moves(scenario, op), move);
+  };
+  while (!std::ranges::all_of(kept, is_planned)) ++op.tool->count;
+}
+
 // The sources of a rebalance or a reshard have the same role. The spare ones keep their slots.
-std::set<std::string> reduce_tool_sources(const Scenario& scenario, ToolSpec& tool) {
-  std::vector<oper::SlotMove> moves = list_planned_moves(scenario, tool);
+// REQUIRES: `op` belongs to `scenario`.
+std::set<std::string> reduce_tool_sources(Scenario& scenario, OperatorSpec& op) {
+  std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
   const auto name = [&](std::uint8_t node) { return scenario.nodes[node].name.value; };
   NodeNames destinations;
   for (const oper::SlotMove& move : moves) append_if_absent(destinations, name(move.to));
@@ -152,8 +223,11 @@ std::set<std::string> reduce_tool_sources(const Scenario& scenario, ToolSpec& to
   const std::set<std::string> spare =
       list_spare_sources(scenario, map_to_vector(moves, &oper::SlotMove::slot), needed);
   std::erase_if(moves, [&](const auto& move) { return spare.contains(name(move.from)); });
-  std::erase_if(tool.sources, [&](const auto& source) { return spare.contains(source.value); });
-  restrict_tool(scenario, moves, tool);
+  if (op.tool->kind == oper::ToolKind::rebalance) {
+    restrict_rebalance(moves, scenario, op);
+  } else if (!spare.empty()) {
+    restrict_reshard(moves, spare, scenario, op);
+  }
   return spare;
 }
 
@@ -176,10 +250,12 @@ std::set<std::string> reduce_step_sources(Scenario& scenario) {
   }
   const std::set<std::string> spare = list_spare_sources(scenario, moved, needed);
   const auto is_spare = [&](const oper::Step& step) { return spare.contains(find_source(step)); };
-  std::erase_if(scenario.faults, [&](const FaultSpec& fault) {  // the copies for those slots
-    if (!fault.window || !fault.window->after) return false;
-    return is_spare(*find_by(steps, &oper::Step::label, *fault.window->after));
-  });
+  const auto is_of_spare_slot = [&](const WindowSpec& window) {
+    return window.after && is_spare(*find_by(steps, &oper::Step::label, *window.after));
+  };
+  for (FaultSpec& fault : scenario.faults) {
+    if (fault.window) std::erase_if(fault.window->others, is_of_spare_slot);
+  }
   erase_steps(scenario, is_spare);
   return spare;
 }
@@ -210,7 +286,9 @@ struct ShardGroup {
 class BystanderReducer {
  public:
   explicit BystanderReducer(const Scenario& full)
-      : full_(full), has_votes_(depends_on_majorities(full)) {
+      : full_(full),
+        has_votes_(depends_on_majorities(full)),
+        involved_(list_involved_shards(full)) {
     const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);
     for (std::size_t i = 0; i < epochs.size(); ++i) {
       if (!full.nodes[i].replica_of) epochs_[full.nodes[i].name.value] = epochs[i];
@@ -218,13 +296,6 @@ class BystanderReducer {
   }
 
   Scenario run() {
-    involve_by_cluster();
-    for (const ViewSpec& view : full_.views) involve_by_view(view);
-    for (const OperatorSpec& op : full_.operators) involve_by_operator(op);
-    for (const SessionSpec& session : full_.clients.sessions) {
-      for (const auto& [slot, node] : session.map) involve(node);
-      involve(session.reads_from);
-    }
     std::vector<ShardGroup> groups = group_bystanders();
     involve_by_faults(groups);
     for (const std::string& shard : involved_) keep(shard, kMaxNodes);
@@ -251,88 +322,6 @@ class BystanderReducer {
       if (node.replica_of && node.replica_of->value == shard) names.push_back(node.name.value);
     }
     return names;
-  }
-
-  void involve_by_cluster() {
-    Scenario without_nodes = full_;
-    without_nodes.nodes.clear();
-    const std::vector<protocol::SlotRange> named = named_slots(without_nodes);
-    const auto is_named = [&](protocol::SlotRange own) {
-      return std::ranges::any_of(named, [&](auto range) { return range.overlaps(own); });
-    };
-    // Replicas that start with different views can keep them, so none represents another.
-    const bool needs_replicas = std::ranges::any_of(full_.views, &ViewSpec::relies_on_epochs) ||
-                                !full_.network.suppressed_heartbeats.empty();
-    std::map<Epoch, std::string> seen;
-    for (const NodeSpec& node : full_.nodes) {
-      const auto is_foreign = [&](const KeysInSlot& keys) {
-        return full_.find_owner(keys.slot.value) != &node;
-      };
-      if (!node.joined || (node.replica_of && needs_replicas) ||
-          std::ranges::any_of(node.keys, is_foreign) ||
-          std::ranges::any_of(node.slots, is_named, &Sourced<protocol::SlotRange>::value)) {
-        involve(node.name.value);
-      }
-      if (node.replica_of) continue;
-      const auto [pos, first] = seen.emplace(epochs_[node.name.value], node.name.value);
-      if (first) continue;
-      involve(node.name.value);
-      involve(pos->second);
-    }
-  }
-
-  void involve_by_view(const ViewSpec& view) {
-    for (const auto& [name, epoch] : view.epochs) involve(name);
-    for (const auto& each : view.owners) involve(each.node);
-    for (const auto* entries : {&view.migrating, &view.importing}) {
-      for (const auto& each : *entries) involve(each.node);
-      if (!entries->empty()) involve(view.node.value);
-    }
-    for (const auto& [name, master] : view.replicas) {
-      involve(name);
-      involve(master);
-    }
-    // A node that has not joined knows none of the others, which says nothing about any of them.
-    if (!full_.node(view.node.value)->joined) return;
-    for (const auto* names : {&view.masters, &view.suspects, &view.failed, &view.unknown}) {
-      for (const std::string& name : *names) involve(name);
-    }
-    // A node with a stale current epoch may bump its config epoch to one that is already in use.
-    for (const auto& [name, epoch] : epochs_) {
-      if (view.current_epoch && epoch > *view.current_epoch) involve(name);
-    }
-  }
-
-  // Pruning a step that another operator waits for would remove the dependency.
-  void involve_by_dependency(const std::optional<Sourced<std::string>>& wait_for) {
-    if (!wait_for) return;
-    for (const OperatorSpec& op : full_.operators) {
-      if (const auto* step = find_by(op.steps, &oper::Step::label, *wait_for))
-        involve(step->to.value);
-    }
-  }
-
-  void involve_by_operator(const OperatorSpec& op) {
-    involve_by_dependency(op.wait_for);
-    for (const oper::Step& step : op.steps) {
-      involve_by_dependency(step.wait_for);
-      if (!is_notification(step)) involve(step.to.value);
-      for (const std::string& node : list_named_nodes(step)) involve(node);
-      if (!step.only_if) continue;
-      const oper::Step* const tested = find_by(op.steps, &oper::Step::label, step.only_if->step);
-      if (tested != nullptr) involve(tested->to.value);
-    }
-    if (!op.tool) return;
-    involve(op.tool->from.value);
-    involve(op.tool->to.value);
-    for (const auto& source : op.tool->sources) involve(source.value);
-    // fix prefers the first node on equal key counts.
-    if (op.tool->kind == oper::ToolKind::fix) involve(full_.nodes.front().name.value);
-    if (!op.selects_slots()) return;
-    for (const oper::SlotMove& move : list_planned_moves(full_, *op.tool)) {
-      involve(full_.nodes[move.from].name.value);
-      involve(full_.nodes[move.to].name.value);
-    }
   }
 
   // Whether the fault chooses one of several nodes, and the search lets a few stand for the rest.
@@ -466,6 +455,7 @@ class BystanderReducer {
 
   // Without its first and last step, a window could be empty, or extend into the next step.
   void keep_window(const WindowSpec& spec) {
+    for (const WindowSpec& other : spec.others) keep_window(other);
     const oper::Plan& steps = full_.get_operator(spec.operator_name).steps;
     const sim::Window window = make_window(full_, spec, sim::kNoActor);
     for (const std::size_t i : {window.first, window.last}) {
@@ -545,7 +535,8 @@ std::string format_kept_nodes(const Scenario& full, const Scenario& reduced) {
   for (auto first = full.nodes.begin();
        (first = std::find_if(first, full.nodes.end(), is_kept)) != full.nodes.end();) {
     const auto end = std::find_if(first, full.nodes.end(), [&](const NodeSpec& node) {
-      return !is_kept(node) || node.replica_of;
+      const auto position = static_cast<std::size_t>(&node - full.nodes.data());
+      return !is_kept(node) || node.name.value != name_master(position);
     });
     if (end - first > 2) {
       parts.push_back(first->name.value + " to " + std::prev(end)->name.value);
@@ -572,7 +563,7 @@ std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
   std::set<std::string> spare;
   if (full.operators.size() == 1) spare = reduce_step_sources(full);
   for (OperatorSpec& op : full.operators) {
-    if (op.selects_slots()) spare = reduce_tool_sources(scenario, *op.tool);
+    if (op.selects_slots()) spare = reduce_tool_sources(full, op);
   }
   Scenario reduced = BystanderReducer(full).run();
   const NodeNames pruned = filter_to_vector(
@@ -582,7 +573,6 @@ std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
                                     full.nodes.size(), format_kept_nodes(full, reduced));
   if (!spare.empty())
     summary += fmt::format("; it omits the moves from {} of the sources", spare.size());
-  reduced.title += " (" + summary + ")";
   return BystanderReduction{std::move(reduced), pruned, summary};
 }
 

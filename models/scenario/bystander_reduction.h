@@ -13,7 +13,7 @@
 namespace slotlab::scenario {
 
 struct BystanderReduction {
-  Scenario scenario;                // Its title ends with `summary`.
+  Scenario scenario;
   std::vector<std::string> pruned;  // the missing nodes, in file order
   std::string summary;              // "the search keeps 8 of 50 nodes: A to E, A1 to C1"
 };

@@ -12,32 +12,95 @@
 namespace slotlab::scenario {
 namespace {
 
+// The commands that read the topology or the keys of a node, and change nothing.
+struct Query {
+  std::string_view words;
+  CountedState counted = CountedState::none;  // what the numbers and names in its reply depend on
+  std::string_view fields = {};  // If the reply has named fields: the end of each name that does.
+};
+constexpr Query kQueries[] = {
+    {"CLUSTER COUNTKEYSINSLOT", CountedState::keys},
+    {"CLUSTER GETKEYSINSLOT", CountedState::keys},
+    {"CLUSTER GETSLOTMIGRATIONS", CountedState::slots},
+    {"CLUSTER INFO", CountedState::slots, "assigned ok fail"},
+    {"CLUSTER KEYSLOT"},
+    {"CLUSTER LINKS"},
+    {"CLUSTER MIGRATION STATUS", CountedState::slots},
+    {"CLUSTER MYID"},
+    {"CLUSTER MYSHARDID"},
+    {"CLUSTER NODES", CountedState::slots},
+    {"CLUSTER REPLICAS"},
+    {"CLUSTER SHARDS", CountedState::slots},
+    {"CLUSTER SLAVES"},
+    {"CLUSTER SLOTS", CountedState::slots},
+    {"DBSIZE", CountedState::keys},
+    {"INFO", CountedState::keys, "db0"},
+    {"KEYS", CountedState::keys},
+    {"PING"},
+    {"ROLE"},
+    {"SCAN", CountedState::keys},
+};
+
+const Query* find_query(const oper::Command& command) {
+  // With an argument, PING only echoes it.
+  if (command.args.size() > 1 && find_command_action(command) == "PING") return nullptr;
+  return find_first_if(kQueries, [&](const Query& query) {
+    const std::vector<std::string_view> words = split_whitespace(query.words);
+    return std::ranges::equal(command.args | std::views::take(std::ssize(words)), words,
+                              equals_ignore_case, &oper::CommandArg::text);
+  });
+}
+
+// Whether the condition can distinguish a few slots or keys from many.
+bool can_count(const Query& query, const oper::Condition& condition) {
+  using enum oper::Condition::Test;
+  if (condition.test == at_least) return condition.number > 1;
+  if (condition.test > begins_with) return false;
+  std::string_view text = condition.text;
+  if (text == "0" && (condition.test == is || condition.test == is_not)) return false;
+  if (const std::size_t colon = text.find(':'); colon != text.npos && !query.fields.empty()) {
+    const auto is_field = [&](auto part) { return text.substr(0, colon).ends_with(part); };
+    if (std::ranges::none_of(split_whitespace(query.fields), is_field)) return false;
+    text.remove_prefix(colon + 1);
+    if (text == "0") return false;
+  }
+  if (query.counted == CountedState::keys && query.fields.empty()) return true;  // Any name counts.
+  const auto has_number = [](std::string_view word) {  // The digit in the name A1 is none.
+    const std::size_t digit = word.find_first_of("0123456789");
+    return digit != word.npos &&
+           (digit == 0 || word[0] == '-' || !std::ranges::all_of(word, is_name_character));
+  };
+  return std::ranges::any_of(split_whitespace(text), has_number);
+}
+
 class InvolvementFinder {
  public:
   explicit InvolvementFinder(const Scenario& scenario)
-      : scenario_(scenario), involvement_(scenario.nodes.size(), Involvement::bystander) {}
-
-  std::vector<Involvement> run() {
-    if (!scenario_.views.empty()) raise_all(Involvement::full);
-    if (scenario_.servers.max_false_suspicions > 0) raise_all(Involvement::failover);
-    add_slot_owners();
-    for (const OperatorSpec& op : scenario_.operators) {
+      : scenario_(scenario), involvement_(scenario.nodes.size(), Involvement::bystander) {
+    if (scenario.servers.max_false_suspicions > 0) raise_all(Involvement::failover);
+    add_cluster();
+    for (const ViewSpec& view : scenario.views) add_view(view);
+    for (const OperatorSpec& op : scenario.operators) {
+      add_dependency(op.wait_for);
       for (const oper::Step& step : op.steps) add_step(step);
-      if (op.tool) add_tool(*op.tool);
+      if (op.tool) add_tool(op);
     }
-    for (const SessionSpec& session : scenario_.clients.sessions) {
-      raise(session.reads_from, Involvement::source);
+    for (const SessionSpec& session : scenario.clients.sessions) {
+      for (const auto& [slot, node] : session.map) involve(node);
+      involve(session.reads_from, Involvement::source);
     }
-    for (const FaultSpec& fault : scenario_.faults) add_fault(fault);
-    return involvement_;
+    for (const FaultSpec& fault : scenario.faults) add_fault(fault);
   }
+
+  const std::vector<Involvement>& by_node() const { return involvement_; }
+  const std::set<std::string>& shards() const { return shards_; }
 
  private:
   void raise_all(Involvement minimum) {
     for (Involvement& each : involvement_) each = std::max(each, minimum);
   }
 
-  // A fault, or a command to a replica, can change the roles in a shard and involves all of it.
+  // A fault, or a command to a replica, can change the roles in a shard and affects all of it.
   void raise(const std::string& name, Involvement minimum) {
     const NodeSpec* const named = scenario_.node(name);
     if (named == nullptr) return;
@@ -52,32 +115,94 @@ class InvolvementFinder {
     }
   }
 
-  // Involves the owners of the slots that operators and clients name.
-  void add_slot_owners() {
+  // Like raise(), for a node in whose place no other can stand. Ignores other actors.
+  void involve(const std::string& name, Involvement minimum = Involvement::bystander) {
+    if (scenario_.node(name) != nullptr) shards_.insert(find_initial_shard(scenario_, name));
+    raise(name, minimum);
+  }
+
+  void involve_owners(protocol::SlotRange slots, Involvement minimum) {
+    const auto overlaps = [&](const auto& owned) { return owned.value.overlaps(slots); };
+    for (const NodeSpec& node : scenario_.nodes) {
+      if (std::ranges::any_of(node.slots, overlaps)) involve(node.name.value, minimum);
+    }
+  }
+
+  void add_cluster() {
     Scenario without_nodes = scenario_;
     without_nodes.nodes.clear();
-    for (const protocol::SlotRange named : named_slots(without_nodes)) {
-      const auto overlaps = [&](const auto& owned) { return owned.value.overlaps(named); };
-      for (const NodeSpec& node : scenario_.nodes) {
-        if (std::ranges::any_of(node.slots, overlaps)) raise(node.name.value, Involvement::source);
-      }
+    for (const protocol::SlotRange named : named_slots(without_nodes))
+      involve_owners(named, Involvement::source);
+    // Replicas that start with different views can keep them, so none represents another.
+    const bool needs_replicas = std::ranges::any_of(scenario_.views, &ViewSpec::relies_on_epochs) ||
+                                !scenario_.network.suppressed_heartbeats.empty();
+    const std::vector<protocol::Epoch> epochs = list_initial_epochs(scenario_.nodes);
+    for (std::size_t i = 0; i < epochs.size(); ++i) {
+      const NodeSpec& node = scenario_.nodes[i];
+      const auto is_foreign = [&](const KeysInSlot& keys) {
+        return scenario_.find_owner(keys.slot.value) != &node;
+      };
+      if (!node.joined || (node.replica_of && needs_replicas) ||
+          std::ranges::any_of(node.keys, is_foreign))
+        involve(node.name.value);
+      if (!node.replica_of) masters_by_epoch_.emplace(epochs[i], node.name.value);
+    }
+    for (const auto& [epoch, name] : masters_by_epoch_) {
+      if (masters_by_epoch_.count(epoch) > 1) involve(name);
+    }
+  }
+
+  void add_view(const ViewSpec& view) {
+    raise_all(Involvement::full);
+    for (const auto& [name, epoch] : view.epochs) involve(name);
+    for (const auto& each : view.owners) involve(each.node);
+    for (const auto* entries : {&view.migrating, &view.importing}) {
+      for (const auto& each : *entries) involve(each.node);
+      if (!entries->empty()) involve(view.node.value);
+    }
+    for (const auto& [name, master] : view.replicas) {
+      involve(name);
+      involve(master);
+    }
+    // A node that has not joined knows none of the others, which says nothing about any of them.
+    if (!scenario_.node(view.node.value)->joined) return;
+    for (const auto* names : {&view.masters, &view.suspects, &view.failed, &view.unknown}) {
+      for (const std::string& name : *names) involve(name);
+    }
+    // A node with a stale current epoch may bump its config epoch to one that is already in use.
+    for (const auto& [epoch, name] : masters_by_epoch_) {
+      if (view.current_epoch && epoch > *view.current_epoch) involve(name);
+    }
+  }
+
+  // Without the node that receives the step `label`, nothing could wait for it or test its reply.
+  void add_dependency(const std::optional<Sourced<std::string>>& label) {
+    if (!label) return;
+    for (const OperatorSpec& op : scenario_.operators) {
+      if (const auto* step = find_by(op.steps, &oper::Step::label, *label)) involve(step->to.value);
     }
   }
 
   void add_step(const oper::Step& step) {
+    add_dependency(step.wait_for);
+    if (step.only_if) add_dependency(step.only_if->step);
+    if (!is_notification(step)) involve(step.to.value);
+    for (const std::string& node : list_named_nodes(step)) involve(node);
     for (const oper::Condition& condition : oper::list_conditions(step)) {
       raise(step.to.value, Involvement::failover);  // The procedure depends on its view.
+      const auto slot = static_cast<protocol::Slot>(condition.number);
+      if (condition.tests_slot()) involve_owners({slot, slot}, Involvement::bystander);
       using Test = oper::Condition::Test;
       if (condition.test == Test::epoch) raise_all(Involvement::source);  // Every rank matters.
       if (condition.test != Test::greatest_epoch) continue;
       for (const std::string& node : condition.nodes) raise(node, Involvement::full);
     }
-    if (step.move) {
-      raise(step.move->from.value, Involvement::source);
-      raise(step.move->to.value, Involvement::full);
+    if (step.move) return add_move(step.move->from.value, step.move->to.value);
+    if (const Query* const query = find_query(*step.send)) {
+      // Unlike the topology, the keys differ from one bystander to the next.
+      if (query->counted == CountedState::keys && step.send->slots.empty()) involve(step.to.value);
       return;
     }
-    if (is_query(*step.send)) return;
     const std::string action = find_command_action(*step.send);
     const bool is_export = action == "MIGRATING" || action == "MIGRATE" || action == "MIGRATESLOTS";
     if (action != "NODE") raise(step.to.value, is_export ? Involvement::source : Involvement::full);
@@ -89,18 +214,22 @@ class InvolvementFinder {
     }
   }
 
-  void add_tool(const ToolSpec& tool) {
-    if (tool.kind == oper::ToolKind::rebalance && has_predictable_moves(scenario_)) {
-      for (const oper::SlotMove& move : list_planned_moves(scenario_, tool)) {
-        raise(scenario_.nodes[move.from].name.value, Involvement::source);
-        raise(scenario_.nodes[move.to].name.value, Involvement::full);
-      }
-      return;
-    }
-    if (tool.kind != oper::ToolKind::reshard) return raise_all(Involvement::full);
-    raise(tool.from.value, Involvement::source);
-    for (const auto& source : tool.sources) raise(source.value, Involvement::source);
-    raise(tool.to.value, Involvement::full);
+  void add_move(const std::string& from, const std::string& to) {
+    involve(from, Involvement::source);
+    involve(to, Involvement::full);
+  }
+
+  void add_tool(const OperatorSpec& op) {
+    const ToolSpec& tool = *op.tool;
+    add_move(tool.from.value, tool.to.value);
+    for (const auto& source : tool.sources) add_move(source.value, tool.to.value);
+    if (tool.kind == oper::ToolKind::reshard) return;
+    // fix prefers the first node on equal key counts.
+    if (tool.kind == oper::ToolKind::fix) involve(scenario_.nodes.front().name.value);
+    if (!op.selects_slots() || !has_predictable_moves(scenario_))
+      return raise_all(Involvement::full);
+    for (const oper::SlotMove& move : list_planned_moves(scenario_, op))
+      add_move(scenario_.nodes[move.from].name.value, scenario_.nodes[move.to].name.value);
   }
 
   void add_fault(const FaultSpec& fault) {
@@ -117,12 +246,18 @@ class InvolvementFinder {
 
   const Scenario& scenario_;
   std::vector<Involvement> involvement_;
+  std::set<std::string> shards_;
+  std::multimap<protocol::Epoch, std::string> masters_by_epoch_;
 };
 
 }  // namespace
 
 std::vector<Involvement> find_involvement(const Scenario& scenario) {
-  return InvolvementFinder(scenario).run();
+  return InvolvementFinder(scenario).by_node();
+}
+
+std::set<std::string> list_involved_shards(const Scenario& scenario) {
+  return InvolvementFinder(scenario).shards();
 }
 
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault) {
@@ -135,65 +270,64 @@ std::vector<std::string> list_named_targets(const Scenario& scenario, const Faul
   return {middle, names.end()};
 }
 
-bool is_named_by_fault(const Scenario& scenario, const std::string& master) {
-  const auto find_shard = [&](const auto& name) { return find_initial_shard(scenario, name); };
-  return std::ranges::any_of(scenario.faults, [&](const FaultSpec& fault) {
-    return contains(list_named_targets(scenario, fault), master, find_shard);
-  });
-}
-
 NodeSpec remove_identity(NodeSpec node) {
   node.name.value = node.ip = node.hostname = "";
   node.id = node.replica_of = std::nullopt;
   node.slots.clear();
   node.keys.clear();
   node.key_ranges.clear();
+  node.omitted_slots.clear();
   if (node.epoch) node.epoch->value = 0;
   return node;
 }
 
-std::set<std::string> select_representatives(const Scenario& scenario,
-                                             std::vector<std::string> masters) {
+std::map<std::string, std::string> assign_representatives(const Scenario& scenario,
+                                                          std::vector<std::string> masters) {
+  // The procedure in question involves them all.
+  Scenario rest = scenario;
+  if (rest.operators.size() == 1) rest.operators.clear();
+  std::erase_if(rest.operators, std::mem_fn(&OperatorSpec::selects_slots));
+  std::set<std::string> special = list_involved_shards(rest);
+  for (const FaultSpec& fault : scenario.faults) {
+    for (const std::string& name : list_named_targets(scenario, fault))
+      special.insert(find_initial_shard(scenario, name));
+  }
+  for (const ViewSpec& view : scenario.views)
+    special.insert(find_initial_shard(scenario, view.node.value));
   // These can single out a shard without naming it, as a stale current epoch does.
   if (std::ranges::any_of(scenario.views, &ViewSpec::relies_on_epochs) ||
       !scenario.network.suppressed_heartbeats.empty())
-    return {masters.begin(), masters.end()};
-  std::set<protocol::Epoch> epochs;
+    special.insert(masters.begin(), masters.end());
+  std::map<protocol::Epoch, std::string> by_epoch;
   for (const std::string& name : masters) {
-    if (const auto& epoch = scenario.node(name)->epoch) epochs.insert(epoch->value);
+    if (const auto& epoch = scenario.node(name)->epoch) by_epoch[epoch->value] = name;
   }
-  const auto is_special = [&](const std::string& name) {
-    const auto is_about = [&](const ViewSpec& view) {
-      return scenario.node(view.node.value)->joined &&
-             (find_initial_shard(scenario, view.node.value) == name ||
-              contains(view.unknown, name) || contains(view.suspects, name) ||
-              contains(view.failed, name));
-    };
-    const auto& epoch = scenario.node(name)->epoch;
-    return is_named_by_fault(scenario, name) || std::ranges::any_of(scenario.views, is_about) ||
-           (epoch && (epoch->value == *epochs.begin() || epoch->value == *epochs.rbegin() ||
-                      std::ranges::count(scenario.nodes, epoch, &NodeSpec::epoch) > 1));
-  };
-  std::ranges::stable_partition(masters, is_special);
-  using Configuration = std::vector<std::tuple<NodeSpec, bool, bool>>;  // by member
-  std::vector<Configuration> known;
-  std::set<std::string> selected;
+  if (!by_epoch.empty()) special.insert({by_epoch.begin()->second, by_epoch.rbegin()->second});
+
+  std::vector<std::vector<std::tuple<NodeSpec, bool, bool>>> configurations;  // by master and node
+  std::map<std::string, std::string> representatives;
+  for (const std::string& name : masters) representatives[name] = name;
+  std::erase_if(masters, [&](const std::string& name) { return special.contains(name); });
   for (const std::string& name : masters) {
-    Configuration shard;
+    auto& shard = configurations.emplace_back();
     for (const NodeSpec& node : scenario.nodes) {
       if (find_initial_shard(scenario, node.name.value) != name) continue;
       shard.emplace_back(remove_identity(node), node.slots.empty(),
                          node.keys.empty() && node.key_ranges.empty());
     }
-    if (is_special(name) || !contains(known, shard)) selected.insert(name);
-    append_if_absent(known, shard);
+    representatives[name] = masters[*find_index(configurations, shard)];
   }
-  return selected;
+  return representatives;
 }
 
 bool has_predictable_moves(const Scenario& scenario) {
   if (std::ranges::none_of(scenario.operators, &OperatorSpec::selects_slots)) return true;
-  const auto moves = [](const auto& op) { return op.tool || !list_step_slots(op.steps).empty(); };
+  const auto changes_slot = [](const oper::Step& step) {
+    return step.move || (!step.send->slots.empty() && !is_query(*step.send));
+  };
+  const auto moves = [&](auto& op) {
+    return op.tool || std::ranges::any_of(op.steps, changes_slot);
+  };
   return std::ranges::count_if(scenario.operators, moves) == 1 &&
          std::ranges::none_of(scenario.nodes, &NodeSpec::anchor) &&
          std::ranges::none_of(scenario.views, &ViewSpec::relies_on_epochs);
@@ -212,14 +346,23 @@ std::string find_initial_shard(const Scenario& scenario, const std::string& name
   return node != nullptr && node->replica_of ? node->replica_of->value : name;
 }
 
-bool is_query(const oper::Command& command) {
-  static const std::set<std::string> kQueries = {
-      "NODES",           "SLOTS",         "SHARDS",  "INFO",     "MYID",   "MYSHARDID",
-      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "KEYSLOT", "REPLICAS", "SLAVES", "LINKS"};
-  const auto& args = command.args;
-  if (args.size() == 1) return equals_ignore_case(args[0].text, "PING");
-  return args.size() > 1 && equals_ignore_case(args[0].text, "CLUSTER") &&
-         kQueries.contains(to_upper(args[1].text));
+bool is_query(const oper::Command& command) { return find_query(command) != nullptr; }
+
+CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step) {
+  constexpr Query kTransaction = {"EXEC",
+                                  CountedState::keys};  // It has the replies of any queries.
+  if (!step.send) return CountedState::none;
+  const bool is_transaction = find_command_action(*step.send) == kTransaction.words;
+  const Query* const query = is_transaction ? &kTransaction : find_query(*step.send);
+  if (query == nullptr) return CountedState::none;
+  std::vector<oper::Condition> conditions = step.expect;
+  if (step.until) conditions.push_back(*step.until);
+  for (const oper::Step& other : plan) {
+    if (other.only_if && other.only_if->step == step.label)
+      conditions.push_back(other.only_if->condition);
+  }
+  const bool counts = std::ranges::any_of(conditions, std::bind_front(can_count, *query));
+  return counts ? query->counted : CountedState::none;
 }
 
 bool is_notification(const oper::Step& step) {

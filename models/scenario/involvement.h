@@ -1,8 +1,10 @@
-// What each node has to do with a scenario's commands and faults. The search needs fewer orders of
-// config epochs and fewer delays for the nodes that are less involved.
+// The part that each node has in a scenario. The reductions of slots and of nodes keep the involved
+// shards, and the search needs fewer orders of config epochs and fewer delays for the nodes that
+// are less involved.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -20,18 +22,21 @@ enum class Involvement : std::uint8_t {
 
 // Returns one element per node, in file order.
 std::vector<Involvement> find_involvement(const Scenario& scenario);
+// Returns the shards that the initial state, an operator or a client singles out, each by its
+// initial master. A fault or a notification alone does not, since many shards can get the same.
+std::set<std::string> list_involved_shards(const Scenario& scenario);
 
 // Returns the actors that a fault singles out. That is none for 'any', and only the smaller side of
 // a partition that divides the whole cluster.
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault);
-// Whether one of those, for any fault, is in the shard of `master`.
-bool is_named_by_fault(const Scenario& scenario, const std::string& master);
 // Returns a node without its name, addresses, master, slots and keys. A stated epoch becomes 0.
 NodeSpec remove_identity(NodeSpec node);
-// Of `masters`, which have the same part in a procedure, returns those that can stand for all: the
-// ones that a fault names, one shard of each configuration, and the ends of the stated epochs.
-std::set<std::string> select_representatives(const Scenario& scenario,
-                                             std::vector<std::string> masters);
+// Returns the master that can stand for each of `masters`, which is the first with the same
+// configuration. One stands only for itself if it is otherwise involved, a fault names it, or it
+// has the least or greatest stated epoch.
+// REQUIRES: they have the same part in the only operator, or in a tool that selects slots.
+std::map<std::string, std::string> assign_representatives(const Scenario& scenario,
+                                                          std::vector<std::string> masters);
 // Whether list_planned_moves() tells what the tools will do: none selects slots, or nothing else
 // can have changed the owners by then.
 bool has_predictable_moves(const Scenario& scenario);
@@ -42,6 +47,10 @@ std::string find_command_action(const oper::Command& command);
 std::string find_initial_shard(const Scenario& scenario, const std::string& name);
 // Whether the command is known to change nothing on a node.
 bool is_query(const oper::Command& command);
+// Returns what the conditions on the reply to `step` of `plan` count or search. A test whether
+// there is any key, or of the owner of one slot, counts nothing.
+enum class CountedState : std::uint8_t { none, slots, keys };
+CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step);
 // Whether procedures send such a step to every node: a query, SETSLOT NODE or FORGET.
 bool is_notification(const oper::Step& step);
 // Returns the nodes in the arguments and conditions of a step.

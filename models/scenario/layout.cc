@@ -161,10 +161,8 @@ std::string format_modelled_slots(const SystemLayout& layout) {
 }  // namespace
 
 std::vector<Slot> list_owned_slots(const NodeSpec& node) {
-  std::vector<Slot> slots;
-  for (const auto& range : node.slots) {
-    for (Slot slot = range.value.first; slot <= range.value.last; ++slot) slots.push_back(slot);
-  }
+  std::vector<Slot> slots =
+      protocol::list_slots(map_to_vector(node.slots, &Sourced<SlotRange>::value));
   std::ranges::sort(slots);
   return slots;
 }

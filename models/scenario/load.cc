@@ -64,9 +64,6 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
-  if (!top.find("dialect") && expand_sized_cluster(top.require("cluster"))) {
-    scenario.dialects.front().value = protocol::kDefaultDialect;
-  }
   if (top.find("script") && !top.find("views")) assign_replica_epochs(scenario.nodes);
   if (const auto epoch = top.find("current-epoch")) {
     scenario.current_epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
@@ -115,6 +112,11 @@ std::string CheckSpec::name() const {
 const char* expectation_name(Expectation expectation) {
   constexpr const char* kNames[] = {"holds", "violated", "reached", "unreachable"};
   return kNames[static_cast<std::size_t>(expectation)];
+}
+
+std::uint16_t ToolSpec::get_weight(const std::string& node) const {
+  const auto* stated = find_first_if(weights, [&](const auto& each) { return each.first == node; });
+  return stated ? stated->second : 1;
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {

@@ -43,6 +43,15 @@ void read_slots(const Value& value, NodeSpec& node) {
   }
 }
 
+void read_omitted_slots(const Value& value, NodeSpec& node) {
+  for (const Value& item : value.list("a slot")) {
+    const SlotRange range = node.omitted_slots.emplace_back(read_range(item, item.text("a slot")));
+    const auto is_higher = [&](const auto& own) { return own.value.first > range.last; };
+    if (std::ranges::none_of(node.slots, is_higher))
+      item.fail("an omitted slot needs a higher one in 'slots'");
+  }
+}
+
 void read_key_names(const Value& value, KeysInSlot& keys) {
   if (!value.is_list()) {
     // name_keys() fills in the names.
@@ -165,7 +174,7 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   node.name = std::move(name);
   const MapReader map =
       value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "joined", "ip",
-                 "hostname", "dialect", "upgrade", "binary", "options"});
+                 "hostname", "dialect", "upgrade", "binary", "options", "omitted-slots"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -180,6 +189,7 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto ip = map.find("ip")) node.ip = read_ip(*ip);
   if (const auto hostname = map.find("hostname")) node.hostname = read_hostname(*hostname);
   if (const auto slots = map.find("slots")) read_slots(*slots, node);
+  if (const auto slots = map.find("omitted-slots")) read_omitted_slots(*slots, node);
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
   if (const auto binary = map.find("binary")) node.binary = read_binary_name(*binary);
   if (const auto dialect = map.find("dialect")) node.dialect = read_dialect(*dialect);
@@ -226,7 +236,9 @@ void check_slots_and_ids(const std::string& file, const std::vector<NodeSpec>& n
       throw InputError(file, node.id->at,
                        "this id is already used by " + quote_input(ids[node.id->value]));
     }
-    for (const Sourced<SlotRange>& range : node.slots) {
+    std::vector<Sourced<SlotRange>> ranges = node.slots;
+    for (const SlotRange range : node.omitted_slots) ranges.push_back({range, node.name.at});
+    for (const Sourced<SlotRange>& range : ranges) {
       const auto next = taken.lower_bound(range.value.first);
       if (next != taken.end() && next->second.first.first <= range.value.last) {
         const Slot slot = std::max(next->second.first.first, range.value.first);
@@ -290,7 +302,7 @@ Sourced<std::string> read_reference(const Value& value, const std::vector<std::s
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   const auto value = top.find("dialect");
-  if (!value) return {{.value = protocol::dialect_names().front(), .at = top.at()}};
+  if (!value) return {{.value = protocol::kDefaultDialect, .at = top.at()}};
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
     Sourced<std::string> dialect = read_dialect(item);

@@ -41,7 +41,7 @@ std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
   std::vector<std::string> keys = {std::string(syntax.key), std::string(syntax.recovery_key)};
   append_range(keys, syntax.option_keys);
   std::erase(keys, "");
-  keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step"});
+  keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step", "other-windows"});
   return keys;
 }
 
@@ -121,6 +121,22 @@ std::optional<WindowSpec> read_window(const MapReader& map, const Scenario& scen
   return window;
 }
 
+std::optional<WindowSpec> read_windows(const MapReader& map, const Scenario& scenario) {
+  std::optional<WindowSpec> window = read_window(map, scenario);
+  const auto others = map.find("other-windows");
+  if (!others) return window;
+  if (!window)
+    others->fail("'other-windows' requires 'between-steps', 'after-step' or 'before-step'");
+  for (const Value& item : others->list("a window")) {
+    const auto other =
+        read_window(item.map({"between-steps", "after-step", "before-step"}), scenario);
+    if (!other || other->operator_name != window->operator_name)
+      item.expected("steps of the operator " + quote_input(window->operator_name));
+    window->others.push_back(*other);
+  }
+  return window;
+}
+
 void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const Scenario& scenario,
                         FaultSpec& fault) {
   const Value value = map.require(std::string(syntax.key));
@@ -165,7 +181,7 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
     const MapReader map = item.map(allowed_fault_keys(syntax));
     read_fault_options(map, syntax, scenario, fault);
     map.read_number("max", 1, 254, fault.max_count);
-    fault.window = read_window(map, scenario);
+    fault.window = read_windows(map, scenario);
   }
   return faults;
 }

@@ -18,8 +18,6 @@ namespace slotlab::scenario {
 
 namespace {
 
-constexpr std::size_t kMaxSteps = 1000;
-
 void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   map.read_choice("on-error", {"stop", "continue", "retry"}, error_policy.on_error);
   map.read_choice("on-no-reply", {"wait", "stop", "skip", "retry"}, error_policy.on_no_reply);
@@ -226,7 +224,8 @@ void read_rebalance(const MapReader& map, const Scenario& scenario, ToolSpec& to
   for (std::size_t i = 0; i < weights.size(); ++i) {
     read_name(weights, i);  // rejects a malformed name
     const std::string node = read_node_key(weights, i, scenario).value;
-    tool.weights.emplace_back(node, static_cast<std::uint16_t>(weights.item(i).number(0, 1000)));
+    tool.weights.emplace_back(
+        node, static_cast<std::uint16_t>(weights.item(i).number(0, protocol::kSlots)));
   }
   map.read_number("threshold", 0, 100, tool.threshold);
   map.read_flag("use-empty-masters", tool.use_empty_masters);

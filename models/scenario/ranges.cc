@@ -25,9 +25,7 @@ using SlotSelection = std::optional<std::set<Slot>>;
 
 std::vector<Slot> select_slots(SlotRange range, const SlotSelection& selected) {
   if (selected) return {selected->lower_bound(range.first), selected->upper_bound(range.last)};
-  std::vector<Slot> slots;
-  for (Slot slot = range.first; slot <= range.last; ++slot) slots.push_back(slot);
-  return slots;
+  return protocol::list_slots({range});
 }
 
 // Steps.
@@ -149,7 +147,115 @@ SlotRanges list_step_moves(const oper::Step& step) {
   return moves ? step.send->slots : SlotRanges();
 }
 
+// Plans.
+
+// The cluster as an operator finds it if all before it have succeeded. A shard has the index of its
+// initial master in Scenario::nodes.
+struct PlannedCluster {
+  std::vector<std::uint8_t> owners;             // by slot; oper::kNoNodeIndex if it has none
+  std::map<std::uint8_t, std::string> masters;  // by shard
+};
+
+std::uint8_t find_shard(const Scenario& scenario, const std::string& node) {
+  const NodeSpec* const master = scenario.node(find_initial_shard(scenario, node));
+  return static_cast<std::uint8_t>(master - scenario.nodes.data());
+}
+
+PlannedCluster make_planned_cluster(const Scenario& scenario) {
+  PlannedCluster cluster{std::vector(protocol::kSlots, oper::kNoNodeIndex), {}};
+  for (std::uint8_t i = 0; i < scenario.nodes.size(); ++i) {
+    const NodeSpec& node = scenario.nodes[i];
+    if (!node.replica_of) cluster.masters[i] = node.name.value;
+    for (const Slot slot : list_owned_slots(node)) cluster.owners[slot] = i;
+    for (const Slot slot : protocol::list_slots(node.omitted_slots)) cluster.owners[slot] = i;
+  }
+  return cluster;
+}
+
+std::vector<oper::SlotMove> select_moves(const Scenario& scenario, const ToolSpec& tool,
+                                         const PlannedCluster& cluster) {
+  const bool is_rebalance = tool.kind == oper::ToolKind::rebalance;
+  std::vector<std::vector<Slot>> owned(scenario.nodes.size());
+  for (Slot slot = 0; slot < protocol::kSlots; ++slot) {
+    if (cluster.owners[slot] != oper::kNoNodeIndex) owned[cluster.owners[slot]].push_back(slot);
+  }
+  std::vector<oper::NodeSlots> masters;
+  const auto get_shard = [&](const auto& node) { return find_shard(scenario, node.value); };
+  for (const auto& [i, name] : cluster.masters) {
+    if (!is_rebalance && !contains(tool.sources, i, get_shard)) continue;
+    masters.push_back({i, owned[i], tool.get_weight(name)});
+    if (owned[i].empty() && !tool.use_empty_masters) masters.back().weight = 0;
+  }
+  if (is_rebalance) return oper::compute_rebalance_moves(masters, tool.threshold);
+  return oper::compute_reshard_moves(masters, find_shard(scenario, tool.to.value), tool.count);
+}
+
+// Returns the slots for which the step names a new owner, each with that node.
+std::vector<std::pair<SlotRange, std::string>> list_assignments(const oper::Step& step) {
+  std::vector<std::pair<SlotRange, std::string>> assigned;
+  const std::string action = step.send ? find_command_action(*step.send) : "";
+  if (action != "NODE" && action != "MIGRATESLOTS" && action != "MIGRATION") return assigned;
+  const SlotRanges ranges = list_step_moves(step);
+  const auto assign_up_to = [&](std::size_t count, const std::string& node) {
+    while (assigned.size() < std::min(count, ranges.size()))
+      assigned.emplace_back(ranges[assigned.size()], node);
+  };
+  std::size_t numbers = 0;  // A node follows its slot, or both ends of each of its ranges.
+  for (const oper::CommandArg& arg : step.send->args) {
+    if (arg.kind == oper::CommandArg::Kind::slot) ++numbers;
+    if (arg.is_node()) assign_up_to((numbers + 1) / 2, arg.text);
+  }
+  if (action == "MIGRATION") assign_up_to(ranges.size(), step.to.value);
+  return assigned;
+}
+
+std::vector<oper::SlotMove> plan_moves(const Scenario& scenario, const OperatorSpec& op,
+                                       const PlannedCluster& cluster) {
+  if (op.selects_slots()) return select_moves(scenario, *op.tool, cluster);
+  std::vector<std::uint8_t> owners = cluster.owners;
+  std::vector<oper::SlotMove> moves;
+  const auto add = [&](SlotRange range, const std::string& node) {
+    const std::uint8_t to = find_shard(scenario, node);
+    for (const Slot slot : protocol::list_slots({range})) {
+      if (owners[slot] == oper::kNoNodeIndex || owners[slot] == to) continue;
+      moves.push_back({slot, std::exchange(owners[slot], oper::kNoNodeIndex), to});  // only once
+    }
+  };
+  if (op.tool && op.tool->kind != oper::ToolKind::fix)
+    add({op.tool->slot.value, op.tool->slot.value}, op.tool->to.value);
+  for (const oper::Step& step : op.steps) {
+    for (const auto& [range, node] : list_assignments(step))
+      add(op.slots ? op.slots->value : range, node);
+  }
+  return moves;
+}
+
+PlannedCluster apply_operator(const Scenario& scenario, const OperatorSpec& op,
+                              PlannedCluster cluster) {
+  for (const oper::SlotMove& move : plan_moves(scenario, op, cluster))
+    cluster.owners[move.slot] = move.to;
+  for (const oper::Step& step : op.steps) {
+    const std::string action = step.send ? find_command_action(*step.send) : "";
+    const auto is_receiver = [&](const auto& master) { return master.second == step.to.value; };
+    if (action == "FAILOVER") cluster.masters[find_shard(scenario, step.to.value)] = step.to.value;
+    if (action == "REPLICATE") std::erase_if(cluster.masters, is_receiver);
+  }
+  return cluster;
+}
+
 // Keys.
+
+// Returns the names k1{tag}, k2{tag}, ... with which a slot that has `listed` has `count` keys.
+std::vector<std::string> generate_keys(Slot slot, const std::set<std::string>& listed,
+                                       std::size_t count) {
+  const std::string tag = protocol::find_hash_tag({slot, slot});
+  std::vector<std::string> names;
+  for (std::size_t number = 1; listed.size() + names.size() < count; ++number) {
+    std::string name = fmt::format("k{}{{{}}}", number, tag);
+    if (!listed.contains(name)) names.push_back(std::move(name));
+  }
+  return names;
+}
 
 // Adds keys to the owners of slots, and to those of their replicas that list their own keys.
 class KeyAdder {
@@ -164,15 +270,11 @@ class KeyAdder {
     }
   }
 
-  // Adds the names k1{tag}, k2{tag}, ... until the slot has `count` keys. Call it once per slot.
+  // Adds keys until the slot has `count`. Call it once per slot.
   void fill(Sourced<Slot> slot, std::size_t count) {
-    const std::set<std::string>& listed = listed_[slot.value];
-    const std::string tag = protocol::find_hash_tag({slot.value, slot.value});
     std::vector<Sourced<std::string>> names;
-    for (std::size_t number = 1; listed.size() + names.size() < count; ++number) {
-      std::string name = fmt::format("k{}{{{}}}", number, tag);
-      if (!listed.contains(name)) names.push_back({std::move(name), slot.at});
-    }
+    for (std::string& name : generate_keys(slot.value, listed_[slot.value], count))
+      names.push_back({std::move(name), slot.at});
     if (!names.empty()) add(slot, names);
   }
 
@@ -205,7 +307,7 @@ void expand_key_ranges(Scenario& scenario) {
   std::map<Slot, std::uint32_t> counts;
   for (NodeSpec& node : scenario.nodes) {
     for (const auto& [slots, count] : std::exchange(node.key_ranges, {})) {
-      for (const Slot slot : select_slots(slots.value, {}))
+      for (const Slot slot : protocol::list_slots({slots.value}))
         counts[slot] = std::max(counts[slot], count);
     }
   }
@@ -238,43 +340,31 @@ std::set<SlotRange> list_step_slots(const oper::Plan& steps) {
   return slots;
 }
 
-std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const ToolSpec& tool) {
-  SIM_ASSERT(tool.selects_slots());
-  const bool is_rebalance = tool.kind == oper::ToolKind::rebalance;
-  const std::map<std::string, std::uint16_t> weights(tool.weights.begin(), tool.weights.end());
-  std::vector<oper::NodeSlots> masters;
-  for (std::uint8_t i = 0; i < scenario.nodes.size(); ++i) {
-    const NodeSpec& node = scenario.nodes[i];
-    if (node.replica_of || (!is_rebalance && !contains(tool.sources, node.name))) continue;
-    masters.push_back({i, list_owned_slots(node), find_or_default(weights, node.name.value, 1)});
-    if (node.slots.empty() && !tool.use_empty_masters) masters.back().weight = 0;
-  }
-  if (is_rebalance) return oper::compute_rebalance_moves(masters, tool.threshold);
-  const auto to = static_cast<std::uint8_t>(*find_index(scenario.nodes, tool.to, &NodeSpec::name));
-  return oper::compute_reshard_moves(masters, to, tool.count);
-}
-
-std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const OperatorSpec& op) {
+std::vector<oper::SlotMove> list_all_planned_moves(const Scenario& scenario,
+                                                   const OperatorSpec& op) {
   std::vector<const OperatorSpec*> chain = {&op};  // Each waits for the next.
   while (chain.back()->wait_for && chain.size() < scenario.operators.size()) {
-    const auto* earlier = find_by(scenario.operators, &OperatorSpec::name, *chain.back()->wait_for);
+    const auto* earlier = find_first_if(scenario.operators, [&](const OperatorSpec& other) {
+      const auto& awaited = chain.back()->wait_for;
+      return other.name == awaited ||
+             (!other.slots && !other.steps.empty() && other.steps.back().label == awaited);
+    });
     if (earlier == nullptr) break;
     chain.push_back(earlier);
   }
-  if (chain.size() == 1) return list_planned_moves(scenario, *op.tool);
-  Scenario later = scenario;
-  for (const OperatorSpec* earlier : chain | std::views::drop(1) | std::views::reverse) {
-    if (!earlier->selects_slots()) continue;
-    std::vector<std::set<Slot>> owned;
-    for (const auto& slots : map_to_vector(later.nodes, list_owned_slots))
-      owned.emplace_back(slots.begin(), slots.end());
-    for (const auto& [slot, from, to] : list_planned_moves(later, *earlier->tool))
-      owned[to].insert(owned[from].extract(slot));
-    for (std::size_t i = 0; i < owned.size(); ++i)
-      later.nodes[i].slots =
-          map_to_vector(owned[i], [](Slot s) { return Sourced<SlotRange>{{s, s}}; });
+  PlannedCluster cluster = make_planned_cluster(scenario);
+  for (const OperatorSpec* earlier : chain | std::views::drop(1) | std::views::reverse)
+    cluster = apply_operator(scenario, *earlier, std::move(cluster));
+  return plan_moves(scenario, op, cluster);
+}
+
+std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const OperatorSpec& op) {
+  std::vector<bool> is_omitted(protocol::kSlots);
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const Slot slot : protocol::list_slots(node.omitted_slots)) is_omitted[slot] = true;
   }
-  return list_planned_moves(later, *op.tool);
+  return filter_to_vector(list_all_planned_moves(scenario, op),
+                          [&](const oper::SlotMove& move) { return !is_omitted[move.slot]; });
 }
 
 SlotRanges list_moved_slots(const Scenario& scenario) {
@@ -333,7 +423,7 @@ std::map<Slot, std::uint32_t> count_keys(const Scenario& scenario) {
   }
   for (const NodeSpec& node : scenario.nodes) {
     for (const auto& [slots, count] : node.key_ranges) {
-      for (const Slot slot : select_slots(slots.value, {}))
+      for (const Slot slot : protocol::list_slots({slots.value}))
         counts[slot] = std::max(counts[slot], count);
     }
   }
@@ -341,9 +431,30 @@ std::map<Slot, std::uint32_t> count_keys(const Scenario& scenario) {
   return counts;
 }
 
-std::string describe_excess(const Scenario& scenario) {
-  std::uint64_t keys = 0, steps = 0;
+std::vector<std::string> list_generated_keys(const Scenario& scenario, Slot slot) {
+  std::set<std::string> listed;
+  std::uint32_t count = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const KeysInSlot& keys : node.keys) {
+      if (keys.slot.value != slot) continue;
+      for (const auto& name : keys.names) listed.insert(name.value);
+    }
+    for (const KeysInRange& keys : node.key_ranges) {
+      if (keys.slots.value.contains(slot)) count = std::max(count, keys.count);
+    }
+  }
+  return generate_keys(slot, listed, count);
+}
+
+std::uint64_t count_all_keys(const Scenario& scenario) {
+  std::uint64_t keys = 0;
   for (const auto& [slot, count] : count_keys(add_timed_keys(scenario))) keys += count;
+  return keys;
+}
+
+std::string describe_excess(const Scenario& scenario) {
+  const std::uint64_t keys = count_all_keys(scenario);
+  std::uint64_t steps = 0;
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::Step& step : op.steps)
       steps += op.slots ? op.slots->value.size() : step.range ? step.range->size() : 1;
@@ -383,7 +494,7 @@ std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper:
   }
   const NodeSpec* const source = scenario.find_owner(named.begin()->first);
   if (source == nullptr) return fmt::format("slot {} has no owner", named.begin()->first);
-  for (const Slot slot : select_slots(slots, {})) {
+  for (const Slot slot : protocol::list_slots({slots})) {
     const NodeSpec* const owner = scenario.find_owner(slot);
     if (owner == nullptr) return fmt::format("slot {} has no owner", slot);
     const std::string& name = owner->name.value;
@@ -406,7 +517,8 @@ OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op, Sourced
 
 Scenario expand_ranges(Scenario scenario, const SlotSelection& selected) {
   for (FaultSpec& fault : scenario.faults) {
-    if (fault.window) open_after_first_slot(scenario, *fault.window);
+    if (!fault.window) continue;
+    for (WindowSpec* window : list_windows(*fault.window)) open_after_first_slot(scenario, *window);
   }
   for (OperatorSpec& op : scenario.operators) {
     op.steps = op.slots ? repeat_steps(scenario, op, selected) : expand_steps(op.steps, selected);
@@ -418,10 +530,11 @@ Scenario expand_ranges(Scenario scenario, const SlotSelection& selected) {
 
 std::vector<sim::Window> repeat_window(sim::Window window, std::uint32_t steps,
                                        std::uint32_t count) {
-  window.last = std::min(window.last, steps);
   std::vector<sim::Window> windows;
-  for (std::uint32_t shift = 0; windows.size() < count; shift += steps)
-    windows.push_back({window.actor, window.first + shift, window.last + shift});
+  for (std::uint32_t shift = 0; shift < steps * count; shift += steps) {
+    for (const sim::Window* each : list_windows(window))
+      windows.push_back({each->actor, each->first + shift, std::min(each->last, steps) + shift});
+  }
   return windows;
 }
 

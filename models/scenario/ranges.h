@@ -29,11 +29,13 @@ bool has_ranges(const Scenario& scenario);
 
 // Returns the slots in the commands and conditions of `steps`.
 std::set<protocol::SlotRange> list_step_slots(const oper::Plan& steps);
-// Returns the moves that `tool` would plan in the initial cluster. Nodes are indices into
-// Scenario::nodes. REQUIRES: the tool selects slots.
-std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const ToolSpec& tool);
-// Likewise, but after the moves of the tools for which the operator waits.
+// Returns the moves that `op` intends, once the operators for which it waits have made theirs. A
+// slot is listed only with its first move. A shard is the index of its initial master in
+// Scenario::nodes.
 std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const OperatorSpec& op);
+// Likewise, but with the moves of NodeSpec::omitted_slots.
+std::vector<oper::SlotMove> list_all_planned_moves(const Scenario& scenario,
+                                                   const OperatorSpec& op);
 // Returns the slots of each SETSLOT, key migration, atomic migration and tool. The ranges are
 // sorted and distinct, but can overlap.
 protocol::SlotRanges list_moved_slots(const Scenario& scenario);
@@ -46,6 +48,9 @@ void add_named_keys(Scenario& scenario, const std::vector<std::string>& names);
 Scenario add_timed_keys(Scenario scenario);
 // Returns the number of keys in each slot that has any, as expand_ranges() would leave it.
 std::map<protocol::Slot, std::uint32_t> count_keys(const Scenario& scenario);
+std::uint64_t count_all_keys(const Scenario& scenario);  // with those of TimingSpec::keys
+// Returns the keys that expand_ranges() would add to `slot`.
+std::vector<std::string> list_generated_keys(const Scenario& scenario, protocol::Slot slot);
 // Says that a timed run would have more than kMaxKeys or kMaxExpandedSteps, or returns "".
 std::string describe_excess(const Scenario& scenario);
 
@@ -67,7 +72,8 @@ OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op,
 Scenario expand_ranges(Scenario scenario,
                        const std::optional<std::set<protocol::Slot>>& selected = {});
 
-// Returns a window of the first of `count` repetitions of `steps` steps for each of them.
+// Returns a window of the first of `count` repetitions of `steps` steps, and its others, for each
+// of them.
 std::vector<sim::Window> repeat_window(sim::Window window, std::uint32_t steps,
                                        std::uint32_t count);
 

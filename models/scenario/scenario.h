@@ -27,6 +27,7 @@ namespace slotlab::scenario {
 
 inline constexpr std::size_t kMaxNodes = 100;        // per cluster
 inline constexpr std::size_t kMaxSizedMasters = 50;  // in a cluster that is given by its size
+inline constexpr std::size_t kMaxSteps = 1000;       // of an operator in a file
 
 struct RuleSetting {
   Sourced<protocol::Rule> rule;
@@ -64,6 +65,8 @@ struct NodeSpec {
   bool anchor = false;                              // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
   std::vector<KeysInRange> key_ranges = {};  // see ranges.h
+  // The slots that reduce_slots() has taken from this master. Only the plan of a tool counts them.
+  std::vector<protocol::SlotRange> omitted_slots = {};
   bool no_failover = false;   // cluster-replica-no-failover in the configuration file
   bool joined = true;         // false: a new master that knows no other node, and that none knows
   std::string ip = {};        // an IPv4 loopback address; empty: 127.0.0.1
@@ -105,6 +108,7 @@ struct ToolSpec : oper::ToolOptions {
   Sourced<std::string> from, to;                               // reshard and controller only
   std::vector<Sourced<std::string>> sources;                   // reshard: non-empty if count > 0
   std::vector<std::pair<std::string, std::uint16_t>> weights;  // rebalance, by node
+  std::uint16_t get_weight(const std::string& node) const;     // 1 unless it is stated
   bool operator==(const ToolSpec&) const = default;
 };
 
@@ -145,8 +149,18 @@ struct WindowSpec {
   std::string operator_name;
   std::optional<Sourced<std::string>> after;  // labels of steps
   std::optional<Sourced<std::string>> before;
+  // Further windows of the same operator, as for each slot. They have no others themselves.
+  std::vector<WindowSpec> others = {};
   bool operator==(const WindowSpec&) const = default;
 };
+
+// Returns pointers to a WindowSpec or sim::Window, and to its others.
+template <class Window>
+std::vector<Window*> list_windows(Window& window) {
+  std::vector all = {&window};
+  for (Window& other : window.others) all.push_back(&other);
+  return all;
+}
 
 struct FaultSpec {
   sim::FaultKind kind = sim::FaultKind::crash;

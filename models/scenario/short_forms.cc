@@ -26,8 +26,12 @@ bool is_sized_cluster(const Tree& cluster) {
 }
 
 bool has_default_keys(const MapReader& top) {
+  const auto states_keys = [](const Tree& map) { return contains(map.keys, "keys", &Key::text); };
+  const auto timing = top.find("timed-runs");
+  if (timing && states_keys(timing->tree())) return false;
   const Tree& cluster = top.require("cluster").tree();
-  return is_sized_cluster(cluster) && !contains(cluster.keys, "keys", &Key::text);
+  if (is_sized_cluster(cluster)) return !states_keys(cluster);
+  return !top.find("check") && std::ranges::none_of(cluster.items, states_keys);
 }
 
 Tree make_scalar(std::string text, Position at) {

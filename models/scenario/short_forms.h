@@ -17,12 +17,13 @@ namespace slotlab::scenario {
 // lists its nodes itself.
 std::optional<Tree> expand_sized_cluster(const Value& cluster);
 
-// If such a cluster has no 'keys', adds a few to each slot that moves.
+// If the file has no 'keys', adds a few to each slot that moves. A file that lists both its nodes
+// and its properties gets none.
 // REQUIRES: `scenario` has its nodes and operators.
 void add_default_keys(const MapReader& top, Scenario& scenario);
 
-// Returns the keys per MIGRATE of an operator without 'batch'. The keys that such a cluster has by
-// default take two batches.
+// Returns the keys per MIGRATE of an operator without 'batch'. Those default keys
+// take two batches.
 std::uint16_t select_default_batch(const MapReader& top);
 
 struct RangedStep {

@@ -1,16 +1,33 @@
+// The invariant: each slot that remains is treated as in the whole scenario, and each slot that is
+// dropped is like one that remains.
+//
+// 1. Slots are alike if they have the same owner, the same moves and, in kind, the same keys: none,
+//    as many as one MIGRATE moves, or more. The first slot of each class remains, with keys of its
+//    kind. So do the last slot of each range and plan, and the last with keys, since one move can
+//    disturb the next.
+// 2. A slot or key that a step, condition, view, client or goal names remains. So does whatever a
+//    condition or goal counts. If that is too much for a search, the result has an obstacle.
+// 3. A master loses its last slot only if it does in the whole scenario. Dropped slots leave the
+//    cluster, and a slot that stays with its master is unlike those that move. A tool plans as if
+//    the dropped slots were still there (NodeSpec::omitted_slots). It takes the lowest slots first,
+//    and the highest slot of each master remains.
+//
+// tests/properties/slot_reduction_test.cc compares the verdicts with those of the whole scenario.
 #include "models/scenario/slot_reduction.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <bitset>
 #include <map>
 #include <set>
 
+#include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
+#include "models/scenario/script.h"
+#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -22,310 +39,447 @@ using protocol::Slot;
 using protocol::SlotRange;
 using protocol::SlotRanges;
 using SlotMask = std::bitset<protocol::kSlots>;
+using KeyCounts = std::map<Slot, std::uint32_t>;
 
-// A tool that selects slots can pick any of them, so the model needs a class for each.
-constexpr std::size_t kMaxSelectableSlots = 64;
+SlotMask make_mask(const SlotRanges& ranges) {
+  SlotMask mask;
+  for (const SlotRange range : ranges) {
+    for (std::size_t slot = range.first; slot <= range.last; ++slot) mask.set(slot);
+  }
+  return mask;
+}
 
-// The result of one stage, with a clause for each thing that it has reduced.
-struct Reduced {
-  Scenario scenario;
-  std::vector<std::string> notes = {};
+std::vector<Slot> list_members(const SlotMask& mask) {
+  std::vector<Slot> slots;
+  for (Slot slot = 0; slot < protocol::kSlots; ++slot) {
+    if (mask[slot]) slots.push_back(slot);
+  }
+  return slots;
+}
+
+std::uint64_t sum_keys(const KeyCounts& counts) {
+  std::uint64_t total = 0;
+  for (const auto& [slot, count] : counts) total += count;
+  return total;
+}
+
+SlotMask find_owned_slots(const Scenario& scenario) {
+  SlotMask owned;
+  for (const NodeSpec& node : scenario.nodes)
+    owned |= make_mask(map_to_vector(node.slots, &Sourced<SlotRange>::value));
+  return owned;
+}
+
+std::size_t count_omitted_slots(const Scenario& scenario) {
+  std::size_t total = 0;
+  for (const NodeSpec& node : scenario.nodes) total += make_mask(node.omitted_slots).count();
+  return total;
+}
+
+bool has_selecting_tool(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.operators, &OperatorSpec::selects_slots);
+}
+
+// Calls `visit` with the keys per MIGRATE of each step and tool, and the slots that it moves.
+void visit_batches(auto& scenario, const auto& visit) {
+  for (auto& op : scenario.operators) {
+    if (op.selects_slots()) {
+      visit(op.tool->batch, map_to_vector(list_planned_moves(scenario, op), &oper::SlotMove::slot));
+    } else if (op.tool) {
+      visit(op.tool->batch, std::vector{op.tool->slot.value});
+    }
+    for (auto& step : op.steps) {
+      if (step.move) visit(step.move->batch, std::vector{step.move->slot.value});
+    }
+  }
+}
+
+// What a scenario and its goal refer to.
+struct References {
+  SlotMask slots;                              // each by itself
+  std::map<Slot, std::set<std::string>> keys;  // They need not exist.
+  SlotRanges step_ranges;                      // with a command for each slot
+  SlotRanges spans;                            // as a whole, as by an atomic migration or a view
+
+  void add_slots(SlotRange range) {
+    if (range.size() == 1) slots.set(range.first);
+    if (range.size() > 1) append_if_absent(spans, range);
+  }
+  void add_key(const std::string& key) {
+    slots.set(protocol::key_slot(key));
+    keys[protocol::key_slot(key)].insert(key);
+  }
+  void add_step(oper::Step step) {
+    for (std::size_t i = 0; step.send && i < step.send->args.size(); ++i) {
+      const oper::CommandArg& arg = step.send->args[i];
+      if (arg.kind == oper::CommandArg::Kind::key) add_key(arg.text);
+    }
+    if (step.range) {  // Only its conditions refer to a slot by itself.
+      append_if_absent(step_ranges, *std::exchange(step.range, {}));
+      step.send.reset();
+      step.move.reset();
+    }
+    for (const SlotRange range : list_step_slots({step})) add_slots(range);
+  }
 };
 
-// Returns the first slot of each run of slots that the same ranges contain.
-std::set<Slot> find_class_starts(const SlotRanges& ranges) {
-  std::set<Slot> starts;
-  for (const SlotRange& range : ranges) {
-    starts.insert(range.first);
-    const auto continues = [&](SlotRange other) {
-      return other.first <= range.last && range.last < other.last;
-    };
-    if (std::ranges::any_of(ranges, continues)) starts.insert(static_cast<Slot>(range.last + 1));
-  }
-  return starts;
-}
-
-std::size_t count_owned_slots(const Scenario& scenario) {
-  std::size_t total = 0;
-  for (const NodeSpec& node : scenario.nodes) total += list_owned_slots(node).size();
-  return total;
-}
-
-bool has_too_many_selectable_slots(const Scenario& scenario) {
-  return std::ranges::any_of(scenario.operators, &OperatorSpec::selects_slots) &&
-         count_owned_slots(scenario) > kMaxSelectableSlots;
-}
-
-Scenario remove_selecting_tools(Scenario scenario) {
-  std::erase_if(scenario.operators, [](const OperatorSpec& op) { return op.selects_slots(); });
-  return scenario;
-}
-
-// Returns the slots that keys, views, steps and clients refer to.
-SlotMask find_used_slots(Scenario scenario) {
-  for (NodeSpec& node : scenario.nodes) node.slots.clear();
-  SlotMask used;
-  for (const SlotRange& range : named_slots(scenario)) {
-    for (std::size_t slot = range.first; slot <= range.last; ++slot) used.set(slot);
-  }
-  return used;
-}
-
-void keep_slots(const SlotMask& kept, Scenario& scenario) {
-  for (NodeSpec& node : scenario.nodes) {
-    std::vector<Sourced<SlotRange>> ranges;
-    for (const auto& range : node.slots) {
-      for (Slot slot = range.value.first; slot <= range.value.last; ++slot) {
-        if (!kept[slot]) continue;
-        const bool starts_run = slot == range.value.first || !kept[slot - 1u];
-        if (starts_run) ranges.push_back({{slot, slot}, range.at});
-        ranges.back().value.last = slot;
-      }
-    }
-    node.slots = std::move(ranges);
-  }
-}
-
-// Returns the first slot of each kind of move.
-std::set<Slot> list_first_moved_slots(const Scenario& scenario) {
-  std::set<Slot> slots = find_class_starts(list_moved_slots(remove_selecting_tools(scenario)));
+References find_references(const Scenario& scenario, const properties::GoalOperands& goal) {
+  References found;
   for (const OperatorSpec& op : scenario.operators) {
-    if (!op.selects_slots()) continue;
-    const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
-    std::vector<std::string> destinations;
-    for (const auto& move : moves)
-      append_if_absent(destinations, scenario.nodes[move.to].name.value);
-    std::set<std::string> missing = select_representatives(scenario, destinations);
-    std::set<std::uint8_t> sources;
-    for (const auto& [slot, from, to] : moves) {
-      if (sources.insert(from).second) slots.insert(slot);
-      if (missing.erase(scenario.nodes[to].name.value) > 0) slots.insert(slot);
-    }
-  }
-  return slots;
-}
-
-std::uint64_t count_all_keys(const Scenario& scenario) {
-  std::uint64_t total = 0;
-  for (const auto& [slot, count] : count_keys(scenario)) total += count;
-  return total;
-}
-
-// Keeps a few keys in the first slot of each kind of move, and at least one such slot per node. If
-// the keys of a slot take several MIGRATE commands, those that remain do so too.
-Reduced reduce_keys(const Scenario& whole) {
-  Scenario scenario = whole;
-  scenario.timing.keys.reset();
-  const std::set<Slot> moved = list_first_moved_slots(whole);
-  // A slot that has keys only in the timed runs could lose none in the search.
-  const std::map<Slot, std::uint32_t> counts = count_keys(whole);
-  const Scenario timed = add_timed_keys(whole);
-  for (std::size_t i = 0; i < timed.nodes.size(); ++i) {
-    for (const KeysInRange& keys : timed.nodes[i].key_ranges) {
-      if (keys.count > 0 && !counts.contains(keys.slots.value.first))
-        scenario.nodes[i].key_ranges.push_back(keys);
-    }
-  }
-  std::uint32_t greatest = 0;  // number of keys in a slot that has lost some
-  for (NodeSpec& node : scenario.nodes) {
-    const std::vector<KeysInRange> ranges = std::exchange(node.key_ranges, {});
-    const auto keep = [&](const KeysInRange& keys, Slot slot) {
-      const std::uint32_t count = std::min<std::uint32_t>(keys.count, kFewestKeys);
-      node.key_ranges.push_back({{{slot, slot}, keys.slots.at}, count});
-      if (count < keys.count) greatest = std::max(greatest, keys.count);
-    };
-    for (const KeysInRange& keys : ranges) {
-      for (const Slot slot : moved) {
-        if (keys.slots.value.contains(slot)) keep(keys, slot);
-      }
-    }
-    if (node.key_ranges.empty() && !ranges.empty()) keep(ranges[0], ranges[0].slots.value.first);
-  }
-  const auto reduce_batch = [&](std::uint16_t& batch) {
-    if (batch < greatest) batch = std::min(batch, kBatchOfFewestKeys);
-  };
-  for (OperatorSpec& op : scenario.operators) {
-    if (op.tool) reduce_batch(op.tool->batch);
-    for (oper::Step& step : op.steps) {
-      if (step.move) reduce_batch(step.move->batch);
-    }
-  }
-  const std::uint64_t kept = count_all_keys(scenario), total = count_all_keys(timed);
-  if (kept == total) return {scenario};
-  return {scenario, {fmt::format("{} of {}", kept, format_count(total, "key"))}};
-}
-
-SlotRanges list_step_ranges(const Scenario& scenario) {
-  SlotRanges ranges;
-  for (const OperatorSpec& op : scenario.operators) {
-    if (op.slots) append_if_absent(ranges, op.slots->value);
+    if (op.tool && !op.selects_slots()) found.slots.set(op.tool->slot.value);
+    if (op.slots) append_if_absent(found.step_ranges, op.slots->value);
     for (const oper::Step& step : op.steps) {
-      if (step.range) append_if_absent(ranges, *step.range);
+      if (!op.slots) found.add_step(step);
     }
   }
-  return ranges;
-}
-
-// Returns the slots that the scenario singles out: by a key, a command or the end of a range.
-std::set<Slot> list_representatives(const Scenario& scenario) {
-  Scenario operators_only = remove_selecting_tools(scenario);
-  const SlotRanges named = named_slots(operators_only);
-  operators_only.nodes.clear();
-  operators_only.views.clear();
-  operators_only.clients = {};
-  // The step of a range names its first slot, but treats the second no differently.
-  SlotRanges commanded = named_slots(operators_only);
-  const SlotRanges ranges = list_step_ranges(scenario);
-  std::erase_if(commanded, [&](SlotRange each) {
-    return each.size() == 1 && contains(ranges, each.first, &SlotRange::first);
-  });
-  std::set<Slot> slots = find_class_starts(commanded);
-  for (const SlotRange& range : named) slots.insert({range.first, range.last});
-  return slots;
-}
-
-// Lists each fault once for each repetition of the steps of its window.
-std::vector<FaultSpec> repeat_faults(const Scenario& whole, const Scenario& expanded) {
-  std::vector<FaultSpec> faults;
-  for (const FaultSpec& fault : expanded.faults) {
-    if (!fault.window || !whole.get_operator(fault.window->operator_name).slots) {
-      faults.push_back(fault);
-      continue;
-    }
-    const std::string& name = fault.window->operator_name;
-    const oper::Plan& steps = expanded.get_operator(name).steps;
-    const auto total = static_cast<std::uint32_t>(steps.size());
-    const auto per_slot = static_cast<std::uint32_t>(whole.get_operator(name).steps.size());
-    const sim::Window first = make_window(expanded, *fault.window, sim::kNoActor);
-    for (const sim::Window window : repeat_window(first, per_slot, total / per_slot)) {
-      WindowSpec& copy = faults.emplace_back(fault).window.emplace(WindowSpec{name, {}, {}});
-      if (window.first > 0) copy.after = steps[window.first - 1].label;
-      if (window.last < total) copy.before = steps[window.last].label;
+  for (const ViewSpec& view : scenario.views) {
+    for (const auto* entries : {&view.owners, &view.migrating, &view.importing}) {
+      for (const auto& entry : *entries) found.add_slots(entry.slots.value);
     }
   }
-  return faults;
-}
-
-Reduced reduce_steps(const Scenario& whole) {
-  const std::set<Slot> named = list_representatives(whole);
-  Reduced result{expand_ranges(whole, named)};
-  result.scenario.faults = repeat_faults(whole, result.scenario);
-  const SlotMask used = find_used_slots(result.scenario);
-  for (const SlotRange& range : list_step_ranges(whole)) {
-    SlotMask kept = SlotMask().set();
-    std::vector<Slot> representatives;
-    for (Slot slot = range.first; slot <= range.last; ++slot) {
-      kept[slot] = used[slot];
-      if (!used[slot]) continue;
-      representatives.push_back(slot);
-      if (named.contains(slot)) continue;
-      throw InputError(whole.file, whole.operators.front().name.at,
-                       fmt::format("the range {}-{} overlaps a range in 'views' or in another kind "
-                                   "of command, at slot {}",
-                                   range.first, range.last, slot));
-    }
-    if (kept.all()) continue;
-    keep_slots(kept, result.scenario);
-    result.notes.push_back(fmt::format(
-        "slots {} represent {}-{}", fmt::join(representatives, " and "), range.first, range.last));
-  }
-  return result;
-}
-
-// A tool moves the lowest slots of each source. For each source, this keeps the first move and
-// those of the slots in use. A reshard keeps the last too.
-std::vector<oper::SlotMove> select_moves(const std::vector<oper::SlotMove>& all,
-                                         const ToolSpec& tool, const SlotMask& used) {
-  std::vector<oper::SlotMove> moves;
-  const auto differs = [&](std::size_t i, std::size_t other) {
-    return other >= all.size() || all[i].from != all[other].from;
-  };
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const bool is_last = tool.kind == oper::ToolKind::reshard && differs(i, i + 1);
-    if (i == 0 || differs(i, i - 1) || is_last || used[all[i].slot]) moves.push_back(all[i]);
-  }
-  return moves;
-}
-
-// `whole` supplies the shares, on which the plan of a tool depends.
-Reduced reduce_for_tools(const Scenario& whole, Scenario scenario) {
-  if (!has_too_many_selectable_slots(scenario)) return {scenario};
-  SlotMask used = find_used_slots(scenario);
+  SlotMask shared;  // The file says which node has which of their keys.
   for (const NodeSpec& node : scenario.nodes) {
-    if (!node.slots.empty()) used.set(list_owned_slots(node).back());
+    for (const KeysInSlot& keys : node.keys) {
+      if (scenario.find_owner(keys.slot.value) != &node) shared.set(keys.slot.value);
+    }
   }
-  for (const Slot slot : list_first_moved_slots(whole)) used.set(slot);
-  SlotMask kept = used;
+  found.slots |= shared;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const std::string& key : node.key_names()) {
+      if (shared[protocol::key_slot(key)]) found.add_key(key);
+    }
+  }
+  for (const std::string& key : list_client_keys(scenario)) found.add_key(key);
+  for (const std::string& key : goal.keys) found.add_key(key);
+  for (const SlotRange range : goal.slots) found.add_slots(range);
+  return found;
+}
+
+// Something that representatives cannot stand for.
+struct Requirement {
+  std::string reason = {};  // "a condition on step n counts keys"
+  SlotMask slots = {};      // None of these may be dropped.
+  SlotMask counted = {};    // Those of these that remain need all their keys.
+};
+
+// The slots and keys of a search.
+struct Selection {
+  SlotMask dropped;
+  KeyCounts keys;
+};
+
+class SlotSelector {
+ public:
+  // If `reduces_cluster`, any owned slot can be dropped. Otherwise only those in a range of steps
+  // can, since the model stores the others as ranges.
+  SlotSelector(const Scenario& whole, const References& references, bool reduces_cluster)
+      : whole_(whole),
+        references_(references),
+        keys_(count_keys(whole)),
+        moves_singly_(make_mask(references.step_ranges)),
+        droppable_(moves_singly_ | (reduces_cluster ? find_owned_slots(whole) : SlotMask())) {
+    for (const NodeSpec& node : whole.nodes) {
+      const std::vector<Slot> slots = list_owned_slots(node);
+      distinguish(slots);
+      if (!slots.empty() && droppable_[slots.back()]) ends_.set(slots.back());
+    }
+    for (const SlotRange range : references.spans) distinguish(protocol::list_slots({range}));
+    for (const SlotRange range : references.step_ranges) {
+      distinguish(protocol::list_slots({range}));
+      add_ends(protocol::list_slots({range}));
+    }
+    for (const Slot slot : list_members(references.slots)) distinguish({slot});
+    for (const OperatorSpec& op : whole.operators) {
+      if (op.selects_slots()) add_plan(list_planned_moves(whole, op));
+    }
+    if (!has_predictable_moves(whole)) add_ends_of_classes();
+    visit_batches(whole, [&](std::uint16_t batch, const auto&) { batches_.insert(batch); });
+  }
+
+  SlotMask find_slots_with_keys() const {
+    SlotMask slots;
+    for (const auto& [slot, count] : keys_) slots.set(slot);
+    return slots;
+  }
+  const SlotMask& moves_singly() const { return moves_singly_; }
+
+  Selection select(const Requirement& required) const {
+    const SlotMask representatives = find_representatives(required.counted);
+    Selection selection{droppable_ & ~representatives & ~required.slots, {}};
+    // A tool has one batch size for all slots, and reduce_batches() may lower it.
+    const bool shares_batch = has_selecting_tool(whole_) && std::ranges::any_of(keys_, [&](auto k) {
+                                return moves_singly_[k.first] && count_exceeded_batches(k.second);
+                              });
+    for (const auto& [slot, count] : keys_) {
+      const bool is_needed = representatives[slot] || moves_singly_[slot] ||
+                             (required.slots[slot] && required.counted[slot]);
+      if (selection.dropped[slot] || !is_needed) continue;
+      const bool must_fit = shares_batch && count_exceeded_batches(count) == 0;
+      // One more than are named, since a procedure can move those and forget the rest.
+      const auto named = static_cast<std::uint32_t>(find_or_default(references_.keys, slot).size());
+      const auto few =
+          std::max<std::uint32_t>(must_fit ? kBatchOfFewestKeys : kFewestKeys, named + 1);
+      selection.keys[slot] = required.counted[slot] ? count : std::min(count, few);
+    }
+    return selection;
+  }
+
+  // Whether a search can hold `selection`, given that it has to hold `least`.
+  bool fits(const Selection& selection, const Selection& least) const {
+    // A trace embeds the result, so the loader must accept its steps.
+    std::size_t limit = kMaxSearchedSlots;
+    for (const OperatorSpec& op : whole_.operators) {
+      if (!op.steps.empty()) limit = std::min(limit, kMaxSteps / op.steps.size());
+    }
+    const auto count_slots = [&](const Selection& each) {
+      return (each.dropped.none() ? droppable_ : moves_singly_ & ~each.dropped).count();
+    };
+    return count_slots(selection) <= std::max(limit, count_slots(least)) &&
+           sum_keys(selection.keys) <= sum_keys(least.keys) + kMaxExtraKeys;
+  }
+
+ private:
+  // Splits each class into the slots that are among `slots`, and the others.
+  void distinguish(const std::vector<Slot>& slots) {
+    std::map<std::size_t, std::size_t> renamed;
+    for (const Slot slot : slots) {
+      const auto [entry, is_new] = renamed.try_emplace(class_of_[slot], class_count_);
+      class_of_[slot] = entry->second;
+      if (is_new) ++class_count_;
+    }
+  }
+
+  // `slots` move in this order.
+  void add_ends(const std::vector<Slot>& slots) {
+    if (!slots.empty()) ends_.set(slots.front()).set(slots.back());
+    const auto has_keys = [&](Slot slot) { return keys_.contains(slot); };
+    if (const Slot* const last = find_last_if(slots, has_keys)) ends_.set(*last);
+  }
+
+  void add_plan(const std::vector<oper::SlotMove>& moves) {
+    const auto name_destination = [&](auto move) { return whole_.nodes[move.to].name.value; };
+    std::vector<std::string> destinations;
+    for (const oper::SlotMove move : moves) append_if_absent(destinations, name_destination(move));
+    const bool is_only_plan = has_predictable_moves(whole_);
+    // Moves to interchangeable masters are alike, as those masters are in the reduction of nodes.
+    const auto representatives = assign_representatives(whole_, destinations);
+    std::map<std::pair<std::uint8_t, std::string>, std::vector<Slot>> alike;
+    for (const oper::SlotMove move : moves) {
+      const std::string to = name_destination(move);
+      std::vector<Slot>& slots = alike[{move.from, is_only_plan ? representatives.at(to) : to}];
+      slots.push_back(move.slot);
+      moves_singly_.set(move.slot);
+    }
+    for (const auto& [nodes, slots] : alike) distinguish(slots);
+    add_ends(map_to_vector(moves, &oper::SlotMove::slot));
+  }
+
+  // A tool takes a dropped slot to be where the next higher slot of its master is. If it plans
+  // after another operator has moved slots, these two must therefore have the same moves.
+  void add_ends_of_classes() {
+    for (const NodeSpec& node : whole_.nodes) {
+      const std::vector<Slot> slots = list_owned_slots(node);
+      for (std::size_t i = 1; i < slots.size(); ++i) {
+        if (class_of_[slots[i - 1]] != class_of_[slots[i]]) ends_.set(slots[i - 1]);
+      }
+    }
+  }
+
+  std::size_t count_exceeded_batches(std::uint32_t keys) const {
+    return static_cast<std::size_t>(std::distance(batches_.begin(), batches_.lower_bound(keys)));
+  }
+
+  SlotMask find_representatives(const SlotMask& counted) const {
+    SlotMask representatives = ends_;
+    std::set<std::tuple<std::size_t, bool, std::size_t>> known;
+    for (Slot slot = 0; slot < protocol::kSlots; ++slot) {
+      const std::uint32_t keys = find_or_default(keys_, slot);
+      const std::size_t amount = counted[slot] ? keys : count_exceeded_batches(keys);
+      if (known.insert({class_of_[slot], keys > 0, amount}).second) representatives.set(slot);
+    }
+    return representatives;
+  }
+
+  const Scenario& whole_;
+  const References& references_;
+  const KeyCounts keys_;
+  SlotMask moves_singly_;  // by a range of steps or by a tool
+  const SlotMask droppable_;
+  SlotMask ends_;  // of ranges, of plans, and of the slots of a master
+  std::set<std::uint32_t> batches_;
+  std::vector<std::size_t> class_of_ = std::vector<std::size_t>(protocol::kSlots);  // without keys
+  std::size_t class_count_ = 1;
+};
+
+// Returns what the conditions on the reply to `step` need.
+Requirement find_requirement(const OperatorSpec& op, const oper::Step& step,
+                             const SlotMask& slots_with_keys) {
+  const CountedState counted = find_counted_state(op.steps, step);
+  const std::string subject = "a condition on step " + step.label.value;
+  if (counted == CountedState::none) return {};
+  if (counted == CountedState::slots) return {subject + " reads all slots", ~SlotMask()};
+  if (step.send->slots.empty()) return {subject + " counts all keys", slots_with_keys, ~SlotMask()};
+  return {subject + " counts the keys of a slot",
+          {},
+          make_mask(op.slots ? SlotRanges{op.slots->value} : step.send->slots)};
+}
+
+std::vector<Requirement> list_requirements(const Scenario& whole, const References& references,
+                                           const properties::GoalOperands& goal,
+                                           const SlotMask& slots_with_keys) {
+  std::vector<Requirement> list;
+  for (const SlotRange span : references.spans) {
+    list.push_back(
+        {fmt::format("a view, command or goal names all of the slots {}-{}", span.first, span.last),
+         make_mask({span})});
+  }
+  if (goal.counts_slots) list.push_back({"the goal counts all slots", ~SlotMask()});
   for (const OperatorSpec& op : whole.operators) {
-    if (!op.selects_slots()) continue;
-    for (const oper::SlotMove& move : select_moves(list_planned_moves(whole, op), *op.tool, used))
-      kept.set(move.slot);
+    for (const oper::Step& step : op.steps) {
+      Requirement required = find_requirement(op, step, slots_with_keys);
+      if (!required.reason.empty()) list.push_back(std::move(required));
+    }
   }
-  // After a fault, a rebalance has other shares. It must not drain a master that keeps thousands.
-  const SlotRanges moved = list_moved_slots(whole);
-  const auto rebalances = [](auto& op) {
-    return op.tool && op.tool->kind == oper::ToolKind::rebalance;
-  };
-  for (const NodeSpec& node : scenario.nodes) {
-    if (whole.faults.empty() || std::ranges::none_of(whole.operators, rebalances)) break;
-    const std::vector<Slot> slots = list_owned_slots(node);
-    if (slots.size() > 1 && !contains_slot(moved, slots.end()[-2]) &&
-        kept.count() < kMaxSelectableSlots)
-      kept.set(slots.end()[-2]);
+  return list;
+}
+
+// Opens the window of a fault in each repetition of `steps_per_slot` steps.
+WindowSpec repeat_for_each_slot(const Scenario& expanded, const WindowSpec& stated,
+                                std::size_t steps_per_slot) {
+  const oper::Plan& steps = expanded.get_operator(stated.operator_name).steps;
+  const auto total = static_cast<std::uint32_t>(steps.size());
+  const auto per_slot = static_cast<std::uint32_t>(steps_per_slot);
+  const sim::Window first = make_window(expanded, stated, sim::kNoActor);
+  std::vector<WindowSpec> all;
+  for (const sim::Window& window : repeat_window(first, per_slot, total / per_slot)) {
+    WindowSpec& copy = all.emplace_back(WindowSpec{stated.operator_name, {}, {}});
+    if (window.first > 0) copy.after = steps[window.first - 1].label;
+    if (window.last < total) copy.before = steps[window.last].label;
   }
-  keep_slots(kept, scenario);
-  std::vector<std::string> notes;
-  for (OperatorSpec& op : scenario.operators) {
-    if (!op.selects_slots()) continue;
-    // The weights of a rebalance are relative to the initial cluster.
-    const std::vector<oper::SlotMove> all = op.tool->kind == oper::ToolKind::rebalance
-                                                ? list_planned_moves(whole, *op.tool)
-                                                : list_planned_moves(whole, op);
-    const auto moves = filter_to_vector(all, [&](const auto& move) { return kept[move.slot]; });
-    restrict_tool(scenario, moves, *op.tool);
-    if (all.empty()) notes.emplace_back("as in the whole cluster, the tool moves no slot");
-    if (moves.size() == all.size()) continue;
-    notes.push_back(fmt::format("{} slots represent the {} that move", moves.size(),
-                                format_number(all.size())));
+  all.front().others.assign(all.begin() + 1, all.end());
+  return all.front();
+}
+
+// If the keys of a slot take several MIGRATE commands, those that remain do so too.
+Scenario reduce_batches(Scenario reduced, const KeyCounts& all) {
+  const KeyCounts kept = count_keys(reduced);
+  visit_batches(reduced, [&](std::uint16_t& batch, const std::vector<Slot>& slots) {
+    const std::uint16_t stated = batch;
+    for (const Slot slot : slots) {
+      if (find_or_default(all, slot) <= stated) continue;
+      SIM_ASSERT(find_or_default(kept, slot) > 1);
+      batch = static_cast<std::uint16_t>(std::min<std::uint32_t>(batch, kept.at(slot) - 1));
+    }
+  });
+  return reduced;
+}
+
+std::vector<KeysInSlot> select_listed_keys(std::vector<KeysInSlot> listed,
+                                           const References& references,
+                                           const Selection& selection) {
+  for (KeysInSlot& keys : listed) {
+    const std::size_t count = find_or_default(selection.keys, keys.slot.value);
+    if (keys.names.size() <= count) continue;
+    const std::set<std::string> named = find_or_default(references.keys, keys.slot.value);
+    std::ranges::stable_partition(keys.names,
+                                  [&](const auto& key) { return named.contains(key.value); });
+    keys.names.resize(count);
   }
-  if (notes.empty()) {
-    notes.push_back(fmt::format("{} slots represent all {}", count_owned_slots(scenario),
-                                format_number(count_owned_slots(whole))));
+  std::erase_if(listed, [](const KeysInSlot& keys) { return keys.names.empty(); });
+  return listed;
+}
+
+Scenario apply_selection(const Scenario& whole, const References& references,
+                         const Selection& selection) {
+  const SlotRanges dropped = protocol::join_slots(list_members(selection.dropped));
+  Scenario reduced = whole;
+  for (NodeSpec& node : reduced.nodes) {
+    for (const auto& [range, at] : std::exchange(node.slots, {})) {
+      for (const SlotRange part : protocol::subtract_ranges({range}, dropped))
+        node.slots.push_back({part, at});
+      if (has_selecting_tool(whole))
+        append_range(node.omitted_slots, protocol::intersect_ranges({range}, dropped));
+    }
+    if (!node.replica_of) node.keys = select_listed_keys(node.keys, references, selection);
+    node.key_ranges.clear();
+    for (const Slot slot : list_owned_slots(node)) {
+      if (const auto* count = find_or_null(selection.keys, slot))
+        node.key_ranges.push_back({{{slot, slot}}, *count});
+    }
   }
-  return {scenario, notes};
+  const std::vector<Slot> kept = list_members(~selection.dropped);
+  reduced = expand_ranges(std::move(reduced), std::set(kept.begin(), kept.end()));
+  for (FaultSpec& fault : reduced.faults) {
+    if (!fault.window) continue;
+    const OperatorSpec& op = whole.get_operator(fault.window->operator_name);
+    if (op.slots) fault.window = repeat_for_each_slot(reduced, *fault.window, op.steps.size());
+  }
+  return reduce_batches(std::move(reduced), count_keys(whole));
+}
+
+// Returns the scenario with the keys of its timed runs, of which it lists those that are named.
+Scenario state_keys(const Scenario& given, const References& references) {
+  Scenario whole = add_timed_keys(given);
+  if (std::exchange(whole.timing.keys, {})) {
+    visit_batches(whole, [&](std::uint16_t& batch, const auto&) {
+      batch = std::min(batch, whole.timing.batch.value_or(oper::kDefaultBatch));
+    });
+  }
+  for (const auto& [slot, named] : references.keys) {
+    const auto is_named = [&named = named](const std::string& key) { return named.contains(key); };
+    add_named_keys(whole, filter_to_vector(list_generated_keys(whole, slot), is_named));
+  }
+  return whole;
+}
+
+// Whether a tool can plan other moves than in the initial cluster.
+bool can_change_plan(const Scenario& scenario) {
+  if (!has_selecting_tool(scenario)) return false;
+  if (scenario.operators.size() > 1 || !scenario.views.empty()) return true;
+  const bool can_lose_master =
+      !scenario.faults.empty() || scenario.servers.max_false_suspicions > 0;
+  return can_lose_master && scenario.operators.front().tool->sources.size() != 1;
 }
 
 }  // namespace
 
-// A rebalance gets, as the weight of each master, the slots that the moves leave it with.
-void restrict_tool(const Scenario& scenario, const std::vector<oper::SlotMove>& moves,
-                   ToolSpec& tool) {
-  if (tool.kind != oper::ToolKind::rebalance) {
-    tool.count = static_cast<std::uint16_t>(std::max<std::size_t>(moves.size(), 1));
-    return;
+std::optional<SlotReduction> reduce_slots(const Scenario& given,
+                                          const SlotReductionOptions& options) {
+  // A tool that selects slots can pick any of them, so the model needs a class for each.
+  const bool reduces_cluster = has_selecting_tool(given) && count_omitted_slots(given) == 0 &&
+                               find_owned_slots(given).count() > options.max_selectable_slots;
+  if (!has_ranges(given) && !given.timing.keys && !reduces_cluster) return std::nullopt;
+  const References references = find_references(given, options.goal);
+  const Scenario whole = state_keys(given, references);
+  const SlotSelector selector(whole, references, reduces_cluster);
+  const SlotMask slots_with_keys = selector.find_slots_with_keys();
+  const Selection least = selector.select({});
+  Requirement required;
+  for (const auto& each : list_requirements(whole, references, options.goal, slots_with_keys)) {
+    required.slots |= each.slots;
+    required.counted |= each.counted;
+    if (selector.fits(selector.select(required), least)) continue;
+    return SlotReduction{apply_selection(whole, references, least),
+                         each.reason + ", and the search cannot hold so many"};
   }
-  tool.weights.clear();
-  tool.threshold = 0;
-  for (std::uint8_t i = 0; i < scenario.nodes.size(); ++i) {
-    const NodeSpec& node = scenario.nodes[i];
-    const auto count = std::ssize(list_owned_slots(node)) -
-                       std::ranges::count(moves, i, &oper::SlotMove::from) +
-                       std::ranges::count(moves, i, &oper::SlotMove::to);
-    if (!node.replica_of) tool.weights.emplace_back(node.name.value, count);
-  }
+  const Requirement all{.slots = required.slots | selector.moves_singly() | slots_with_keys,
+                        .counted = ~SlotMask()};
+  if (options.keeps_all && selector.fits(selector.select(all), least)) required = all;
+  return SlotReduction{apply_selection(whole, references, selector.select(required))};
 }
 
-std::optional<Scenario> reduce_slots(const Scenario& scenario) {
-  if (!has_ranges(scenario) && !scenario.timing.keys && !has_too_many_selectable_slots(scenario))
-    return std::nullopt;
-  const Reduced keys = reduce_keys(scenario);
-  const Reduced steps = reduce_steps(keys.scenario);
-  Reduced result = reduce_for_tools(scenario, steps.scenario);
-  std::vector<std::string> notes = steps.notes;
-  append_range(notes, result.notes);
-  for (const std::string& note : keys.notes) notes.push_back("it has " + note);
-  if (!notes.empty()) result.scenario.title += " (in the search, " + join(notes, "; ") + ")";
-  return std::move(result.scenario);
+std::string describe_kept_slots(const Scenario& whole, const Scenario& searched) {
+  std::vector<std::string> parts;
+  const auto add = [&](std::uint64_t kept, std::uint64_t total, const char* noun) {
+    if (kept < total) parts.push_back(format_number(kept) + " of " + format_count(total, noun));
+  };
+  add(make_mask(list_moved_slots(searched)).count(), make_mask(list_moved_slots(whole)).count(),
+      "moving slot");
+  const std::size_t omitted = count_omitted_slots(whole);
+  if (parts.empty() && (omitted > 0 || can_change_plan(whole)))
+    add(find_owned_slots(searched).count(), find_owned_slots(whole).count() + omitted, "slot");
+  add(count_all_keys(searched), count_all_keys(whole), "key");
+  return join(parts, " and ");
 }
 
 }  // namespace slotlab::scenario

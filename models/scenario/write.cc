@@ -11,6 +11,7 @@
 #include "models/protocol/server_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/script.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -82,7 +83,7 @@ MapWriter write_server_options(const std::vector<ServerOption>& options) {
   return map;
 }
 
-std::string format_node(const NodeSpec& node) {
+std::string format_node(const NodeSpec& node, bool states_no_keys) {
   MapWriter map, keys;
   if (node.id) map.add("id", fmt::format("\"{}\"", node.id->value));
   if (node.replica_of) map.add_text("replica-of", node.replica_of->value);
@@ -95,10 +96,11 @@ std::string format_node(const NodeSpec& node) {
   for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
   if (node.anchor) slots.emplace_back("anchor");
   map.add_list("slots", slots);
+  map.add_list("omitted-slots", map_to_vector(node.omitted_slots, protocol::format_slot_range));
   for (const KeysInSlot& each : node.keys) keys.add(each.slot.value, format_name_list(each.names));
   for (const auto& [range, count] : node.key_ranges)
     keys.add(fmt::format("{}-{}", range.value.first, range.value.last), count);
-  map.add_map("keys", keys);
+  if (states_no_keys || !keys.empty()) map.add("keys", keys.format_flow());
   if (!node.dialect.value.empty()) map.add("dialect", node.dialect.value);
   map.add_flag("upgrade", node.upgrade);
   if (!node.binary.value.empty()) map.add_text("binary", node.binary.value);
@@ -332,6 +334,15 @@ std::string format_targets(const FaultSpec& fault) {
                      format_name_list(actors.subspan(fault.first_side_size)));
 }
 
+// Returns `map` with the keys of the window.
+std::string format_window(const WindowSpec& window, MapWriter map) {
+  if (window.after) map.add_text("after-step", window.after->value);
+  if (window.before) map.add_text("before-step", window.before->value);
+  const auto format_other = [](const WindowSpec& other) { return format_window(other, {}); };
+  map.add_list("other-windows", map_to_vector(window.others, format_other));
+  return map.format_flow();
+}
+
 std::string format_fault_entry(const FaultSpec& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
   MapWriter map;
@@ -343,11 +354,7 @@ std::string format_fault_entry(const FaultSpec& fault) {
   if (!fault.restart_binary.value.empty())
     map.add_text("restart-binary", fault.restart_binary.value);
   if (fault.max_count != 1) map.add("max", fault.max_count);
-  if (const auto& window = fault.window) {
-    if (window->after) map.add_text("after-step", window->after->value);
-    if (window->before) map.add_text("before-step", window->before->value);
-  }
-  return map.format_flow();
+  return fault.window ? format_window(*fault.window, map) : map.format_flow();
 }
 
 std::string format_network(const NetworkSpec& network) {
@@ -452,8 +459,12 @@ std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   for (const auto& [rule, is_on] : scenario.rules)
     rules.add(protocol::rule_name(rule.value), is_on);
   version.add_map("rules", rules);
+  // The loader would otherwise add the default keys.
+  bool states_no_keys =
+      has_default_checks(scenario) && !scenario.operators.empty() && count_all_keys(scenario) == 0;
   for (const auto& node : scenario.nodes)
-    nodes.add(format_scalar(node.name.value), format_node(node));
+    nodes.add(format_scalar(node.name.value),
+              format_node(node, std::exchange(states_no_keys, false)));
   std::string out = head.format_block("") + comments.dialect + version.format_block("");
   out += "\n" + comments.cluster + "cluster:\n" + nodes.format_block("  ");
   if (scenario.current_epoch) {

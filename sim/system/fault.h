@@ -66,7 +66,13 @@ struct Window {
   ActorId actor = kNoActor;
   std::uint32_t first = 0;
   std::uint32_t last = UINT32_MAX;
-  bool contains(std::uint32_t phase) const { return first <= phase && phase <= last; }
+  std::vector<Window> others = {};  // further ranges of the same actor
+  bool contains(std::uint32_t phase) const {
+    for (const Window& other : others) {
+      if (other.contains(phase)) return true;
+    }
+    return first <= phase && phase <= last;
+  }
 };
 
 struct FaultRule {

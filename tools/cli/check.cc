@@ -40,7 +40,7 @@ struct CheckOptions {
   bool verbose = false;
   bool open = false;
   bool skips_frequency = false;
-  bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
+  bool is_unreduced = false;
   ServerCheckOptions server_options;
   std::shared_ptr<Servers> server;  // Made from `server_options`; may be null.
 };
@@ -59,13 +59,40 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
           .plot = options.open};
 }
 
+// Returns the option that leaves out the timed runs, or null. --stop-at and --goal ask about one
+// run, and --against about a difference.
+const char* find_option_without_timed_runs(const CheckOptions& options) {
+  if (options.server_options.stop_at) return "--stop-at";
+  if (options.server_options.against) return "--against";
+  if (options.goal) return "--goal";
+  return options.skips_frequency ? "--no-frequency" : nullptr;
+}
+
+// Rejects an option for a stage that does not run.
+void require_effective_options(const CheckOptions& options) {
+  const auto reject = [](bool is_given, const char* option, const char* cause) {
+    if (is_given && cause != nullptr)
+      throw InputError(fmt::format("{}: it has no effect with {}; omit it", option, cause));
+  };
+  const bool has_scenario =
+      options.paths.empty() || !std::ranges::all_of(options.paths, is_textbook);
+  const char* const textbook = has_scenario ? nullptr : "a textbook model";
+  const char* const untimed = textbook ? textbook : find_option_without_timed_runs(options);
+  const bool has_random_runs = !options.server_options.servers.empty() && !options.goal;
+  reject(options.runs && !has_random_runs, "--runs", untimed);
+  reject(options.seed && !has_random_runs, "--seed", untimed);
+  reject(options.variation.traffic && !options.out, "--traffic", untimed);
+  reject(options.is_unreduced, "--no-reduction", textbook);
+  reject(options.search.fail_on.has_value(), "--fail-on", options.goal ? "--goal" : textbook);
+}
+
 // Loads the case, which is the documented migration if it has no file, and saves it for --out
 // if its size is known.
 Question make_question(const CheckOptions& options, SuiteCase given, Detail detail) {
   Question question{.search = options.search,
                     .property = options.property,
                     .goal = options.goal,
-                    .keeps_all_nodes = options.all_nodes,
+                    .is_unreduced = options.is_unreduced,
                     .has_open_size = given.file.empty() && !options.variation.masters,
                     .runs = options.runs,
                     .seed = options.seed,
@@ -76,16 +103,16 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
         given.file.empty() ? std::optional(options.variation) : std::nullopt,
         /*varies_server=*/detail == Detail::full, options.seed.value_or(1)};
   }
-  // --stop-at asks about one run, and --against about a difference.
-  if (options.skips_frequency || options.server_options.stop_at || options.server_options.against)
-    question.timed_runs = TimedRuns::none;
+  if (find_option_without_timed_runs(options)) question.timed_runs = TimedRuns::none;
   // In a suite, each case has its own time limit, and the measurement that all share has none.
   const bool is_suite = detail == Detail::verdict;
   if (is_suite) question.search.budget.stopwatch = {};
   const auto file = given.file.empty() ? std::nullopt : std::optional(given.file);
   if (options.server && file && options.server->skips_search(*file)) {
     if (options.variation != Variation{} || options.out || options.goal || options.property ||
-        options.open || options.search.max_delays || (options.dialect && is_trace_file(*file))) {
+        options.open || options.search.max_delays || options.is_unreduced || options.search.kind ||
+        options.search.max_depth || options.search.max_states ||
+        (options.dialect && is_trace_file(*file))) {
       throw InputError(
           *file +
           ": it runs on the binary as it is; omit the options that vary, open, save or "
@@ -251,6 +278,7 @@ ExitStatus run_check(const CheckOptions& given) {
         "and "
         "dialect, without --junit or --sarif");
   }
+  require_effective_options(options);
   if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
   const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the work.
   if (!options.server_options.servers.empty()) {
@@ -319,8 +347,10 @@ void declare(CLI::App& command, CheckOptions& options) {
       command, "--search", "KIND", options.search.kind, kSearchKinds,
       "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
       "(default: exact, full for textbook models)");
-  command.add_flag("--all-nodes", options.all_nodes,
-                   "Search the nodes that the scenario does not involve like all others");
+  command.add_flag("--no-reduction", options.is_unreduced,
+                   fmt::format("Search with all nodes and, if there are at most {} moving slots "
+                               "and {} keys, with all of those",
+                               scenario::kMaxSearchedSlots, scenario::kMaxExtraKeys));
   add_threads(command, options.search.threads);
   add_count(command, "--max-depth", options.search.max_depth, {.max = UINT32_MAX - 1},
             "Limit the search depth to N events");
@@ -330,7 +360,7 @@ void declare(CLI::App& command, CheckOptions& options) {
             "as 'A.owner(7) = B and B.state = down'")
       ->excludes("--property", "--out");
   move_to_group(command, kExpertGroup,
-                {"--property", "--goal", "--fail-on", "--junit", "--sarif", "--all-nodes",
+                {"--property", "--goal", "--fail-on", "--junit", "--sarif", "--no-reduction",
                  "--stop-at", "--max-depth", "--search"});
 }
 

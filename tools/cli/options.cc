@@ -208,7 +208,8 @@ void require_distinct_files(const CLI::App& command) {
 
 void add_fault_options(CLI::App& command, Variation& variation) {
   add_repeatable(command, "--crash", "NODE", variation.crash,
-                 "The node crashes and stays down; --crash none asks without a fault");
+                 "The node crashes and stays down. A,B means one of the two, a repeated option "
+                 "means both at separate instants, and none means no fault");
   add_repeatable(command, "--restart", "NODE", variation.restart,
                  "The node crashes and restarts at any later time");
   add_repeatable(

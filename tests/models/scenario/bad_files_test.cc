@@ -297,7 +297,7 @@ const BadFile kBadFiles[] = {
     {"tool-rebalance-weight-of-missing-node", {6, 43}, "unknown node 'D'; expected 'A' or 'B'"},
     {"tool-rebalance-weight-too-large",
      {6, 46},
-     "'A': expected an integer from 0 to 1000, found '1001'"},
+     "'A': expected an integer from 0 to 16384, found '16385'"},
     {"tool-weights-of-reshard", {6, 65}, "'weights': applies only to the rebalance tool"},
     {"tool-rebalance-with-anchor",
      {6, 18},

@@ -32,7 +32,7 @@ TEST(ScenarioLoad, UsesDocumentedDefaults) {
   const Scenario s = load_text(kMinimal, "minimal");
   EXPECT_EQ(s.file, "minimal");
   ASSERT_EQ(s.dialects.size(), 1u);
-  EXPECT_EQ(s.dialects[0].value, "redis-7.0");
+  EXPECT_EQ(s.dialects[0].value, "redis-8");
   ASSERT_EQ(s.nodes.size(), 1u);
   EXPECT_FALSE(s.nodes[0].epoch.has_value());
   EXPECT_FALSE(s.nodes[0].anchor);

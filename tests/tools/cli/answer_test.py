@@ -193,7 +193,7 @@ def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
     slotlab.expect(0, "runs with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
     slotlab.expect(1, "has no owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
-    args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--all-nodes")
+    args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--no-reduction")
     report = slotlab.json("check", *args)
     assert "D" in report["assumptions"]["initial-order"]
 
@@ -218,7 +218,7 @@ def test_invalid_variation(slotlab, options, message):
 
 def test_range_is_checked_through_representatives(slotlab):
     args = ("check", "--masters", 4, "--slots", "0-99")
-    assert "4 masters" in slotlab.expect(1, "slots 0 and 99 represent 0-99", *args, "--verbose")
+    assert "4 masters" in slotlab.expect(1, "2 of 100 moving slots", *args, "--verbose")
 
 
 @pytest.mark.parametrize(
@@ -236,14 +236,14 @@ def test_range_is_checked_through_representatives(slotlab):
 def test_source_loses_its_last_slot_exactly_if_the_range_covers_it(slotlab, write_file, operator):
     text = "title: t\ncluster: {masters: 3}\nmax-delays: 0\ncheck: {sometimes: [demoted]}\n"
     path = write_file(text + f"operator: {operator}\n")
-    assert "represent" in slotlab.json("check", path)["title"]
+    assert "reduced-slots" in slotlab.json("check", path)["assumptions"]
     fewer = write_file(text + "operator: " + operator.replace("546", "54") + "\n")
     slotlab.expect(3, "demoted: not reached", "check", fewer)
 
 
 def test_range_includes_the_slots_with_keys(slotlab):
     path = ROOT / "tests/data/format/short-forms.yaml"
-    slotlab.expect(0, "slots 0 and 7 and 99 represent", "check", path, "--delays", 0, "--verbose")
+    slotlab.expect(0, "3 of 100 moving slots", "check", path, "--delays", 0, "--verbose")
 
 
 def format_ranged_steps(keys, taken):
@@ -261,7 +261,7 @@ def format_ranged_steps(keys, taken):
     "text, message",
     [
         (format_ranged_steps("0-99", ["0-49", "51-99"]), "slot 50 has no owner"),
-        (format_ranged_steps("0-9", ["0-99"]), "loses all its keys"),
+        (format_ranged_steps("0-9", ["0-99"]), "slots 10, 99 lose all their keys"),
         (
             "operators:\n  one: {migrate: 0-99, to: B}\n"
             "  two: {wait-for: one, steps: [{step: x, to: B, send: CLUSTER DELSLOTS 50}]}",

@@ -53,7 +53,7 @@ def test_control_with_too_few_shards_misses_the_failure(slotlab):
     """With one shard less than the reduction keeps, the bystanders are no majority."""
     reduced = check(slotlab, *SOURCE_CRASH, "--masters", 6)
     assert "F" in reduced["pruned_nodes"] and "E" not in reduced["pruned_nodes"]
-    whole = check(slotlab, *SOURCE_CRASH, "--masters", 6, "--all-nodes")
+    whole = check(slotlab, *SOURCE_CRASH, "--masters", 6, "--no-reduction")
     control = check(slotlab, *SOURCE_CRASH, "--masters", 4)
     assert whole["pruned_nodes"] == []
     assert [each["status"] for each in (reduced, whole, control)] == ["failed", "failed", "passed"]
@@ -129,7 +129,7 @@ def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, p
         has_lost_shard = any(name.isalpha() for name in reduced["pruned_nodes"])
         if not has_lost_shard or 2 * statuses.count(reduced["status"]) >= wanted:
             continue  # Half of the questions are to be all-clears.
-        whole = check(slotlab, *args, "--all-nodes")
+        whole = check(slotlab, *args, "--no-reduction")
         if whole["status"] == "inconclusive":
             continue
         assert reduced["status"] != "inconclusive", args

@@ -161,7 +161,9 @@ def test_other_commands(start_shell, document, backend):
             continue
         # A fixed port may be in use, and `serve` ends only at the end of a pipe.
         adapted = re.sub(r" --port \d+| <.*", "", command)
-        adapted = SLOW.sub(r"\g<0> --delays 0 --no-frequency", adapted)
+        if SLOW.search(adapted):
+            adapted = re.sub(r" --traffic \d+", "", adapted)
+            adapted = SLOW.sub(r"\g<0> --delays 0 --no-frequency", adapted)
         process = start_shell(f"exec {adapted}")
         if command.startswith("slotlab learn"):
             assert "http://127.0.0.1" in process.stdout.readline(), command

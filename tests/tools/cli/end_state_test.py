@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, Slotlab
 
 CLUSTER = """title: t
 cluster:
@@ -230,7 +230,8 @@ def test_bans_of_forget_do_not_renew_each_other_forever(slotlab, write_file):
     forget = "to: {}, send: CLUSTER FORGET A1, ignore-errors: ERR Unknown node"
     steps = [*map(forget.format, ["A", "B", "C", "B1", "C1"]), "to: A1, send: CLUSTER RESET SOFT"]
     path = write_file(operator(*steps, cluster="title: t\ncluster: {masters: 3, replicas: 1}\n"))
-    slotlab.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)
+    timed = Slotlab(slotlab.path, makes_timed_runs=True)
+    timed.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)
 
 
 WORKLOAD = 'workload: [string, set], tags: "b", for: 300ms'

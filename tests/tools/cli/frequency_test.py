@@ -112,7 +112,7 @@ def test_a_failure_that_no_run_has_gets_an_upper_bound(slotlab, write_file):
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
     text = slotlab.expect(1, "In none of 2 simulated runs with this fault (less than 85 %)", *args)
     assert text.startswith("FAIL  Slot 7 has no owner")
-    assert "How often" not in slotlab.output(*args, "--no-frequency", status=1)
+    assert "How often" not in slotlab.output(*args[:-4], "--no-frequency", status=1)
 
 
 def test_the_window_names_the_fault(slotlab, write_file):
@@ -144,7 +144,7 @@ def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
 
 def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
-    assert slotlab.output(*args, "--no-frequency", status=3).startswith("INCONCLUSIVE")
+    assert slotlab.output(*args[:-2], "--no-frequency", status=3).startswith("INCONCLUSIVE")
     text = slotlab.expect(1, "The search has missed this", *args)
     assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
     report = slotlab.json(*args, status=1)
@@ -341,16 +341,17 @@ def test_a_seed_names_one_run(slotlab, tmp_path, server):
         slotlab.expect(status, "crash A", "show", path, "--seed", seed, *server)
 
 
-# The procedure moves the one key of the search. It leaves behind the other four of the timed runs.
+# The procedure moves the one key of the search. It leaves behind those of the traffic.
 LEAVES_KEYS = """title: t
 cluster: {A: {slots: [7, anchor], keys: {7: [gve]}}, B: {slots: [anchor]}}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 3, to: A, send: MIGRATE B gve 0 5000}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-timed-runs: {keys: 5}
-check: {always: [no-key-loss]}
+timed-runs: {traffic: 1000}
+check: {always: [no-lost-writes]}
 """
 
 
@@ -362,11 +363,11 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     shown = slotlab.output(*suggested, status=1)
     assert shown.split("(")[0] == report.split("(")[0]
     assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
-    expecting = write_file(LEAVES_KEYS + "expect: {no-key-loss: violated}\n", "expecting.yaml")
-    for args in ([path], [trace], [path, "--property", "no-key-loss"], [expecting]):
+    expecting = write_file(LEAVES_KEYS + "expect: {no-lost-writes: violated}\n", "expecting.yaml")
+    for args in ([path], [trace], [path, "--property", "no-lost-writes"], [expecting]):
         assert slotlab.output("show", *args, status=1) == shown
-    slotlab.expect(1, "timed run (--seed 1)", "check", path, path)
-    orders = ("crash-points", path, "--permute-steps", "--keep", "1<4")
+    slotlab.expect(1, f"timed run (--seed {suggested[-1]})", "check", path, path)
+    orders = ("crash-points", path, "--permute-steps", "--keep", "1<2<3<4")
     assert slotlab.output(*orders, status=1).startswith("FAIL")
 
 
@@ -479,7 +480,7 @@ operator: {tool: rebalance 7.0, weights: {A: 20, B: 20, C: 21}}
     result = estimate(slotlab, path, "--runs", 1, status=0)
     assert result["slots"] == pytest.approx(16384 * 21 / 61 - 5461, abs=2)
     assert result["unfinished_runs"] == 0
-    slotlab.expect_error("cannot count", "check", path, "--goal", "slots(C) >= 5600")
+    slotlab.expect_error("counts all slots", "check", path, "--goal", "slots(C) >= 5600")
 
 
 @pytest.mark.parametrize(

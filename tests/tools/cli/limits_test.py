@@ -68,7 +68,7 @@ def test_timed_runs_are_counted_and_a_signal_keeps_the_sample(slotlab):
 def test_memory_limit_ends_shrinking(slotlab):
     """The first replay of the counterexample would take the process beyond 400 MB."""
     size = ("--masters", 25, "--replicas", 3, "--delays", 0, "--threads", 1)
-    report = slotlab.json("check", *size, "--all-nodes", "--max-memory", "200M", status=3)
+    report = slotlab.json("check", *size, "--no-reduction", "--max-memory", "200M", status=3)
     assert report["stopped_by"] == "memory"
     assert report["peak_memory_bytes"] < 300 << 20
 

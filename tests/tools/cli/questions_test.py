@@ -51,7 +51,7 @@ def test_reduced_levels_agree_with_the_unreduced_ones(slotlab, tmp_path, pytestc
     for seed in range(SEED, SEED + 10 * wanted):
         dialect, args = generate_question(seed, tmp_path)
         args += ["--dialect", dialect, "--delays", 1 + seed % 2, "--max-states", "400k"]
-        unreduced = check(slotlab, *args, "--all-nodes")
+        unreduced = check(slotlab, *args, "--no-reduction")
         if unreduced["status"] == "inconclusive":
             continue
         assert summarize(check(slotlab, *args)) == summarize(unreduced), args

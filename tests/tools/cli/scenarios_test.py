@@ -13,7 +13,7 @@ OLDER_DIALECTS = ("redis-3.0", "redis-7.2", "valkey-8.0")
 
 def check_suite(slotlab, *args):
     """Returns the cases, all of which must meet their expectations."""
-    result = slotlab.run("check", "--all-nodes", *args, "--json", timeout=3000)
+    result = slotlab.run("check", "--no-reduction", *args, "--json", timeout=3000)
     cases = json.loads(result.stdout)["cases"]
     assert [(case["file"], case["dialect"]) for case in cases if case["status"] != "ok"] == []
     assert result.returncode == 0

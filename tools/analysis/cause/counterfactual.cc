@@ -172,11 +172,11 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   };
   for (scenario::FaultSpec& fault : scenario.faults) {
     if (!fault.window || fault.window->operator_name != spec.name.value) continue;
-    scenario::WindowSpec& window = *fault.window;
-    if (find(window.after) == spec.steps.end()) window.after.reset();
-    if (find(window.before) == spec.steps.end()) window.before.reset();
-    if (window.after && find(window.after) > find(window.before)) {
-      std::swap(window.after, window.before);  // The new plan has these steps in reverse order.
+    for (scenario::WindowSpec* window : list_windows(*fault.window)) {
+      if (find(window->after) == spec.steps.end()) window->after.reset();
+      if (find(window->before) == spec.steps.end()) window->before.reset();
+      if (window->after && find(window->after) > find(window->before))
+        std::swap(window->after, window->before);  // The new plan has these steps in reverse order.
     }
   }
   return scenario;

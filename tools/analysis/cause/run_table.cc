@@ -15,6 +15,7 @@
 #include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/reason_text.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/prompt_replay.h"
@@ -198,13 +199,12 @@ std::optional<std::string> describe_new_role(const RunHistory& history, std::siz
 enum class RowType { command, query, timeout, fault, recovery, new_role, reply, message, timer };
 
 RowType classify_row(const RunHistory& history, std::size_t position) {
-  static const std::set<std::string> kQueries = {
-      "COUNTKEYSINSLOT",   "INFO", "NODES", "PING",
-      "GETSLOTMIGRATIONS", "ROLE", "SLOTS", "GETKEYSINSLOT"};
   const RunHistory::Event& event = history.event(position);
   const bool shows_replies = format_row_replies(history, position).has_value();
   if (!event.commands.empty()) {
-    const bool is_query = kQueries.contains(history.command_name(position)) && !shows_replies;
+    const protocol::Args& args = event.commands.front();
+    const bool is_query =
+        scenario::is_query({{}, {args.begin(), args.end()}, {}}) && !shows_replies;
     return is_query ? RowType::query : RowType::command;
   }
   if (history.find_operator(position) || history.is_client(position))

@@ -28,9 +28,9 @@ SearchResult search_larger_cluster(Question& question, SearchResult small,
                                    const AnalysisContext& context) {
   const CheckTarget& target = *question.target;
   const auto masters = static_cast<std::uint32_t>(small.scope.masters + 2);
-  CheckTarget larger =
-      make_target(add_shards(target.whole(), masters), target.dialect, target.search);
-  if (!question.keeps_all_nodes) prune_bystanders(larger);
+  CheckTarget larger = make_target(add_shards(target.whole(), masters), target.dialect,
+                                   target.search, {.keeps_all = question.is_unreduced});
+  if (!question.is_unreduced) prune_bystanders(larger);
   SearchOptions options = question.search;
   options.max_delays = std::min(small.max_delays.value_or(kRequiredDelays), kRequiredDelays);
   SearchResult large = search_target(larger, options, context);
@@ -42,6 +42,7 @@ SearchResult search_larger_cluster(Question& question, SearchResult small,
   }
   if (large.status == Status::passed) {
     small.scope.other_masters = masters;
+    small.scope.other_kept_masters = large.scope.kept_masters;
     small.scope.other_delays = *options.max_delays;
     if (!larger.kept_nodes.empty())
       small.assumptions.push_back(
@@ -82,8 +83,20 @@ SearchResult search_question(Question& question, const AnalysisContext& context)
 // Prepares the target as the question asks, searches it, and finds the causes.
 SearchResult search_and_explain(Question& question, const AnalysisContext& context) {
   CheckTarget& target = *question.target;
+  if (target.unreduced && (question.goal || question.is_unreduced)) {
+    target = make_target(
+        target.whole(), target.dialect, target.search,
+        {question.is_unreduced, properties::list_goal_operands(question.goal.value_or(""))});
+  }
   if (question.goal) set_reachability_goal(*question.goal, target);
-  if (!question.keeps_all_nodes && !question.goal)
+  std::map<std::string, std::string> idle;
+  if (target.scenario && !question.goal && target.scenario->expects.empty())
+    sim::run_within(question.search.budget, [&] { idle = find_idle_tools(target); });
+  if (!idle.empty() && target.scenario->operators.size() == 1) {  // There is nothing to check.
+    target.obstacle = idle.begin()->second;
+    question.timed_runs = TimedRuns::none;
+  }
+  if (!question.is_unreduced && !question.goal)
     prune_bystanders(target);                                    // A goal may name any node.
   if (question.search.fail_on) target.has_expectations = false;  // They count every violation.
   std::optional<std::size_t> selected;
@@ -91,6 +104,11 @@ SearchResult search_and_explain(Question& question, const AnalysisContext& conte
   if (question.property)
     selected = find_property_index(*target.space, *question.property, "--property");
   SearchResult result = search_question(question, context);
+  if (!idle.empty() && result.answer != Answer::fail) {
+    mark_inconclusive(idle.begin()->second, result);
+    draw_conclusions(target, result);
+  }
+  target.idle_tools = std::move(idle);
   result.selected_property = selected;
   if (result.status == Status::passed ? question.wants.expected_causes : question.wants.causes)
     explain_violations(target, question.search.budget, result);
@@ -119,7 +137,8 @@ bool is_certain_failure(const Question& question, const BriefAnswer& verdict) {
 bool needs_timed_runs(const Question& question) {
   if (!question.target || !question.target->scenario || question.goal) return false;
   if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
-  return has_default_checks(*question.target) || (question.runs && !question.servers) ||
+  return has_default_checks(*question.target) || !question.target->kept_slots.empty() ||
+         ((question.runs || question.seed) && !question.servers) ||
          question.target->whole().timing != scenario::TimingSpec();
 }
 

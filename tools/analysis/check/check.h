@@ -41,7 +41,9 @@ class Servers {
 
 enum class TimedRuns : std::uint8_t {
   none,
-  usual,  // A scenario with its own properties needs a `timed-runs` section or Question::runs.
+  // A scenario with its own properties has them only if the search drops slots or keys, or with a
+  // `timed-runs` section, Question::runs or Question::seed.
+  usual,
   always,
 };
 
@@ -63,7 +65,8 @@ struct Question {
   SearchOptions search = {};  // Its threads, budget and `fail_on` apply to all stages.
   std::optional<std::string> property = {};  // whose run is reported
   std::optional<std::string> goal = {};      // a state to reach; replaces the properties
-  bool keeps_all_nodes = false;              // in the search; see prune_bystanders()
+  // The search has all nodes and, if it can hold them, all moving slots and all keys.
+  bool is_unreduced = false;
   // The user has not said how large the cluster is. If the search finds no failure, it is repeated
   // with two more shards, and the result has that target if it is worse. See add_shards().
   bool has_open_size = false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/scenario/load.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/slot_reduction.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
@@ -215,6 +216,13 @@ std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   return has_unknown ? "it names a binary without a 'dialect'" : "";
 }
 
+// These runs look for rare failures, as a search does.
+scenario::Scenario reduce_for_random_runs(const scenario::Scenario& whole) {
+  const auto reduction = scenario::reduce_slots(whole);
+  if (reduction && reduction->obstacle.empty()) return reduction->scenario;
+  return scenario::expand_ranges(scenario::add_timed_keys(whole));
+}
+
 ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& model,
                               const ServerCheckOptions& options, const AnalysisContext& context) {
   context.on_progress("replaying on " + options.campaign.binaries.at("").description());
@@ -224,7 +232,7 @@ ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& mod
 
   CampaignOptions campaign = options.campaign;
   // Unlike the search, these runs have all nodes.
-  campaign.scenario = scenario::reduce_slots(target.whole()).value_or(target.whole());
+  campaign.scenario = reduce_for_random_runs(target.whole());
   if (options.replay.stop_at) campaign.breakpoint.reset();
   // Only the random runs can judge what the model lacks.
   campaign.checks_goals = !model.describe_unmodelled().empty();
@@ -238,7 +246,8 @@ ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& mod
   }
   const Confirmation* const failure = result.find_failure();
   const bool is_worst = failure && failure->outcome->severity == sim::Severity::permanent;
-  if (!target.has_replaced_properties && (options.wants_runs || !is_worst))
+  if (!target.has_replaced_properties && target.obstacle.empty() &&
+      (options.wants_runs || !is_worst))
     result.runs = fuzz_servers(campaign, context);
   return result;
 }
@@ -248,8 +257,7 @@ ServerEvidence run_randomly(const scenario::Scenario& scenario, const ServerChec
   if (options.campaign.breakpoint && options.campaign.runs != 1)
     throw InputError("--stop-at: select a random run with --runs 1");
   CampaignOptions campaign = options.campaign;
-  campaign.scenario =  // These runs look for rare failures, as a search does.
-      scenario.script ? scenario : scenario::reduce_slots(scenario).value_or(scenario);
+  campaign.scenario = scenario.script ? scenario : reduce_for_random_runs(scenario);
   return {.runs = fuzz_servers(campaign, context)};
 }
 

@@ -11,7 +11,6 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
-#include "models/scenario/slot_reduction.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
 #include "tools/analysis/search/variation.h"
@@ -45,8 +44,7 @@ operator: {tool: rebalance 7.0, fair: true})"}};
 
 void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string& dialect) {
   scenario::OperatorSpec& spec = scenario.operators.front();
-  const scenario::CompiledScenario compiled =
-      scenario::build(scenario::reduce_slots(scenario).value_or(scenario), {.dialect = dialect});
+  const CheckTarget compiled = make_target(scenario, dialect);
   const sim::ActorId operator_id = compiled.roles->operators.front();
   sim::World world(compiled.system);
   const auto tool = [&]() -> const oper::Operator& {
@@ -102,6 +100,12 @@ scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
   const bool selects_slots = !operators.empty() && operators.front().selects_slots();
   scenario::Scenario scenario = selects_slots ? *target.scenario : target.whole();
   scenario.timing = target.whole().timing;
+  if (selects_slots) {
+    if (!target.obstacle.empty()) throw InputError("crash-points: " + target.obstacle);
+    for (const scenario::NodeSpec& node : target.whole().nodes) {
+      for (const auto& keys : node.key_ranges) scenario::add_keys(scenario, keys);
+    }
+  }
   if (scenario.operators.empty()) {
     throw InputError(scenario.file, {1, 1},
                      "the scenario has no operator; add one with 'steps' or a 'tool'");

@@ -45,7 +45,7 @@ std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
   std::vector<std::vector<OpenWindow>> faults;
   for (const scenario::FaultSpec& rule : run::list_fault_rules(timed.scenario())) {
     faults.emplace_back();
-    for (const sim::Window window :
+    for (const sim::Window& window :
          rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>(1))
       faults.back().push_back({rule, window});
   }

@@ -113,7 +113,10 @@ scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
 std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec) const {
   const sim::Window first = run::resolve_window(scenario_, spec);
   const scenario::OperatorSpec& op = with_ranges_.get_operator(spec.operator_name);
-  if (!op.slots) return {first};
+  if (!op.slots) {
+    const std::size_t steps = scenario_.get_operator(spec.operator_name).steps.size();
+    return scenario::repeat_window(first, static_cast<std::uint32_t>(steps), 1);
+  }
   return scenario::repeat_window(first, static_cast<std::uint32_t>(op.steps.size()),
                                  static_cast<std::uint32_t>(op.slots->value.size()));
 }
@@ -121,7 +124,7 @@ std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec
 std::uint64_t TimedScenario::count_slots_in_a_row(const std::string& operator_name) const {
   const scenario::OperatorSpec& op = with_ranges_.get_operator(operator_name);
   if (op.selects_slots())
-    return std::max<std::size_t>(1, scenario::list_planned_moves(with_ranges_, *op.tool).size());
+    return std::max<std::size_t>(1, scenario::list_planned_moves(with_ranges_, op).size());
   return op.slots ? op.slots->value.size() : 1;
 }
 

@@ -6,6 +6,7 @@
 
 #include "models/node/modules.h"
 #include "models/properties/goal.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/write.h"
 #include "sim/base/ranges.h"
@@ -65,16 +66,14 @@ bool matches_command_pattern(const oper::Command& command, std::string_view patt
 bool is_query_command(const oper::Command& command) {
   // The server's flag `readonly` marks only the commands that read keys.
   constexpr std::string_view kOthers =
-      "ASKING,READONLY,READWRITE,PING,ROLE,INFO ...,WAIT ...,COMMAND ...,CONFIG GET ...,"
-      "CLUSTER COUNTKEYSINSLOT ...,CLUSTER GETKEYSINSLOT ...,CLUSTER KEYSLOT ...,CLUSTER HELP,"
-      "CLUSTER INFO,CLUSTER MYID,CLUSTER NODES,CLUSTER REPLICAS ...,CLUSTER SHARDS,CLUSTER SLOTS,"
-      "CLUSTER MIGRATION STATUS ...";
+      "ASKING,READONLY,READWRITE,WAIT ...,COMMAND ...,CONFIG GET ...,CLUSTER HELP";
   const std::string name = to_lower(command.args[0].text);
   const auto* const spec = find_by(node::command_specs(), &node::CommandSpec::name, name);
   const auto matches = [&](std::string_view each) {
     return matches_command_pattern(command, each);
   };
-  return (spec && spec->has('r')) || std::ranges::any_of(split(kOthers, ','), matches);
+  return scenario::is_query(command) || (spec && spec->has('r')) ||
+         std::ranges::any_of(split(kOthers, ','), matches);
 }
 
 std::optional<std::size_t> find_level_step(const Level& level, const Line& line) {

@@ -165,6 +165,7 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
     if (!step) throw;
     throw InputError(fmt::format("line {}: {}", *step, error.message()));
   }
+  scenario.nodes = scenario::load_for_serving(level.scenario, "level").nodes;  // no default keys
   add_setup_keys(level, base, scenario);
   return scenario;
 }

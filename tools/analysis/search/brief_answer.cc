@@ -60,12 +60,18 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
 }
 
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays) {
-  const std::string own = format_count(scope.masters, "master");
-  if (scope.other_masters <= scope.masters) return own;
-  if (delays == scope.other_delays)
-    return fmt::format("{} and {} masters", scope.masters, scope.other_masters);
-  return fmt::format("{} (and on {} with up to {})", own, scope.other_masters,
-                     format_count(scope.other_delays, "delay"));
+  const auto format = [](std::size_t kept, std::size_t all) {
+    return (kept < all ? format_count(kept, "representative") + " of " : "") + std::to_string(all);
+  };
+  const std::string own =
+      format(scope.kept_masters, scope.masters) + (scope.masters == 1 ? " master" : " masters");
+  if (scope.other_kept_masters <= scope.masters) return own;
+  const std::string other = format(scope.other_kept_masters, scope.other_masters);
+  if (delays != scope.other_delays)
+    return fmt::format("{} (and on {} with up to {})", own, other,
+                       format_count(scope.other_delays, "delay"));
+  if (scope.other_kept_masters < scope.other_masters) return own + " and " + other;
+  return fmt::format("{} and {} masters", scope.masters, other);
 }
 
 std::string describe_headline(const BriefAnswer& brief) {
@@ -80,7 +86,9 @@ std::string describe_answer(const BriefAnswer& brief) {
   if (brief.answer == Answer::pass) return "all runs were searched" + sizes;
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {
-    return brief.delays ? "all runs with up to " + delays + " were searched" + sizes
+    const std::string& kept = brief.scope.kept_slots;
+    return brief.delays ? "all runs with up to " + delays + " were searched" + sizes +
+                              (kept.empty() ? "" : ", with " + kept)
                         : "a sample of the runs was searched";
   }
   if (!brief.violation) return "a property does not have its expected verdict";
@@ -88,7 +96,8 @@ std::string describe_answer(const BriefAnswer& brief) {
   if (brief.violation->severity == sim::Severity::transient) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }
-  if (brief.scope.needs_more_masters()) text += sizes;
+  if (brief.scope.needs_more_masters())
+    text += " on " + format_count(brief.scope.masters, "master");
   if (brief.scope.needs_refusal) text += " if the destination refuses MIGRATE";
   if (brief.answer == Answer::fail && brief.delays)  // A timed run has no such number.
     text += (brief.may_need_more ? " (at least " : " (") + delays + ")";

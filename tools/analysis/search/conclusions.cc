@@ -10,7 +10,7 @@ namespace {
 
 sim::Verdict combine_verdicts(const CheckTarget& target,
                               const std::vector<sim::PropertyResult>& properties) {
-  sim::Verdict verdict = sim::Verdict::holds;
+  sim::Verdict verdict = target.kept_slots.empty() ? sim::Verdict::holds : sim::Verdict::bounded;
   for (const sim::PropertyResult& property : properties) {
     // A textbook model reports its unreachable states, but does not fail on them.
     if (target.is_textbook() && is_goal(property)) continue;

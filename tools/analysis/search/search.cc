@@ -68,26 +68,42 @@ void note_other_violations(const CheckTarget& target, SearchResult& result) {
   }
 }
 
+SearchResult make_undecided_result(const CheckTarget& target, const std::string& reason) {
+  SearchResult result;
+  for (std::size_t i = 0; i < target.space->property_count(); ++i) {
+    result.gaps.push_back(reason);
+    result.search.properties.push_back({.name = target.space->property_name(i),
+                                        .modality = target.space->property_modality(i),
+                                        .verdict = sim::Verdict::inconclusive,
+                                        .explanation = reason});
+  }
+  result.timelines.resize(result.gaps.size());
+  result.violations.resize(result.gaps.size());
+  return result;
+}
+
 // Returns a result without verdicts, since the runs in `found` could not be replayed in time.
 SearchResult make_stopped_result(const CheckTarget& target, sim::ExploreResult found,
                                  sim::StopCause cause) {
-  SearchResult result;
-  for (const sim::PropertyResult& each : std::exchange(found.properties, {})) {
+  SearchResult result = make_undecided_result(target, format_stop_cause(cause));
+  for (const auto& each : std::exchange(found.properties, result.search.properties)) {
     if (each.severity == sim::Severity::permanent) result.unconfirmed_property = each.name;
   }
   result.search = std::move(found);
   result.search.stopped_by = cause;
   result.search.complete = false;
-  for (std::size_t i = 0; i < target.space->property_count(); ++i) {
-    result.gaps.push_back(format_stop_cause(cause));
-    result.search.properties.push_back({.name = target.space->property_name(i),
-                                        .modality = target.space->property_modality(i),
-                                        .verdict = sim::Verdict::inconclusive,
-                                        .explanation = result.gaps[i]});
-  }
-  result.timelines.resize(result.gaps.size());
-  result.violations.resize(result.gaps.size());
   return result;
+}
+
+// With only some of the slots or keys, a search that has found no run proves nothing.
+sim::PropertyResult withdraw_proof(const CheckTarget& target, sim::PropertyResult property) {
+  if (target.kept_slots.empty() || property.run) return property;
+  if (property.verdict == sim::Verdict::violated)  // an unreachable goal
+    return withdraw_verdict(property, "not reached with " + target.kept_slots);
+  if (property.verdict != sim::Verdict::holds) return property;
+  property.verdict = sim::Verdict::bounded;
+  property.explanation = "no failure with " + target.kept_slots;
+  return property;
 }
 
 // Whether the search has shown that the verdicts do not depend on `assumption`: it has tried all
@@ -104,7 +120,7 @@ bool is_needless_assumption(const scenario::Assumption& assumption, const Search
 // Returns the scenario's assumptions that still matter, followed by those that the search has made.
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                                      const SearchResult& result) {
-  if (target.is_textbook()) return {};
+  if (target.is_textbook() || !target.obstacle.empty()) return {};
   std::vector<scenario::Assumption> list = target.assumptions;
   append_range(list, result.assumptions);
   std::erase_if(list, [&](const auto& each) { return is_needless_assumption(each, result); });
@@ -121,6 +137,8 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
   if (!target.kept_nodes.empty()) list.push_back({"pruned-nodes", target.kept_nodes});
+  if (!target.kept_slots.empty())
+    list.push_back({"reduced-slots", "the search keeps " + target.kept_slots});
   // A bounded search does not delay the gossip of the bystanders that remain after pruning.
   if (result.bounded && !result.search.complete && !make_bounded_model(target).bystanders.empty()) {
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
@@ -152,14 +170,20 @@ SearchResult search_target(const CheckTarget& target, const SearchOptions& optio
   // Under MPI, only the search has limits, because the ranks would reach others at different
   // points, and then report different runs.
   const sim::Budget budget = context.communicator ? sim::Budget{} : options.budget;
-  SearchResult result;
+  SearchResult result = make_undecided_result(target, target.obstacle);
   const auto stop = sim::finish_within(budget, [&] {
+    if (!target.obstacle.empty()) return;
     result = run_search(target, options, context);
     prepare_runs(target, options.fail_on, budget, result);
   });
   if (stop) result = make_stopped_result(target, result.search, *stop);
+  for (sim::PropertyResult& each : result.search.properties) each = withdraw_proof(target, each);
   add_search_limits(target, options, result);
-  if (target.scenario) result.scope.masters = target.whole().master_names().size();
+  if (target.scenario) {
+    result.scope.masters = target.whole().master_names().size();
+    result.scope.kept_masters = target.scenario->master_names().size();
+  }
+  result.scope.kept_slots = target.kept_slots;
   result.scope.kept_nodes = target.kept_nodes;
   draw_conclusions(target, result);
   note_other_violations(target, result);

@@ -68,7 +68,7 @@ struct SearchFindings {
     const std::optional<sim::StopCause> cause = search.stopped_by;
     return cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
   }
-  // Whether some property was checked only in the runs with a limited number of delays.
+  // Whether some property was checked only with a limited number of delays, slots or keys.
   bool has_bounded_verdict() const {
     return contains(search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
   }
@@ -119,12 +119,15 @@ struct ViolationSummary {
 
 // The clusters to which an answer applies.
 struct AnswerScope {
-  std::size_t masters = 0;      // Before the reduction; 0 for a textbook model.
-  std::string kept_nodes = {};  // See CheckTarget.
+  std::size_t masters = 0;                       // Before the reduction; 0 for a textbook model.
+  std::size_t kept_masters = 0;                  // Those of them that the search has.
+  std::string kept_nodes = {}, kept_slots = {};  // See CheckTarget.
   // If the size is open: the other one that was searched and has nothing worse, or 0.
   std::size_t other_masters = 0;
-  std::uint32_t other_delays = 0;  // The bound of that search, if its cluster is the larger.
-  bool needs_refusal = false;      // The damage needs a full destination, which no fault lists.
+  // The masters and the bound of that search, if its cluster is the larger.
+  std::size_t other_kept_masters = 0;
+  std::uint32_t other_delays = 0;
+  bool needs_refusal = false;  // The damage needs a full destination, which no fault lists.
 
   bool needs_more_masters() const { return other_masters > 0 && other_masters < masters; }
 };

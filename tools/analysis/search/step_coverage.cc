@@ -7,12 +7,15 @@
 
 #include "models/node/node.h"
 #include "models/operator/binding.h"
+#include "models/properties/view.h"
 #include "models/protocol/command.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/requests.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/system/world.h"
+#include "tools/analysis/search/continuation.h"
 
 namespace slotlab {
 namespace {
@@ -87,6 +90,34 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
   return {};
 }
 
+// Returns Operator::idle_reason() of each operator, after the run without faults and delays.
+std::vector<std::string> list_idle_reasons(const CheckTarget& target) {
+  Continuation run(target);
+  run.finish(/*is_fair_only=*/false, [](sim::Action) {});
+  std::vector<std::string> reasons;
+  run.visit([&](const sim::SystemView& view) {
+    for (const sim::ActorId id : target.roles->operators)
+      reasons.push_back(properties::get_operator(view, id).idle_reason());
+  });
+  return reasons;
+}
+
+// Whether the tool has work to do if another operator that moves slots fails, or starts later.
+bool may_inherit_work(const CheckTarget& target, scenario::OperatorSpec op) {
+  scenario::Scenario variant = *target.scenario;
+  std::vector<scenario::OperatorSpec>& all = variant.operators;
+  const auto starts_at_once = [](const auto& each) { return !each.wait_for; };
+  const bool has_one_course = variant.faults.empty() &&
+                              std::ranges::none_of(all, &scenario::OperatorSpec::may_abort) &&
+                              std::ranges::count_if(all, starts_at_once) == 1;
+  std::erase(all, op);
+  if (has_one_course || list_moved_slots(variant).empty()) return false;
+  op.wait_for.reset();
+  all = {op};
+  variant.faults.clear();
+  return list_idle_reasons(make_target_like(target, variant)).front().empty();
+}
+
 }  // namespace
 
 std::string describe_unreached_step(const CheckTarget& target,
@@ -97,6 +128,25 @@ std::string describe_unreached_step(const CheckTarget& target,
     if (completed < steps.size()) return "no run completes step " + steps[completed].label.value;
   }
   return {};
+}
+
+std::map<std::string, std::string> find_idle_tools(const CheckTarget& target) {
+  const auto should_move = [](const scenario::OperatorSpec& op) {
+    return op.selects_slots() || (op.tool && op.tool->kind == oper::ToolKind::reshard);
+  };
+  const std::vector<scenario::OperatorSpec>& operators = target.scenario->operators;
+  if (!target.obstacle.empty() || std::ranges::none_of(operators, should_move)) return {};
+  const std::vector<std::string> reasons = list_idle_reasons(target);
+  std::map<std::string, std::string> idle;
+  for (std::size_t i = 0; i < operators.size(); ++i) {
+    const scenario::OperatorSpec& op = operators[i];
+    if (!should_move(op) || reasons[i].empty() || may_inherit_work(target, op)) continue;
+    idle[op.name.value] =
+        fmt::format("the {}{} would move no slot, because {}",
+                    oper::kToolKindNames[static_cast<std::size_t>(op.tool->kind)],
+                    operators.size() > 1 ? " '" + op.name.value + "'" : "", reasons[i]);
+  }
+  return idle;
 }
 
 std::string describe_unhonoured(const CheckTarget& target) {

@@ -2,6 +2,7 @@
 // anything that the model lacks.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "sim/bounded/summary.h"
@@ -15,5 +16,9 @@ std::string describe_unreached_step(const CheckTarget& target, const sim::Search
 // Describes the options, faults or step of the scenario that the model does not honour, or returns
 // an empty string.
 std::string describe_unhonoured(const CheckTarget& target);
+
+// Returns, by operator, why a reshard or a rebalance moves no slot in the run without faults and
+// delays. One that takes over if another operator fails does not count. REQUIRES: a scenario.
+std::map<std::string, std::string> find_idle_tools(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -15,8 +15,10 @@
 #include "models/scenario/write.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
+#include "sim/base/text.h"
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace_keywords.h"
+#include "tools/analysis/search/event_clause.h"
 
 namespace slotlab {
 namespace {
@@ -86,9 +88,13 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
 
 CheckTarget compile_target(const scenario::Scenario& whole,
                            const std::optional<std::string>& dialect,
-                           std::optional<SearchKind> search) {
+                           std::optional<SearchKind> search,
+                           const scenario::SlotReductionOptions& options = {}) {
   CheckTarget target;
-  target.scenario = scenario::reduce_slots(whole);
+  if (auto reduction = scenario::reduce_slots(whole, options)) {
+    target.scenario = std::move(reduction->scenario);
+    target.obstacle = reduction->obstacle;
+  }
   (target.scenario ? target.unreduced : target.scenario) = whole;
   const scenario::Scenario& scenario = *target.scenario;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
@@ -96,13 +102,12 @@ CheckTarget compile_target(const scenario::Scenario& whole,
   static_cast<scenario::CompiledScenario&>(target) =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
+  target.kept_slots = scenario::describe_kept_slots(whole, scenario);
   if (target.unreduced) {
-    scenario::Scenario searched = scenario;
-    searched.timing.keys.reset();
     target.has_fewer_slots = !std::ranges::equal(
         scenario.nodes, whole.nodes, {}, &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
     target.has_fewer_keys =
-        scenario::count_keys(searched) != scenario::count_keys(scenario::add_timed_keys(whole));
+        scenario::count_keys(scenario) != scenario::count_keys(scenario::add_timed_keys(whole));
   }
   target.title = scenario.title;
   if (!scenario.expects.empty()) {
@@ -180,6 +185,8 @@ CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenar
   target.simplifies_bystanders = original.simplifies_bystanders;
   target.has_fewer_keys = original.has_fewer_keys;
   target.has_fewer_slots = original.has_fewer_slots;
+  target.kept_slots = original.kept_slots;
+  target.kept_nodes = original.kept_nodes;
   return target;
 }
 
@@ -196,8 +203,7 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target) 
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
   if (!target.scenario) throw InputError("--goal: a textbook model has no nodes; omit the option");
-  if (target.has_fewer_slots && goal.find("slots(") != std::string::npos)
-    throw InputError("--goal: the search has only some of the slots, so it cannot count them");
+  if (!target.obstacle.empty()) throw InputError("--goal: " + target.obstacle);
   sim::Property reached{
       .name = goal,
       .modality = sim::Modality::sometimes,
@@ -217,18 +223,29 @@ CheckTarget replace_searched_scenario(const CheckTarget& target,
   CheckTarget result = make_target_like(target, searched, target.search);
   result.unreduced = target.whole();
   result.pruned_nodes = target.pruned_nodes;
-  result.kept_nodes = target.kept_nodes;
   return result;
 }
 
 void prune_bystanders(CheckTarget& target) {
-  if (!target.scenario || target.search == SearchKind::full) return;
+  if (!target.scenario || target.search == SearchKind::full || !target.obstacle.empty()) return;
   target.simplifies_bystanders = true;
   auto reduction = scenario::reduce_bystanders(*target.scenario);
   if (!reduction) return;
   target = replace_searched_scenario(target, reduction->scenario);
   target.pruned_nodes = std::move(reduction->pruned);
   target.kept_nodes = std::move(reduction->summary);
+  target.kept_slots = scenario::describe_kept_slots(target.whole(), *target.scenario);
+}
+
+std::string describe_reductions(const CheckTarget& target) {
+  if (!target.obstacle.empty()) return {};
+  std::vector<std::string> sentences;
+  if (!target.kept_nodes.empty()) sentences.push_back(make_sentence(target.kept_nodes));
+  if (!target.kept_slots.empty()) {
+    sentences.push_back(
+        fmt::format("{} keeps {}.", sentences.empty() ? "The search" : "It", target.kept_slots));
+  }
+  return join_with_spaces(sentences);
 }
 
 void require_dialect(const std::string& name) {
@@ -240,9 +257,9 @@ void require_dialect(const std::string& name) {
 bool is_textbook(const std::string& path) { return path.starts_with(kTextbookPrefix); }
 
 CheckTarget make_target(const scenario::Scenario& scenario,
-                        const std::optional<std::string>& dialect,
-                        std::optional<SearchKind> search) {
-  CheckTarget target = compile_target(scenario, dialect, search);
+                        const std::optional<std::string>& dialect, std::optional<SearchKind> search,
+                        const scenario::SlotReductionOptions& reduction) {
+  CheckTarget target = compile_target(scenario, dialect, search, reduction);
   target.scenario_text = scenario::to_yaml(scenario);
   return target;
 }

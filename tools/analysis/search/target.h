@@ -2,6 +2,7 @@
 // is compiled from a scenario, or from a textbook model, which tests the checker itself.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "models/scenario/assumptions.h"
 #include "models/scenario/build.h"
+#include "models/scenario/slot_reduction.h"
 #include "sim/base/ranges.h"
 #include "sim/explorer.h"
 #include "tools/analysis/search/options.h"
@@ -30,7 +32,10 @@ struct CheckTarget : scenario::CompiledScenario {
   std::string scenario_text;                    // The YAML that a trace of the search embeds.
   bool has_fewer_keys = false;                  // The search leaves out some of the user's keys.
   bool has_fewer_slots = false;                 // Likewise.
-  bool has_replaced_properties = false;         // Whether set_properties() has been called.
+  std::string kept_slots;  // See describe_kept_slots(). Unless it is empty, a search is no proof.
+  std::string obstacle;    // If not empty, why there is no search; see SlotReduction.
+  std::map<std::string, std::string> idle_tools;  // After a check: see find_idle_tools().
+  bool has_replaced_properties = false;           // Whether set_properties() has been called.
   std::vector<scenario::Assumption> assumptions;
 
   // The scenario's `expect` section. The vectors have one element per property.
@@ -85,6 +90,9 @@ bool has_default_checks(const CheckTarget& target);
 CheckTarget replace_searched_scenario(const CheckTarget& target,
                                       const scenario::Scenario& searched);
 
+// Returns "The search keeps ...", with the nodes, slots and keys of which it has only some, or "".
+std::string describe_reductions(const CheckTarget& target);
+
 // Removes most bystanders from the search. Ignores textbook models and SearchKind::full.
 void prune_bystanders(CheckTarget& target);
 
@@ -111,7 +119,8 @@ CheckTarget load_target(const std::string& path, const std::optional<std::string
 // Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
 CheckTarget make_target(const scenario::Scenario& scenario,
                         const std::optional<std::string>& dialect = {},
-                        std::optional<SearchKind> search = {});
+                        std::optional<SearchKind> search = {},
+                        const scenario::SlotReductionOptions& reduction = {});
 // Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
 CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,

@@ -6,6 +6,7 @@
 
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/search/run_path.h"
 #include "sim/shrink.h"
 #include "sim/trace/event_text.h"
@@ -93,6 +94,8 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   for (const auto& [name, value] : trace.settings) {
     if (name == "keys") target.has_fewer_keys = true;
     if (name == "slots") target.has_fewer_slots = true;
+    if (name == "kept-slots") target.kept_slots = printable(value);
+    if (name == "kept-nodes") target.kept_nodes = printable(value);
   }
   if (!trace.property.empty()) {
     find_property_index(*target.space, trace.property, "property of the trace");  // throws if none
@@ -156,6 +159,9 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
   if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
   if (target.has_fewer_keys) trace.settings.emplace_back("keys", "sample");
   if (target.has_fewer_slots) trace.settings.emplace_back("slots", "sample");
+  if (!target.kept_slots.empty() && target.obstacle.empty())
+    trace.settings.emplace_back("kept-slots", target.kept_slots);
+  if (!target.kept_nodes.empty()) trace.settings.emplace_back("kept-nodes", target.kept_nodes);
   trace.scenario_text =
       target.unreduced ? scenario::to_yaml(*target.scenario) : target.scenario_text;
   for (const TimelineEvent& event : timeline.events) {

@@ -30,21 +30,16 @@ protocol::SlotRange parse_slots_option(const std::string& slots) {
                    " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
 }
 
-std::string describe_cluster(std::size_t masters, std::size_t replicas_each) {
-  return format_count(masters, "master") + " and " +
-         format_count(masters * replicas_each, "replica");
-}
-
 // Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
-// that is "Slots 0-99 move from A to B, on 4 masters and 4 replicas", with a crash of any node.
+// that is "Slots 0-99 move from A to B" on four shards, with a crash of any node.
 scenario::Scenario make_manual_migration(const Variation& variation) {
   const std::string slots = variation.slots.value_or("7");
   const protocol::SlotRange range = parse_slots_option(slots);
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
   if (masters * (1 + replicas) > scenario::kMaxNodes) {
-    throw InputError(fmt::format("--masters: {} are more than {} nodes",
-                                 describe_cluster(masters, replicas), scenario::kMaxNodes));
+    throw InputError(fmt::format("--masters: {} masters and {} replicas are more than {} nodes",
+                                 masters, masters * replicas, scenario::kMaxNodes));
   }
   const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
                                           protocol::kDefaultDialect, masters, replicas);
@@ -60,13 +55,12 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   }
   const std::string subject =
       range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move";
-  return scenario::load_text(
-      fmt::format("title: {} from {} to {}, on {}\n{}"
-                  "operator: {{migrate: {}, to: {}}}\n"
-                  "faults: [{{crash: any, restart: never}}]\n",
-                  subject, fmt::join(sources, " and "), others.front(),
-                  describe_cluster(masters, replicas), cluster, slots, others.front()),
-      "the documented migration");
+  return scenario::load_text(fmt::format("title: {} from {} to {}\n{}"
+                                         "operator: {{migrate: {}, to: {}}}\n"
+                                         "faults: [{{crash: any, restart: never}}]\n",
+                                         subject, fmt::join(sources, " and "), others.front(),
+                                         cluster, slots, others.front()),
+                             "the documented migration");
 }
 
 // Replaces the documented steps with one atomic migration from each source.
@@ -235,8 +229,7 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   scenario.title += ", in the order " + list;
 }
 
-// In the search, a slot that has keys gets no more. If one MIGRATE moves all keys of the timed
-// runs, it does so in the search too.
+// If one MIGRATE moves all keys of the timed runs, it does so in the search too.
 void set_keys_per_slot(std::uint32_t count, scenario::Scenario& scenario) {
   scenario.timing.keys = count;
   for (scenario::NodeSpec& node : scenario.nodes) {
@@ -245,10 +238,22 @@ void set_keys_per_slot(std::uint32_t count, scenario::Scenario& scenario) {
   }
   const std::uint16_t batch = scenario.timing.batch.value_or(oper::kDefaultBatch);
   for (scenario::OperatorSpec& op : scenario.operators) {
+    if (op.tool && count <= batch) op.tool->batch = batch;
     for (oper::Step& step : op.steps) {
       if (step.move && count <= batch) step.move->batch = batch;
     }
   }
+}
+
+// Both options apply to the slots that move or have keys. A tool that moves none has its own
+// answer.
+void require_slots_for_load(const Variation& variation, const scenario::Scenario& scenario) {
+  if ((!variation.keys && variation.traffic.value_or(0) == 0) ||
+      std::ranges::any_of(scenario.operators, &scenario::OperatorSpec::selects_slots) ||
+      !scenario::list_moved_slots(scenario).empty() || scenario::count_all_keys(scenario) > 0)
+    return;
+  reject_option(variation.keys ? "--keys" : "--traffic",
+                "no slot moves or has keys; give some slots 'keys' in the file");
 }
 
 void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
@@ -290,6 +295,8 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     fault.kind = sim::FaultKind::abort;
     for (const scenario::OperatorSpec& op : scenario.operators) fault.actors.push_back(op.name);
   }
+  if (!faults.empty() && contains(variation.crash, "none"))
+    reject_option("--crash", "'none' asks without a fault; omit it, or the other faults");
   if (faults.empty() && variation.crash.empty()) return;
   scenario.faults = std::move(faults);
   for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;  // also a fault
@@ -396,8 +403,6 @@ scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters
     for (const scenario::NodeSpec& node : added) fault.actors.push_back(node.name);
   }
   std::ranges::stable_partition(scenario.nodes, [](const auto& node) { return !node.replica_of; });
-  replace_all(scenario.title, describe_cluster(old_masters, replicas),
-              describe_cluster(masters, replicas));
   return scenario;
 }
 
@@ -460,6 +465,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   scenario::Scenario scenario = target.whole();
   if (variation == Variation{.traffic = variation.traffic}) {
     scenario.timing.traffic = variation.traffic;
+    require_slots_for_load(variation, scenario);
     return make_target(scenario, dialect, search);
   }
   if (variation.slots) repeat_steps_for_slots(*variation.slots, scenario);
@@ -481,6 +487,7 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
   if (variation.traffic) scenario.timing.traffic = variation.traffic;
   if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
     reject_option(variation.keys ? "--keys" : "--slots", excess);
+  require_slots_for_load(variation, scenario);
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);

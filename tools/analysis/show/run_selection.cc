@@ -97,6 +97,8 @@ std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict
 SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result) {
   std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
+  if (!target.obstacle.empty())
+    return {make_trace(target, "replay", make_timeline(target.system, sim::Run())), "no run"};
   if (!index) {
     sim::Run plain;
     Continuation(target).finish(/*is_fair_only=*/false,

@@ -8,6 +8,7 @@
 #include "tools/cli/commands/report/crash_grid.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
+#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
@@ -128,6 +129,8 @@ ExitStatus run_methods(const CrashPointsOptions& options) {
 }
 
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
+  if (options.runs == 0u && options.variation.traffic && !options.out)
+    throw InputError("--traffic: it has no effect with --no-frequency; omit it");
   if (options.compares_methods) return run_methods(options);
   const CheckTarget loaded = load_file_or_tool(options);
   // Drops the expectations, and replaces a tool with the steps of its fault-free run.
@@ -144,13 +147,14 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
     const auto analysis = crash_points::analyze_orders(
         target, parse_order_constraints(options.constraints), search, options.runs,
         options.has_open_size(), ProgressLine().make_context());
-    report = make_order_report(target, analysis);
+    report = make_order_report(target, analysis, describe_setting(loaded));
   } else {
     crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
     grid.has_open_size = options.has_open_size();
     check_and_draw_grid(grid, search, options.runs);
-    report = make_grid_report(
-        target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
+    report = make_grid_report(target, grid,
+                              {search.max_delays, make_check_command(options, loaded),
+                               options.verbose, describe_setting(loaded)});
   }
   return write_report(report, {.json = options.json});
 }

@@ -21,6 +21,7 @@
 #include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/verdicts.h"
@@ -74,6 +75,8 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
     text = format_banner(red("FAIL"), describe_violation(target, *summary)) +
            format_causes(summary->list_causes()) + "\n";
   text += target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
+  if (const std::string kept = describe_reductions(target); !kept.empty())
+    text += wrap_text("", kept);
   text += describe_origin(target, run) + "\n";
   text += format_timeline(timeline);
   return text + "\n" + format_run_verdicts(replayed.properties);

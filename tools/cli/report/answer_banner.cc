@@ -257,10 +257,11 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
         text += format_shown_run_table(target, result);
         break;
       case Banner::pass:
-        text +=
-            format_banner(green(result.has_bounded_verdict() ? "NO FAILURE FOUND" : "PASS"),
-                          has_default_checks(target) ? describe_default_pass(target, result, parts)
-                                                     : describe_passed_properties(target, result));
+        text += format_banner(
+            green(result.has_bounded_verdict() || !target.kept_slots.empty() ? "NO FAILURE FOUND"
+                                                                             : "PASS"),
+            has_default_checks(target) ? describe_default_pass(target, result, parts)
+                                       : describe_passed_properties(target, result));
         break;
     }
   }

@@ -193,11 +193,15 @@ std::string describe_searched_runs(const CheckTarget& target, const SearchResult
       target.scenario && list_fault_bounds(result).empty() ? "All fault-free runs" : "All runs";
   if (result.search.complete && !result.has_bounded_verdict())
     return fmt::format("{} ({}).", text, format_count(result.search.states, "state"));
+  if (result.search.complete && !target.kept_slots.empty() && result.tolerated.empty())
+    return text +
+           ", but with only some slots or keys. A proof needs --no-reduction and a small "
+           "operation.";
   const auto delays = result.completed_delays();
   if (!delays) return {};
   text += " " + sim::format_delay_bound(*result.bounded) + " of a link or timer";
   const AnswerScope& scope = result.scope;
-  if (scope.other_masters > scope.masters && scope.other_delays != delays)
+  if (scope.other_kept_masters > scope.masters && scope.other_delays != delays)
     text += fmt::format(" ({} on {} masters)", scope.other_delays, scope.other_masters);
   return text + ".";
 }

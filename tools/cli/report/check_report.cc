@@ -120,7 +120,8 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   report.result = summarize_check(target, check);
   report.result->text = answer.question.wants.advice ? format_answer(target, check, parts)
                                                      : format_verdicts(target, check);
-  if (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays) {
+  if (check.bounded &&
+      (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
     report.note = extent + "\n";
@@ -132,7 +133,7 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
       passed ? format_assumptions(check.assumptions) : format_answer(target, check, parts);
   if (passed) return report;
   report.text += parts.verbose ? format_search_details(target, check)
-                               : format_answer_line("Setting", target.title);
+                               : format_answer_line("Setting", describe_setting(target));
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.
   if (reported && is_unexpected_verdict(target, check, *reported))

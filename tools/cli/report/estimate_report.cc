@@ -7,6 +7,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
+#include "models/scenario/ranges.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -183,19 +184,35 @@ std::string describe_safer_choice(const CheckResult& check) {
              : "If it stops, do not run --cluster fix, which can delete keys.";
 }
 
-std::string describe_setting(const CheckResult& check) {
-  const CheckTarget& target = check.target();
-  std::string text = target.whole().title;
-  if (check.estimate) {
-    const frequency::OperationSize& size = check.estimate->size;
-    text += fmt::format("; {}, {} commands/s", format_count(size.keys, "key"),
-                        format_number(size.traffic));
-  }
-  std::string reduction = target.kept_nodes;
-  if (target.has_fewer_keys || target.has_fewer_slots)
-    reduction += (reduction.empty() ? "the search keeps a" : "; it has") +
-                 std::string(" few slots and keys");
-  return make_sentence(text) + (reduction.empty() ? "" : " " + make_sentence(reduction));
+// Returns "100 slots move from A to B", or "" if the operator is not meant to move any.
+std::string describe_moves(const scenario::Scenario& scenario, const scenario::OperatorSpec& op) {
+  const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
+  if (moves.empty()) return {};
+  const auto name_masters = [&](std::uint8_t oper::SlotMove::* side) {
+    std::set<std::uint8_t> nodes;
+    for (const oper::SlotMove& move : moves) nodes.insert(move.*side);
+    if (nodes.size() > 3) return format_count(nodes.size(), "master");
+    return join_with_and(
+        map_to_vector(nodes, [&](auto i) { return scenario.nodes[i].name.value; }));
+  };
+  return fmt::format("{} from {} to {}",
+                     moves.size() == 1 ? fmt::format("slot {} moves", moves.front().slot)
+                                       : format_number(moves.size()) + " slots move",
+                     name_masters(&oper::SlotMove::from), name_masters(&oper::SlotMove::to));
+}
+
+// Returns "with the steps 1,2,3,5,4,6" if numbered steps are swapped or omitted, and otherwise "".
+std::string describe_unusual_order(const scenario::Scenario& scenario) {
+  if (scenario.operators.size() != 1) return {};
+  std::vector<std::string> labels;
+  for (const oper::Step& step : scenario.operators.front().steps)
+    append_if_absent(labels, step.base_label());
+  const auto is_digit = [](const std::string& label) {
+    return label.size() == 1 && read_digits<unsigned>(label);
+  };
+  const std::string order = join(labels, ",");
+  const bool is_usual = std::string_view("1,2,3,4,5,6,7,8,9").starts_with(order);
+  return is_usual || !std::ranges::all_of(labels, is_digit) ? "" : "with the steps " + order;
 }
 
 struct MeasureText {
@@ -281,6 +298,28 @@ std::string describe_node_timeout(const Estimate& estimate) {
 }
 
 }  // namespace
+
+std::string describe_setting(const CheckTarget& target, const std::optional<Estimate>& estimate) {
+  if (target.is_textbook()) return target.title;
+  const scenario::Scenario& whole = target.whole();
+  std::vector<std::string> parts;
+  for (const scenario::OperatorSpec& op : whole.operators) {
+    if (!target.idle_tools.contains(op.name.value)) parts.push_back(describe_moves(whole, op));
+  }
+  std::erase(parts, "");
+  if (!parts.empty() && scenario::starts_atomic_migration(whole))
+    parts.emplace_back("with atomic migration");
+  if (const std::string order = describe_unusual_order(whole); !order.empty())
+    parts.push_back(order);
+  const std::size_t masters = whole.master_names().size();
+  parts.push_back(fmt::format("{}{} and {}", parts.empty() ? "" : "on ",
+                              format_count(masters, "master"),
+                              format_count(whole.nodes.size() - masters, "replica")));
+  std::string text = join(parts, ", ") + "; " + format_count(count_all_keys(whole), "key");
+  if (estimate) text += fmt::format(", {} commands/s", format_number(estimate->size.traffic));
+  const std::string reductions = describe_reductions(target);
+  return make_sentence(text) + (reductions.empty() ? "" : " " + reductions);
+}
 
 std::string describe_size(const frequency::OperationSize& size) {
   return fmt::format(
@@ -378,7 +417,7 @@ std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckR
            check.estimate && check.estimate->runs > 0 ? describe_clients(*check.estimate) : ""},
           {"Fix", join(check.fixes, "\n")},
           {"Safer", describe_safer_choice(check)},
-          {"Setting", describe_setting(check)}};
+          {"Setting", describe_setting(check.target(), check.estimate)}};
 }
 
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {

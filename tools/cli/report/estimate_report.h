@@ -9,6 +9,11 @@
 
 namespace slotlab::cli {
 
+// Describes the moves, nodes and keys of the scenario, its traffic if it has had timed runs, and
+// the part that the search keeps.
+std::string describe_setting(const CheckTarget& target,
+                             const std::optional<frequency::Estimate>& estimate = {});
+
 // Returns the labels and texts of the lines from "How often" to "Setting". A line that
 // does not apply has no text. REQUIRES: the question has a target.
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check);

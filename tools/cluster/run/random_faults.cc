@@ -62,7 +62,11 @@ RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
 
 void RandomFaults::plan(const scenario::FaultSpec& rule, sim::Random random) {
   Injection injection{rule, random};
-  if (rule.window) injection.window = resolve_window(context_.scenario, *rule.window);
+  if (rule.window) {
+    const auto windows = list_windows(*rule.window);
+    const auto* chosen = windows.size() > 1 ? sample(injection.random, windows) : windows.front();
+    injection.window = resolve_window(context_.scenario, *chosen);
+  }
   const std::uint64_t last =
       rule.window ? injection.window.last : estimate_step_count(context_.scenario);
   if (injection.window.first > last) return;  // the window is empty

@@ -242,7 +242,7 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   conclude_answers(answers, "case", "of one fault at one step (" + scope + ")", report);
   report.text += "\n" + format_crash_grid(grid) + "\n";
   if (options.verbose) report.text += format_grid_details(grid);
-  report.text += wrap_text("Scenario:   ", target.title) + format_assumptions(grid.assumptions);
+  report.text += wrap_text("Setting:    ", options.setting) + format_assumptions(grid.assumptions);
   if (const frequency::Estimate& timed = grid.cells.back().estimate; timed.runs > 0)
     report.text +=
         wrap_text("Timing:     ", describe_size(timed.size) + "; " + describe_conditions(timed));
@@ -287,7 +287,8 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
   return report;
 }
 
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis) {
+Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
+                         const std::string& setting) {
   Report report = make_target_report(target, "slotlab-orders/3", Status::inconclusive);
   report.unchecked = analysis.unchecked;
   report.assumptions = analysis.assumptions;
@@ -301,7 +302,7 @@ Report make_order_report(const CheckTarget& target, const crash_points::OrderAna
   conclude_answers(answers, "order", "of the steps (" + format_dialect(target.dialect) + ")",
                    report);
   report.text += "\n" + format_order_constraints(analysis) + format_order_groups(analysis);
-  report.text += wrap_text("Scenario:   ", target.title) + format_assumptions(report.assumptions);
+  report.text += wrap_text("Setting:    ", setting) + format_assumptions(report.assumptions);
   return report;
 }
 

@@ -18,6 +18,7 @@ struct GridReportOptions {
   // The `check` command for the grid's scenario, without faults; nullopt if it is in no file.
   std::optional<std::string> check_command;
   bool verbose = false;  // Also lists the steps, and the outcome of each cell.
+  std::string setting;   // See describe_setting().
 };
 
 // Returns the text, and a "slotlab-crash-points/2" object.
@@ -30,6 +31,7 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows);
 // The text and JSON reports of `slotlab crash-points --permute-steps`.
 
 // Returns the orders grouped by their answers, and a "slotlab-orders/3" object.
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis);
+Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
+                         const std::string& setting);
 
 }  // namespace slotlab::cli

@@ -111,7 +111,11 @@ slotlab_gtest(excuses_test properties_test Excuses*)
 slotlab_gtest(judges_test properties_test Judges.* LABELS slow ENVIRONMENT SLOTLAB_CASES=500)
 slotlab_gtest(judges_huge_test properties_test Judges.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=10000)
-slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*:Excuses*:Judges.*
+slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
+  LABELS slow ENVIRONMENT SLOTLAB_CASES=30)
+slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
+  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=500)
+slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
 slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)

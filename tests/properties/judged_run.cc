@@ -33,7 +33,6 @@ scenario::Scenario make_scenario(const History& history) {
   for (std::uint64_t i = 0; i < history.seed % 6; ++i) std::ranges::next_permutation(epochs);
   std::string text = fmt::format(R"(
 title: A history
-dialect: redis-7.0
 servers: {{node-timeout-ms: 2000, persist-keys: {}}}
 cluster:
   A: {{epoch: {}, slots: [0-5460], keys: {{3300: [b]}}}}
@@ -43,6 +42,7 @@ cluster:
                                  history.persists_keys, epochs[0], epochs[1], epochs[2]);
   for (const std::string& name : list_words(history.replicas))
     text += fmt::format("  {}: {{replica-of: {}}}\n", name, name[0]);
+  if (history.sections.find("dialect:") == std::string::npos) text += "dialect: redis-7.0\n";
   return scenario::load_text(text + history.sections, "history.yaml");
 }
 

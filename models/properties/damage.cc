@@ -33,8 +33,7 @@ bool is_interrupted(const ActorRoles& roles, const sim::SystemView& view) {
 
 Damage make_data_damage(const Rating& rating, Violation violation, std::size_t event) {
   violation.set_rating(rating);
-  const bool is_excused = !rating.excuse.empty();
-  return {is_excused ? Damage::Kind::documented_data : Damage::Kind::data, violation, event};
+  return {Damage::Kind::data, violation, event};
 }
 
 // Whether no partition separates two live nodes.
@@ -83,6 +82,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
     }
     const node::NodeState& before = *std::exchange(node.state, &node_state(view, node.id));
     if (old_status == sim::Status::down && is_live(view, node.id)) observe_loaded_keys(node);
+    if (!is_live(view, node.id)) node.was_reset = true;
     if (&before == node.state) continue;
     for (const auto& [key, expiry] : before.expires) expiring_keys_.insert(key);
     observe_role(node, before);
@@ -102,6 +102,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
 void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& before) {
   const node::DurableState& config = node.state->config;
   if (is_master(config) == is_master(before.config)) return;
+  node.was_reset = true;
   if (!is_master(config)) {
     add_milestone(Milestone::Kind::demotion, node, "becomes a replica");
     node.successor = node.failed_predecessor = nullptr;
@@ -405,6 +406,23 @@ Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   return {};
 }
 
+// The remaining steps of an interrupted operator can end the outage only if they find the source
+// and the destination as the earlier steps have left them.
+Rating DamageMonitor::rate_unserved_slot(const Violation& violation,
+                                         const sim::SystemView& view) const {
+  const auto ends = filter_to_vector(
+      map_to_vector(nodes_, [](auto& node) { return &node; }),
+      [&](const NodeHistory* node) { return contains(violation.nodes, name(*node)); });
+  const auto is_refusing = [](const NodeHistory* node) {
+    return node->status == sim::Status::up && !node->state->memory.state_ok;
+  };
+  const Rating down = rate_lasting_violation(kStateOk, view);
+  if (std::ranges::any_of(ends, is_refusing) || contains(violation.nodes, down.excuse.holder))
+    return down;
+  return classify({.is_unfinished = std::ranges::none_of(ends, &NodeHistory::was_reset),
+                   .was_interrupted = is_interrupted(roles_, view)});
+}
+
 Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
   if (property == kSlotsMoved) {
@@ -434,13 +452,13 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
     if (std::ranges::any_of(nodes_, is_owner)) continue;
     if (Rating rating = rate_gone_owner(slot); !rating.excuse.empty()) return rating;
   }
-  if (!facts.is_partitioned && (property == kSlotHasOwner || property == kViewsAgree)) {
-    for (const Damage& damage : list_damage(view)) {
-      if (damage.kind == Damage::Kind::unowned_slot || damage.kind == Damage::Kind::views ||
-          damage.kind == Damage::Kind::documented_slot) {
-        return {damage.violation.severity, damage.violation.excuse};
-      }
-    }
+  const bool is_of_owners =
+      !facts.is_partitioned && (property == kSlotHasOwner || property == kViewsAgree);
+  if (!is_of_owners && property != kSlotsServed) return classify(facts);
+  for (const auto& [kind, violation, event] : list_damage(view)) {
+    using enum Damage::Kind;
+    if (is_of_owners ? kind == unowned_slot || kind == views : kind == unserved_slot)
+      return {violation.severity, violation.excuse};
   }
   return classify(facts);
 }
@@ -463,35 +481,119 @@ void DamageMonitor::observe_replies(const sim::SystemView& view) {
   }
 }
 
+// Returns the values of the key on the masters, and on the replicas whose master is gone.
+std::set<DamageMonitor::Value> DamageMonitor::list_kept_values(const KeyStatus& key) const {
+  std::set<Value> values;
+  for (const NodeHistory& node : nodes_) {
+    const auto is_own_master = [&](const NodeHistory& peer) {
+      return peer.shard == node.shard && peer.status != sim::Status::permanently_down &&
+             is_master(peer.state->config);
+    };
+    if (node.status != sim::Status::permanently_down &&
+        (is_master(node.state->config) || std::ranges::none_of(nodes_, is_own_master)))
+      values.insert(find_value(node.state->keys[key.slot], key.key));
+  }
+  values.erase(std::nullopt);
+  return values;
+}
+
+// REQUIRES: no client can read an acceptable value.
+bool DamageMonitor::is_lost(const KeyStatus& key) const {
+  return std::ranges::none_of(list_kept_values(key),
+                              [&](const Value& each) { return key.acceptable.contains(each); });
+}
+
+bool DamageMonitor::is_lost_without_excuse(KeyStatus key) const {
+  if (!list_kept_values(key).empty())
+    key.problem.reset();  // An unreachable older value is no loss.
+  return is_lost(key) && rate_lost_key(key).excuse.empty();
+}
+
+void DamageMonitor::measure_keys(const sim::SystemView& view, Outcome& outcome) const {
+  std::map<protocol::Slot, SlotKeys> slots;
+  for (const KeyStatus& key : inspect_keys(roles_, view, /*is_final=*/true)) {
+    const protocol::Slot slot = protocol::key_slot(key.key);
+    SlotKeys& counts = slots.try_emplace(slot, SlotKeys{.slot = slot}).first->second;
+    const bool is_initial = contains(roles_.initial_keys, std::pair(key.slot, key.key));
+    if (is_initial) ++counts.total;
+    if (expiring_keys_.contains(key.key) || (!key.problem && key.acceptable.contains(std::nullopt)))
+      continue;
+    const auto returns_key = [&](const NodeHistory& node) {
+      const auto& settings = static_cast<const node::Node&>(view.actor(node.id)).settings();
+      return is_live(view, node.id) && claims(node.state->config, key.slot) &&
+             (node.state->memory.state_ok ? node.state->keys[key.slot].contains(key.key)
+                                          : settings.reads_when_down);
+    };
+    if (!key.problem && !contains_slot(outcome.unowned_slots, slot)) {
+      if (is_initial && check_service(roles_, view, key.slot) &&
+          std::ranges::none_of(nodes_, returns_key))
+        ++counts.refused;
+    } else if (!is_lost(key)) {
+      ++(is_initial ? counts.unreadable : counts.unreadable_writes);
+    } else {
+      ++(is_initial && list_kept_values(key).empty() ? counts.lost : counts.lost_writes);
+      if (is_lost_without_excuse(key)) outcome.permanent = OutcomeKind::data_loss;
+    }
+  }
+  for (const auto& [slot, counts] : slots) outcome.add_keys(counts);
+}
+
+Outcome DamageMonitor::measure_outcome(const sim::SystemView& view) const {
+  Outcome outcome;
+  std::map<std::string, protocol::SlotRanges> claimed;
+  for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
+    const protocol::SlotRange range = roles_.slots.range(slot);
+    if (roles_.anchor_owner[slot] == sim::kNoActor && check_owner(roles_, view, slot))
+      outcome.unowned_slots.push_back(range);
+    for (const NodeHistory& node : nodes_) {
+      if (claims(node.state->config, slot)) claimed[name(node)].push_back(range);
+    }
+    const std::optional<Violation> unserved = check_service(roles_, view, slot);
+    if (!unserved) continue;
+    const bool is_refused = unserved->kind == Violation::Kind::refusing_owner;
+    (is_refused ? outcome.refused_slots : outcome.unwritable_slots).push_back(range);
+    if (is_refused) append_if_absent(outcome.refusing_masters, unserved->nodes.front());
+  }
+  for (const auto& [master, slots] : claimed) {
+    if (count_slots(slots) > 1 && slots == outcome.unowned_slots) outcome.down_master = master;
+  }
+  measure_keys(view, outcome);
+  SIM_ASSERT(outcome.permanent <= outcome.kind());
+  return outcome;
+}
+
 std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) const {
   std::vector<Damage> list = damage_;
-  for (const KeyStatus& key : inspect_keys(roles_, view, /*is_final=*/true)) {
+  for (KeyStatus& key : inspect_keys(roles_, view, /*is_final=*/true)) {
     if (!key.problem || expiring_keys_.contains(key.key)) continue;
     const Rating rating = rate_lost_key(key);
-    if (!rating.excuse.empty() && keys_with_bad_reply_.contains(key.key)) continue;  // listed
+    const bool is_loss = rating.excuse.empty() ? is_lost_without_excuse(key) : is_lost(key);
+    key.problem->key_outcome = is_loss ? OutcomeKind::data_loss : OutcomeKind::outage;
     list.push_back(make_data_damage(rating, *key.problem, find_last_event(Milestone::Kind::data)));
   }
-  const std::size_t event = find_last_event(Milestone::Kind::claim);
+  const auto add = [&](Damage::Kind kind, Violation violation, const Rating& rating) {
+    violation.set_rating(rating);
+    list.push_back({kind, violation, find_last_event(Milestone::Kind::claim)});
+  };
   const bool compares_views = is_connected(roles_, view);
-  std::map<Damage::Kind, Damage> slots;  // the first of each kind, but a loss before a dispute
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
-    std::optional<Violation> violation = check_owner(roles_, view, slot);
-    const bool is_unowned = violation.has_value();
-    if (!is_unowned && compares_views) violation = check_agreement(roles_, view, slot);
-    if (!violation) continue;
-    // A node ignores gossip about a slot that it is importing.
-    const LossFacts dispute{.is_unfinished = is_open_on_any(slot),
-                            .was_interrupted = is_interrupted(roles_, view)};
-    violation->set_rating(is_unowned ? rate_gone_owner(slot) : classify(dispute));
-    Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
-    if (!violation->excuse.empty()) kind = Damage::Kind::documented_slot;
-    Violation& first =
-        slots.try_emplace(kind, Damage{kind, *violation, event}).first->second.violation;
-    if (violation->is_documented_loss() && !first.is_documented_loss()) first = *violation;
+    if (const auto unowned = check_owner(roles_, view, slot)) {
+      add(Damage::Kind::unowned_slot, *unowned, rate_gone_owner(slot));
+    } else if (const auto dispute = check_agreement(roles_, view, slot);
+               dispute && compares_views) {
+      // A node ignores gossip about a slot that it is importing.
+      add(Damage::Kind::views, *dispute,
+          classify({.is_unfinished = is_open_on_any(slot),
+                    .was_interrupted = is_interrupted(roles_, view)}));
+    }
+    if (const auto unserved = check_service(roles_, view, slot))
+      add(Damage::Kind::unserved_slot, *unserved, rate_unserved_slot(*unserved, view));
   }
-  if (slots.contains(Damage::Kind::unowned_slot)) slots.erase(Damage::Kind::views);
-  for (const auto& [kind, damage] : slots) list.push_back(damage);
-  std::ranges::stable_sort(list, {}, &Damage::kind);
+  std::ranges::stable_sort(list, {}, [](const Damage& each) {
+    SIM_ASSERT(each.violation.excuse.empty() ==
+               (each.violation.severity == sim::Severity::permanent));
+    return std::pair(!each.violation.excuse.empty(), each.kind);
+  });
   return list;
 }
 

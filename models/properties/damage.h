@@ -28,15 +28,8 @@ struct Milestone {
 };
 
 struct Damage {
-  // In the order of reporting.
-  enum class Kind : std::uint8_t {
-    undone_failover,
-    data,
-    unowned_slot,
-    views,
-    documented_data,
-    documented_slot
-  };
+  // Of equally severe damage, an earlier kind tends to cause the later ones, and is explained.
+  enum class Kind : std::uint8_t { undone_failover, data, unowned_slot, views, unserved_slot };
   Kind kind = Kind::data;
   Violation violation = {};  // with its severity
   std::size_t event = 0;     // the number of events after which it is visible
@@ -51,9 +44,12 @@ class DamageMonitor {
 
   // Observes the state after the next event.
   void observe(const sim::SystemView& view);
-  // Returns the damage in the order of Damage::Kind. `view` is the last observed state, which
+  // Returns the damage by severity and Damage::Kind. `view` is the last observed state, which
   // should be quiescent.
   std::vector<Damage> list_damage(const sim::SystemView& view) const;
+  // Returns how the run ends in that state. Outcome::permanent covers only the loss of data.
+  Outcome measure_outcome(const sim::SystemView& view) const;
+
   // Rates a property without a data scope that is still violated in the last observed state.
   Rating rate_lasting_violation(std::string_view property, const sim::SystemView& view) const;
   const std::vector<Milestone>& milestones() const { return milestones_; }
@@ -67,6 +63,7 @@ class DamageMonitor {
     bool had_fault = false;  // it was down, paused or partitioned
     // Likewise, but a failover resets this to whether a failure caused it.
     bool has_failed = false;
+    bool was_reset = false;           // it has crashed or changed its role
     bool was_forced_out = false;      // the latest failover was forced
     bool was_down_at_repair = false;  // when another node took an unassigned slot
     // Equal for a master, its replicas and their successors.
@@ -96,6 +93,11 @@ class DamageMonitor {
   LossFacts describe_holder(const NodeHistory& node, const std::string& key) const;
   Rating rate_lost_key(const KeyStatus& key) const;
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
+  std::set<Value> list_kept_values(const KeyStatus& key) const;
+  bool is_lost(const KeyStatus& key) const;
+  bool is_lost_without_excuse(KeyStatus key) const;
+  void measure_keys(const sim::SystemView& view, Outcome& outcome) const;
+  Rating rate_unserved_slot(const Violation& violation, const sim::SystemView& view) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
   bool is_in_gone_shard(protocol::NodeId id, const NodeHistory& member) const;
   bool is_reassigned(protocol::SlotClass slot, const NodeHistory& former_owner) const;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "models/node/handover_hooks.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
@@ -146,6 +147,33 @@ bool redirects_forever(const ActorRoles& roles, const sim::SystemView& view, sim
   return true;
 }
 
+// Whether the owner of a slot that it migrates answers a missing key with ASK, and not TRYAGAIN.
+bool sends_ask(const node::Node& owner, SlotClass slot) {
+  return !owner.state().config.handover ||
+         node::handover::can_redirect(owner.state(), owner.settings(), slot);
+}
+
+bool accepts_asking(const sim::SystemView& view, sim::ActorId id, SlotClass slot) {
+  const node::NodeState& state = node_state(view, id);
+  const DurableState& config = state.config;
+  return is_live(view, id) && is_master(config) && state.memory.state_ok &&
+         config.owner[slot] != kNoNode &&
+         (claims(config, slot) ? config.migrating_to[slot] == kNoNode
+                               : config.importing_from[slot] != kNoNode);
+}
+
+// The projection of slots-served.
+void encode_service(const sim::Actor& actor, sim::Encoder& out) {
+  const auto* const server = dynamic_cast<const node::Node*>(&actor);
+  if (server == nullptr) return;
+  encode_slots_and_keys(actor, out);
+  sim::encode(out, server->state().memory.state_ok);
+  for (SlotClass slot = 0; slot < server->settings().slots.count(); ++slot) {
+    if (server->state().config.migrating_to[slot] != kNoNode)
+      sim::encode(out, sends_ask(*server, slot));
+  }
+}
+
 }  // namespace
 
 bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
@@ -188,6 +216,29 @@ std::optional<Violation> check_agreement(const ActorRoles& roles, const sim::Sys
   if (owner_config == nullptr) return blame(gone_owner, owner);
   if (owner_config->me == owner && claims(*owner_config, slot)) return std::nullopt;
   return blame(disclaimed_slot, owner);
+}
+
+std::optional<Violation> check_service(const ActorRoles& roles, const sim::SystemView& view,
+                                       SlotClass slot) {
+  using enum Violation::Kind;
+  std::optional<Violation> found;
+  for (const sim::ActorId id : roles.nodes) {
+    const auto& owner = static_cast<const node::Node&>(view.actor(id));
+    const DurableState& config = owner.state().config;
+    if (!claims(config, slot) || !is_live_member(roles, view, id)) continue;
+    const std::string& name = node_name(roles, config.me);
+    const NodeId to = config.migrating_to[slot];
+    if (!owner.state().memory.state_ok) {
+      if (!found) found = {.property = kSlotsServed, .kind = refusing_owner, .nodes = {name}};
+    } else if (to == kNoNode || to == config.me ||
+               (sends_ask(owner, slot) && accepts_asking(view, roles.directory[to].actor, slot))) {
+      return std::nullopt;
+    } else {
+      found = {
+          .property = kSlotsServed, .kind = unwritable_slot, .nodes = {name, node_name(roles, to)}};
+    }
+  }
+  return found ? at_slot(roles, slot, *found) : found;
 }
 
 std::optional<Violation> find_redirection_loop(const ActorRoles& roles,
@@ -234,6 +285,16 @@ std::vector<PropertyInfo> list_ownership_properties() {
        .projection = encode_slots_and_keys,
        .find = check_each_slot<check_agreement>,
        .message = "{slots}: {node} sees {0} as the owner, {peer} sees {1}"},
+      {.name = kSlotsServed,
+       .description =
+           "The owner of each slot accepts writes, or redirects them to a node that does.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .defaults = kToolTest,
+       .input = Input::values,
+       .projection = encode_service,
+       .find = check_each_slot<check_service>,
+       .message = "in the end, {key} can be read but not written"},
       {.name = kNoOpenSlots,
        .description = "No slot is in migrating or importing state.",
        .modality = sim::Modality::eventually_always,

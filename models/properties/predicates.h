@@ -17,6 +17,9 @@ std::optional<Violation> check_owner(const ActorRoles& roles, const sim::SystemV
                                      protocol::SlotClass slot);
 std::optional<Violation> check_agreement(const ActorRoles& roles, const sim::SystemView& view,
                                          protocol::SlotClass slot);
+// Likewise for slots-served. A slot that no live node claims is left to slot-has-owner.
+std::optional<Violation> check_service(const ActorRoles& roles, const sim::SystemView& view,
+                                       protocol::SlotClass slot);
 // Finds a slot for which live nodes redirect a request for a missing key in a cycle.
 std::optional<Violation> find_redirection_loop(const ActorRoles& roles,
                                                const sim::SystemView& view);

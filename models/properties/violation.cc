@@ -1,4 +1,5 @@
 #include "models/properties/violation.h"
+#include "models/properties/names.h"
 
 namespace slotlab::properties {
 namespace {
@@ -40,10 +41,10 @@ Rating classify(const LossFacts& facts) {
           {kind, !facts.holder_failed, facts.key, facts.slots, facts.holder, facts.successor}};
 }
 
-bool Violation::is_documented_loss() const {
-  using enum Excuse::Kind;
-  return excuse.kind == unreplicated_write || excuse.kind == volatile_write ||
-         excuse.kind == only_copy;
+OutcomeKind Violation::outcome() const {
+  if (severity == sim::Severity::transient) return OutcomeKind::unfinished;
+  if (detected_by() == kSlotHasOwner || detected_by() == kSlotsServed) return OutcomeKind::outage;
+  return detected_by() == kNoKeyLoss ? OutcomeKind::data_loss : key_outcome;
 }
 
 void Violation::report_as(const std::string& check) {

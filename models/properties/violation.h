@@ -11,6 +11,7 @@
 #include <tuple>
 #include <vector>
 
+#include "models/properties/outcome.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
 #include "sim/property/severity.h"
@@ -97,11 +98,16 @@ struct Violation {
   std::string anchor_owner = {};  // the node whose anchor slot `slots` is, if any
   std::string found_by = {};      // see report_as(); empty unless that has been called
   std::optional<std::string> expected_value = {};  // of a wrong read, if only one value is valid
+  OutcomeKind key_outcome =
+      OutcomeKind::unfinished;  // worse if `key` is unreadable or lost in the end
 
   // Returns the name of the built-in property that has found the violation.
   const std::string& detected_by() const { return found_by.empty() ? property : found_by; }
-  // Whether a slot, key or write is lost in a documented way. An open slot is no loss, for example.
-  bool is_documented_loss() const;
+  // Returns the outcome of a run that has no other damage; at least `unfinished`.
+  OutcomeKind outcome() const;
+  auto rank() const { return std::pair(severity, outcome()); }  // The greater is worse.
+  // Whether it is an outage or a loss of data that Redis Cluster permits.
+  bool is_documented_damage() const { return !excuse.empty() && outcome() >= OutcomeKind::outage; }
   // Attributes the violation to another check: one of Q to "P leads to Q", for example.
   void report_as(const std::string& check);
   void set_rating(const Rating& rating);  // Sets `severity` and `excuse`.
@@ -111,7 +117,7 @@ struct Violation {
   auto operator<=>(const Violation&) const = default;
   auto members() {
     return std::tie(property, kind, slots, key, nodes, epoch, values, severity, excuse,
-                    anchor_owner, found_by, expected_value);
+                    anchor_owner, found_by, expected_value, key_outcome);
   }
 };
 

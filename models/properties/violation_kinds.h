@@ -22,6 +22,8 @@
   X(unserved_slot, "{slots} is not served: its owner {node} is unavailable") \
   X(promoted_without_slot, "{slots} is not served: its owner {node} is unavailable, and {peer} " \
     "was promoted without it") \
+  X(refusing_owner, "all clients of {node} get CLUSTERDOWN") \
+  X(unwritable_slot, "commands for new keys of {slots} fail: {node} still migrates it to {peer}") \
   X(migrating_slot, "{slots} is still open on {node}: migrating to {peer}") \
   X(importing_slot, "{slots} is still open on {node}: importing from {peer}") \
   X(migrating_to_replica, "{slots} is open on {node}: migrating to {peer}, which is not a master") \

@@ -123,7 +123,7 @@ std::string format_excuse(const Excuse& excuse) {
       fmt::arg("failed", excuse.was_forced ? "was replaced by a forced failover" : "failed")));
 }
 
-std::string format_outcome(const Violation& violation) {
+std::string format_with_excuse(const Violation& violation) {
   const std::string text = format_violation(violation);
   return violation.excuse.empty() ? text : text + ", because " + format_excuse(violation.excuse);
 }

@@ -15,7 +15,7 @@ bool has_message(const Violation& violation);  // false if its property can give
 // Returns "B crashed and does not persist k", or "" for an empty excuse.
 std::string format_excuse(const Excuse& excuse);
 // Returns both: "the key k is lost, because B crashed and does not persist k".
-std::string format_outcome(const Violation& violation);
+std::string format_with_excuse(const Violation& violation);
 // Returns what identifies the defect in any run, such as the text of a failed assertion. Returns ""
 // for a violation that many defects can cause.
 std::string format_defect(const Violation& violation);

@@ -24,6 +24,12 @@ SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return subtract_ranges(a, subtract_ranges(a, b));
 }
 
+std::uint64_t count_slots(const SlotRanges& ranges) {
+  std::uint64_t count = 0;
+  for (const SlotRange range : ranges) count += range.size();
+  return count;
+}
+
 std::vector<Slot> list_slots(const SlotRanges& ranges) {
   std::vector<Slot> slots;
   for (const SlotRange range : ranges) {

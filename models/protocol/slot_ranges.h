@@ -17,6 +17,7 @@ inline const SlotRanges kEverySlot = {{0, kSlots - 1}};
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b);
 
+std::uint64_t count_slots(const SlotRanges& ranges);     // REQUIRES: they do not overlap.
 std::vector<Slot> list_slots(const SlotRanges& ranges);  // in the order of the ranges
 SlotRanges join_slots(const std::vector<Slot>& slots);   // Consecutive slots become one range.
 

@@ -29,6 +29,7 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
     add("bounded-redirects", sim::Modality::always);
   }
   add("views-agree", sim::Modality::eventually_always);
+  add("slots-served", sim::Modality::eventually_always);
   // The others ignore an anchor slot that no replica takes over, although it stops the cluster.
   if (std::ranges::any_of(scenario.nodes, &NodeSpec::anchor))
     add("state-ok", sim::Modality::eventually_always);

@@ -60,6 +60,7 @@ void add_default_script_checks(Scenario& scenario) {
   add_check(scenario, sim::Modality::always, properties::kNoKeyLoss);
   add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
   if (!scenario.script) return;
+  add_check(scenario, sim::Modality::eventually_always, properties::kSlotsServed);
   add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
   add_check(scenario, sim::Modality::eventually_always, properties::kReplicasHaveMaster);
   add_check(scenario, sim::Modality::eventually_always, properties::kOneMasterPerShard);

@@ -112,4 +112,10 @@ std::size_t first_invalid_utf8(std::string_view text) {
   return text.size();
 }
 
+std::string join_with_and(std::vector<std::string> parts) {
+  const std::string last = std::move(parts.back());
+  parts.pop_back();
+  return parts.empty() ? last : join(parts, ", ") + " and " + last;
+}
+
 }  // namespace slotlab

@@ -486,8 +486,9 @@ def run_model(program, cell, table):
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     result = json.loads(output)["timed_runs"]
-    kinds = ("permanent", "loss", "DOWN")
-    return sum(result["damage"].get(kind, {}).get("runs", 0) for kind in kinds), result["runs"]
+    # The judge of the real trials creates no key, and reads only in the moving slots.
+    parts = ("slots_without_owner", "keys_lost", "keys_unreadable", "writes_lost")
+    return max(result["extent"][part]["runs"] for part in parts), result["runs"]
 
 
 def interval(k, n):

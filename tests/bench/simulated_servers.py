@@ -43,7 +43,7 @@ def count_runs(program, dialect, question, server, runs):
         for backend in ((), ("--server", server)):
             args = (path, *keys, "--dialect", dialect, "--runs", str(runs), *backend)
             result = check(program, *args)["timed_runs"]
-            yield result["damage"]["permanent"]["runs"], runs - result["runs"]
+            yield result["failed"]["runs"], runs - result["runs"]
 
 
 def main():

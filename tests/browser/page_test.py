@@ -134,11 +134,11 @@ def each_engine(request, browser, server):
 def write_procedure(page):
     """Solves level 14: types the first wait, and gets the second as a hint."""
     page.click("#check")
-    assert "FAIL The key alice is lost" in page.text("#feedback")
+    assert "FAIL Data loss: slot 749" in page.text("#feedback")
     page.find("#procedure-text").send_keys(Keys.CONTROL, Keys.HOME)
     page.find("#procedure-text").send_keys("B> CLUSTER NODES until greatest-epoch A\n")
     page.click("#check")
-    assert "FAIL B crashes" in page.text("#feedback")
+    assert "FAIL Outage: slot 749 has no owner" in page.text("#feedback")
     assert_run_is_readable(page, 14)
     page.click("#hint")
     assert "B1> CLUSTER NODES until owner 749 B after line 5" in page.text("#feedback")
@@ -233,7 +233,7 @@ def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     page.wait(lambda: len(page.find_all("#crashes td button")) == 34)
     assert page.evaluate(CLIPPED) == []
     cell = '[data-key="crash B crashes before step 5"]'
-    assert page.text(cell).split()[::2] == ["LOST", "%"]
+    assert page.text(cell).split()[::2] == ["OUTAGE", "%"]
     page.click(cell)
     page.click("#skip")
     assert page.text("#title") == "B crashes before step 5"
@@ -381,6 +381,20 @@ def open_answer(browser, slotlab, tmp_path, *args):
     return json.loads(result.stdout)
 
 
+def test_last_frame_is_the_state_of_the_headline(browser, slotlab, tmp_path):
+    open_answer(browser, slotlab, tmp_path, *"--crash A --between 1,2 --runs 3".split())
+    assert "clients of B get CLUSTERDOWN" in browser.text(".result")
+    assert browser.text("#shards").count("refuses clients") == 1
+    assert "outage3" in browser.text("#task #outcomes")
+    assert "until someone acts" in browser.text("#plot text.damage")
+
+
+def test_all_clear_shows_a_run_with_the_fault(browser, slotlab, tmp_path):
+    question = "--crash B --between start,1 --masters 3 --delays 0 --runs 3".split()
+    assert open_answer(browser, slotlab, tmp_path, *question)["outcome"] == "unfinished"
+    assert "unfinished in 100 %" in browser.text(".result") and "down" in browser.text("#shards")
+
+
 def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
     question = "--crash B --between 4,5 --no-frequency".split()
     report = open_answer(browser, slotlab, tmp_path, *question)
@@ -393,7 +407,7 @@ def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
 @pytest.mark.parametrize(
     "question, marks",
     [
-        ("--crash A --keys 100 --runs 20", {"fault", "failover", "damage", "lost-write"}),
+        ("--crash A --keys 100 --runs 20", {"fault", "failover", "damage"}),
         ("--slots 0-999 --crash B --runs 3", {"fault", "failover"}),
         ("--failover B --keys 100 --runs 5", {"fault", "failover"}),
         ("--slots 0-99 --crash none --delays 0 --runs 2", set()),
@@ -409,7 +423,8 @@ def test_totals_of_the_plot_are_those_of_the_json(browser, slotlab, tmp_path, qu
         assert sum(browser.evaluate(bars)) == total
         assert browser.text(f"#legend .{kind} b") == f"{total:,}"
     assert browser.text("#legend .moved b") == f"{worst['slots_moved'] if marks else 100:,}"
-    assert (browser.text("#legend .lost-write b") or "0") == f"{worst['writes_lost']:,}"
+    writes = worst["writes_lost"] + worst["writes_unreplicated"]
+    assert (browser.text("#legend .lost-write b") or "0") == f"{writes:,}"
     assert all(browser.find_all(f"#plot .{kind}") for kind in marks)
 
 

@@ -133,7 +133,7 @@ def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAU
     assert text.stdout.split("  ")[0] == report["answer"], args
     assert report["status"] == {0: "passed", 1: "failed", 3: "inconclusive"}[text.returncode]
     timed = report["timed_runs"]
-    damaged = timed["damage"].get("permanent", {"runs": 0})["runs"]
+    damaged = sum(timed["outcomes"][n]["runs"] for n in ("outage", "data loss") if timed["runs"])
     api = call(programs / "answer", path, dialect, delays, runs, states, status=text.returncode)
     assert api == f"{report['answer']}\n{timed['runs']}\n{damaged}\n", args
     for key in ("answer", "status", "timed_runs") if cell else ():

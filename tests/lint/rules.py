@@ -65,6 +65,7 @@ BANS = [
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/api/slotlab.cc",
+         "tools/analysis/search/engines.cc",  # tells the engine to ignore other outcomes
          "tools/cluster/run/execution.cc", "tools/cli/report/", "tools/cli/commands/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
@@ -74,7 +75,7 @@ BANS = [
         "use sim/parallel/batch.h", ("sim/", "tools/cli/wasm/unsupported.cc")),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
-        r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"
+        r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|with_excuse|excuse))"
         rf"\([^;()]*\)\.{SEARCH}",
         "a search within a message of Slotlab", "add a typed member to the value instead"),
     # Robustness and portability.

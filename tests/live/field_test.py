@@ -11,9 +11,9 @@ NONE = "NO FAILURE FOUND"
 @pytest.mark.parametrize(
     "name, release, status, answer, evidence",
     [
-        ("slot-left-out", VALKEY, 1, "FAIL Slot 5461 has no owner", "but not slot 5461"),
+        ("slot-left-out", VALKEY, 1, "FAIL Outage: slot 5461 has no owner", "but not slot 5461"),
         ("restart-reopens-a-slot", REDIS, 0, NONE, "no-open-slots"),
-        ("replica-of-a-replica", REDIS, 1, "FAIL A2 replicates A", "A2 does not follow"),
+        ("replica-of-a-replica", REDIS, 1, "FAIL Unfinished: A2 replicates", "A2 does not follow"),
         ("replica-of-a-replica", VALKEY, 0, NONE, "replicas-have-master"),
         ("migration-fails-later", VALKEY, 3, "INCONCLUSIVE", "NOPERM"),
         ("new-master-not-ready", REDIS, 3, "INCONCLUSIVE", "stopped at step 3: ERR Target"),

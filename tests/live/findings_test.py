@@ -249,7 +249,7 @@ CAMPAIGN = {
     "removed-node-returns": ("'v0', expected 'new'", "for: 100ms", "for: 100ms, delete: all"),
     "replica-reset": ("but D replied D .*myself,slave", "of: D}", "of: D, epoch: 0}"),
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
-    "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),
+    "crash-after-failback": ("B get CLUSTERDOWN", "crash: A, after: 2s", "crash: A, after: 60s"),
     "fix-during-failover": (catalog.LOST_SLOT, "after: 100ms", "after: 1s"),
     "heartbeat-ends-import": ("no node lists the key foo", "after: 100ms", "after: 2s"),
     "last-slot-leaves-during-import": (catalog.LOST_SLOT, "migration: true", "migration: false"),

@@ -359,42 +359,51 @@ TEST(Excuses, MonitorIsStricterWhereItLacksAFact) {
 }
 
 TEST(Excuses, OfTheVerdictOfATimedRun) {
-  const std::pair<History, const char*> rows[] = {
+  using enum properties::OutcomeKind;
+  // Each has its outcome, and that of its permanent damage.
+  const std::tuple<History, properties::OutcomeKind, properties::OutcomeKind> rows[] = {
       // A shard only waits for a manual failover.
-      {{kNoFailover + "crash A"}, "unavailable"},
-      {{kNoFailover + "A: DEL b; crash A"}, "keys"},
-      {{kNoFailover + kDropSlotsOfC + "crash A"}, "lost"},
-      {{"start", kFinished}, "open"},
+      {{kNoFailover + "crash A"}, outage, outage},
+      {{kNoFailover + "A: DEL b; crash A"}, data_loss, data_loss},
+      {{kNoFailover + kDropSlotsOfC + "crash A"}, outage, outage},
+      {{"start", kFinished}, unfinished, unfinished},
       // A key cannot be read, because a documented loss has stopped the cluster.
-      {{"crash C"}, "documented_loss"},
-      {{"start; crash C", kAborted}, "documented_loss"},
-      {{"start; A: SET b other; crash C", kWriter}, "keys"},
-      {{"A: CLUSTER DELSLOTS 3300", make_check("no-lost-writes")}, "keys"},
+      {{"crash C"}, outage, done},
+      {{"start; crash C", kAborted}, outage, done},
+      {{"start; A: SET b other; crash C", kWriter}, data_loss, data_loss},
+      {{"A: CLUSTER DELSLOTS 3300", make_check("no-lost-writes")}, outage, outage},
       // A forced failover does not excuse that the old master takes its slots back.
       {{"cut A1; A1: CLUSTER FAILOVER TAKEOVER; B: CLUSTER BUMPEPOCH; C: CLUSTER BUMPEPOCH; wait; "
         "A: CLUSTER BUMPEPOCH; heal A1"},
-       "writes"},
+       unfinished,
+       unfinished},
       // The scenario has not asked for the property.
-      {{"A: DEL b", make_check("views-agree")}, "none"},
-      {{"A: DEL b", make_check("no-key-loss")}, "keys"},
+      {{"A: DEL b", make_check("views-agree")}, data_loss, done},
+      {{"A: DEL b", make_check("no-key-loss")}, data_loss, data_loss},
       // An excused violation does not hide a worse one.
-      {{"start", kAborted + make_check("no-open-slots")}, "none"},
-      {{"start; B: CLUSTER SETSLOT 3300 STABLE", kAborted + make_check("no-open-slots")}, "keys"},
+      {{"start", kAborted + make_check("no-open-slots")}, unfinished, done},
+      {{"start; B: CLUSTER SETSLOT 3300 STABLE", kAborted + make_check("no-open-slots")},
+       outage,
+       outage},
       // Too many redirections, which end or go on.
       {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; start;" + kOpen,
         kWriter + "check: {always: [bounded-redirects]}"},
-       "none"},
+       unfinished,
+       done},
       {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; start",
         kWriter + "check: {always: [bounded-redirects]}"},
-       "other"},
+       outage,
+       unfinished},
       // An operator has stopped the master, which is no fault.
-      {{"stop C"}, "lost"},
-      {{"stop A", make_check("no-key-loss"), ""}, "keys"},
-      {{"crash A", make_check("no-key-loss"), ""}, "documented_loss"},
+      {{"stop C"}, outage, outage},
+      {{"stop A", make_check("no-key-loss"), ""}, data_loss, data_loss},
+      {{"crash A", make_check("no-key-loss"), ""}, data_loss, done},
   };
-  for (const auto& [history, damage] : rows) {
+  for (const auto& [history, kind, permanent] : rows) {
     const JudgedRun run = run_and_judge(history);
-    EXPECT_EQ(run.damage, damage) << history << "\n" << run;
+    EXPECT_EQ(std::pair(run.outcome.kind(), run.outcome.permanent), std::pair(kind, permanent))
+        << history << "\n"
+        << run;
   }
 }
 

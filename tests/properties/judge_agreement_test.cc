@@ -86,7 +86,7 @@ TEST(Judges, AgreeOnTheDamageOfSettledRuns) {
     RC_LOG() << run;
     RC_ASSERT(run.do_judges_agree || run.misses_migrated_write);
     const std::string severity = severity_name(find_worst_severity(run.search));
-    RC_TAG(severity, run.damage);
+    RC_TAG(severity, outcome_name(run.outcome.kind()));
     ++counts[severity];
   }));
   // Each is the result of over a fifth of the cases, so 100 miss one for under 1 seed in 10^9.

@@ -20,9 +20,6 @@ namespace {
 using properties::Violation;
 using run::Execution, run::RunContext, run::RunOutcome;
 
-constexpr std::array kDamageNames = {
-    "none", "documented_loss", "unavailable", "other", "open", "split", "keys", "writes", "lost"};
-
 std::vector<std::string> list_words(const std::string& text) {
   std::istringstream in(text);
   return {std::istream_iterator<std::string>(in), {}};
@@ -79,15 +76,17 @@ void mark_permanent_crashes(std::vector<State>& states) {
   }
 }
 
-// Returns what a Classifier selects from: the damage, and the properties that stay violated.
-std::vector<Violation> judge_states(const scenario::Scenario& scenario,
-                                    const properties::ActorRoles& roles,
-                                    const std::vector<State>& states) {
+// Returns the outcome, and what a Classifier selects from: the damage, and the violated properties.
+std::pair<Outcome, std::vector<Violation>> judge_states(const scenario::Scenario& scenario,
+                                                        const properties::ActorRoles& roles,
+                                                        const std::vector<State>& states) {
   properties::DamageMonitor monitor(roles, states.front());
   for (const State& state : states) monitor.observe(state);
   const State& end = states.back();
   using properties::Damage;
-  const std::vector<Damage> damage = monitor.list_damage(end);
+  std::vector<Damage> damage = monitor.list_damage(end);
+  if (!contains(scenario.checks, "slots-served", &scenario::CheckSpec::name))
+    std::erase_if(damage, [](auto& each) { return each.kind == Damage::Kind::unserved_slot; });
   std::vector<Violation> violations = map_to_vector(damage, &Damage::violation);
   for (const scenario::CheckSpec& check : scenario.checks) {
     const properties::PropertyInfo* property = properties::find_property(check.property.value);
@@ -99,36 +98,19 @@ std::vector<Violation> judge_states(const scenario::Scenario& scenario,
     if (violation && property->scope == properties::Scope::history)
       violation = properties::find_redirection_loop(roles, end);
     const bool is_about_data = property->scope == properties::Scope::data;
-    if (!violation ||
-        (is_about_data && contains(damage, Damage::Kind::documented_data, &Damage::kind)))
+    if (!violation || (is_about_data && contains(damage, Damage::Kind::data, &Damage::kind)))
       continue;
     if (!is_about_data && violation->excuse.empty())
       violation->set_rating(monitor.rate_lasting_violation(property->name, end));
     violations.push_back(*violation);
   }
-  return violations;
+  return {monitor.measure_outcome(end), violations};
 }
 
-// The monitor reports one of the worst violations, and the search must have the same damage.
-bool has_same_damage(const std::vector<Violation>& search, const RunOutcome& outcome,
-                     const frequency::OrdinaryRun& verdict) {
-  using frequency::classify_damage, frequency::Damage;
-  const sim::Severity severity = find_worst_severity(search);
-  if (severity != find_worst_severity({outcome.violations.begin(), outcome.violations.end()}))
-    return false;
-  const auto has = [&](Damage damage) { return contains(search, damage, classify_damage); };
-  if (severity != sim::Severity::permanent)
-    return verdict.damage ==
-           (has(Damage::documented_loss) ? Damage::documented_loss : Damage::none);
-  if (verdict.damage != Damage::unavailable)
-    return verdict.damage >= Damage::other && has(verdict.damage);
-  // The search has no such class. A key may be waiting on the replica, but none may be lost.
-  return has(classify_damage(*verdict.violation)) && !has(Damage::writes) &&
-         std::ranges::all_of(search, [](const Violation& each) {
-           return classify_damage(each) != Damage::keys ||
-                  each.kind == Violation::Kind::unreachable_key ||
-                  each.kind == Violation::Kind::unreachable_write;
-         });
+auto summarize(const Outcome& outcome) {
+  return std::tuple(std::max(outcome.kind(), OutcomeKind::unfinished),
+                    count_slots(outcome.unowned_slots), outcome.list_down_slots(),
+                    outcome.count(&properties::SlotKeys::lost), outcome.count_unreadable_keys());
 }
 
 // Whether `excuse` is for an unreplicated write that has left its master in a migration.
@@ -197,22 +179,28 @@ class Runner {
     properties::ActorRoles roles = *nodes_.roles();
     roles.clients = compiled_.roles->clients;
     roles.can_lose_members = true;
+    const auto [searched, violations] = judge_states(scenario_, roles, states_);
     JudgedRun run{.is_settled = true,
-                  .search = judge_states(scenario_, roles, states_),
+                  .search = violations,
                   .monitor = judge_end_state(*end).violations,
-                  .damage = kDamageNames.at(static_cast<std::size_t>(verdict.damage))};
+                  .search_outcome = searched,
+                  .outcome = verdict.outcome};
     for (const Violation& reported : outcome.violations) append_if_absent(run.monitor, reported);
     std::erase_if(run.monitor,
                   [](auto& each) { return each.severity == sim::Severity::transient; });
-    run.do_judges_agree = has_same_damage(run.search, outcome, verdict);
+    const auto agrees = [&](const std::vector<Violation>& search) {
+      return find_worst_severity(search) ==
+                 find_worst_severity({outcome.violations.begin(), outcome.violations.end()}) &&
+             summarize(run.search_outcome) == summarize(run.outcome);
+    };
+    run.do_judges_agree = agrees(run.search);
     std::vector<Violation> stricter = run.search;
     for (Violation& each : stricter) {
       if (is_migrated_write(each.excuse, roles, states_)) each.set_rating({});
     }
     run.misses_migrated_write =
         !run.do_judges_agree &&
-        contains(run.monitor, Violation::Kind::wrong_read, &Violation::kind) &&
-        has_same_damage(stricter, outcome, verdict);
+        contains(run.monitor, Violation::Kind::wrong_read, &Violation::kind) && agrees(stricter);
     return run;
   }
 
@@ -288,10 +276,11 @@ std::ostream& operator<<(std::ostream& out, const JudgedRun& run) {
     for (const Violation& each : *violations) {
       out << fmt::format("{}: {}, {}: {}\n", violations == &run.search ? "search" : "monitor",
                          each.detected_by(), severity_name(each.severity),
-                         properties::format_outcome(each));
+                         properties::format_with_excuse(each));
     }
   }
-  return out << "verdict: " << run.damage << "\n";
+  return out << "search: " << describe_extent(run.search_outcome, false)
+             << "\nmonitor: " << describe_extent(run.outcome, false) << "\n";
 }
 
 }  // namespace slotlab::judges

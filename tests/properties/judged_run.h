@@ -32,9 +32,8 @@ struct JudgedRun {
   bool is_settled = false;  // If not, the other members are empty.
   // The lasting violations that each judge finds.
   std::vector<properties::Violation> search = {}, monitor = {};
-  // The result of add_verdict(), as the name of a frequency::Damage.
-  std::string damage = {};
-  // Whether the worst severities are equal, and the search has that damage too.
+  properties::Outcome search_outcome = {}, outcome = {};  // The second is from add_verdict().
+  // Whether the worst severities, the outcomes and their extents are equal.
   bool do_judges_agree = false;
   // Whether they would agree, but for one fact. A master has migrated a write that its replica
   // lacks, and the promoted replica serves the older value. The monitor reads that master only when

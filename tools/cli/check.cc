@@ -55,8 +55,7 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
           .advice = prints_all,
           .frequency = options.report.json || (detail != Detail::verdict && !options.quiet),
           .example = prints_all || options.trace,
-          .usual_example = options.verbose,
-          .plot = options.open};
+          .any_example = options.verbose || options.open};
 }
 
 // Returns the option that leaves out the timed runs, or null. --stop-at and --goal ask about one
@@ -159,7 +158,9 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
 }
 
 std::string format_report_end(const CheckResult& result, const AnswerParts& parts, bool has_trace) {
-  std::string text;
+  const std::vector<TableRow> rows = list_outcome_rows(result);
+  std::string text =
+      rows.empty() ? "" : format_table(rows, /*indent=*/11).replace(0, 8, "Outcomes");
   for (const auto& [label, line] : list_closing_lines(result))
     text += format_answer_line(label, line);
   if (has_trace && !parts.trace.empty())
@@ -171,44 +172,28 @@ std::string format_report_end(const CheckResult& result, const AnswerParts& part
                                   ? ""
                                   : "--open shows a run in a browser, --verbose the assumptions.");
   }
-  if (result.estimate && result.estimate->runs > 0)
-    text += format_estimate_details(result, parts.show_command);
+  if (!rows.empty()) text += format_estimate_details(result, parts.show_command);
   return text + format_search_details(result.target(), *result.search);
 }
 
-// The text of the result is what remains to be printed.
 CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
   const AnswerParts parts = make_answer_parts(options, given.file);
   ProgressLine progress(!options.quiet);
   const std::string prefix =
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
   const bool prints_all = select_evidence(options, detail).advice;
-  std::size_t printed = 0;
-  std::optional<std::string> out = options.out;
-  const auto save_if_open = [&](const CheckResult& searched) {
-    if (searched.question.has_open_size)
-      save_scenario(std::exchange(out, {}), searched.target(), options.search.max_delays);
-  };
-  const auto print_failure = [&](const CheckResult& so_far) {
-    save_if_open(so_far);
-    if (!prints_all) return;
-    const std::string text = make_case_report(so_far, parts).result->text;
-    progress.clear();
-    write_out(text);
-    printed = text.size();
-  };
-  const CheckResult result = answer_question(make_question(options, given, detail),
-                                             progress.make_context(prefix), print_failure);
+  const CheckResult result =
+      answer_question(make_question(options, given, detail), progress.make_context(prefix));
   progress.clear();
-  save_if_open(result);
-  if (options.property && !result.has_timed_damage() && !find_reported_property(*result.search))
+  if (result.question.has_open_size)
+    save_scenario(options.out, result.target(), options.search.max_delays);
+  if (options.property && !result.verdict.seed && !find_reported_property(*result.search))
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   CaseReport report = make_case_report(result, parts);
-  std::string& text = report.result->text.erase(0, printed);
   if (prints_all && result.search)
-    text += format_report_end(
+    report.result->text += format_report_end(
         result, parts,
-        report.trace && report.trace->driver != sim::kServerDriver && !result.has_timed_damage());
+        report.trace && report.trace->driver != sim::kServerDriver && !result.verdict.seed);
   if (options.open) open_answer_page(result);
   return report;
 }
@@ -313,7 +298,7 @@ void declare(CLI::App& command, CheckOptions& options) {
               "Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
   add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
-            "Number of timed runs that estimate how often damage occurs (default: 200, on a binary "
+            "Number of timed runs that estimate each outcome's share (default: 200, on a binary "
             "20, fewer if large), and of the runs of a binary with random timing (default: 50)");
   command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
   add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first run (default: 1)");

@@ -128,7 +128,7 @@ TEST(Classifier, ExcusesOnlyWhatItShould) {
     for (const auto& [input, expected] : {std::pair(excused, severity), {nearest, permanent}}) {
       const Classification result = classify_case(input);
       EXPECT_TRUE(result.is_violation) << excuse;
-      EXPECT_EQ(result.severity, expected) << excuse << ": " << format_outcome(result);
+      EXPECT_EQ(result.severity, expected) << excuse << ": " << format_with_excuse(result);
     }
   }
 }

@@ -109,12 +109,13 @@ def test_earlier_excuse_does_not_cover_a_later_loss(on_server, file, name):
     "file", ["stranded-after-failover", "stale-read-then-loss", "slot-lost-after-reassignment"]
 )
 def test_earlier_excuse_does_not_cover_a_later_loss_in_the_model(slotlab, file):
-    slotlab.expect(1, "permanent", "check", DATA / f"{file}.yaml")
+    report = slotlab.json("check", DATA / f"{file}.yaml", status=1)
+    assert "permanent" in [each["severity"] for each in report["findings"]]
 
 
 def test_anchor_slots_do_not_hide_a_dead_cluster(slotlab, write_file):
     text = (DATA / "no-majority.yaml").read_text()
-    assert rate_by_check(slotlab, write_file(text), "state-ok") == "permanent"
+    assert rate_by_check(slotlab, write_file(text), "slots-served") == "permanent"
     slotlab.expect(0, "NO FAILURE FOUND", "check", write_file(text.replace("max: 2", "max: 1")))
     no_replica = text.replace("[B, C], max: 2", "A") + "check: {eventually-always: [state-ok]}\n"
     assert rate_by_check(slotlab, write_file(no_replica), "state-ok") == "documented"

@@ -31,7 +31,7 @@ def assert_readable(text, max_lines):
 def test_crash_between_steps_4_and_5(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
     assert_readable(text, 30)
-    assert text.startswith("FAIL  Slot 7 has no owner, and its 3 keys are unreadable (permanent,")
+    assert text.startswith("FAIL  Outage: slot 7 has no owner, its 3 keys are unreadable")
     slotlab.expect(1, "Needs 1 delay.", "check", *BETWEEN, "--verbose")
 
 
@@ -54,7 +54,7 @@ operator: {migrate: 7, to: B}
 
 def test_pass_does_not_deny_a_documented_loss(slotlab):
     text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert re.match("DOCUMENTED LOSS No node .* of B, and their 3 keys are lost", flatten(text))
+    assert re.match("DOCUMENTED LOSS Data loss: no .* of B, their 3 keys are lost", flatten(text))
     slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
 
 
@@ -117,11 +117,13 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
         ("observer", 0, "NO FAILURE FOUND"),
         ("rollback", 0, "can stop at step"),
         ("source-is-promoted", 0, "NO FAILURE FOUND"),
-        ("anchor-is-lost", 0, "DOCUMENTED LOSS"),
+        ("anchor-is-lost", 0, "DOCUMENTED OUTAGE"),
     ),
 )
 def test_end_of_the_run_is_judged(slotlab, name, status, message):
     args = (f"tests/data/ends/{name}.yaml", "--delays", 1)
+    if "still open" in message:  # With a client, these procedures also lose a write.
+        args += ("--property", "procedure-done leads to no-open-slots")
     assert message in flatten(slotlab.output("check", *args, status=status).split("\n\n")[0])
 
 
@@ -379,7 +381,7 @@ def test_grid_agrees_with_check(slotlab):
     assert_readable(text, 25)
     assert re.match("FAIL .*at most 0 delays", text)
     assert "slotlab check --delays 0 --crash B --between " in text
-    row = re.search(r"B \(destination\) crashes(.*)", text)[1].split()
+    row = re.findall(r"(?m)^  (?:\d|after) +(\w+)", text)
     steps = ["start", *"123456", "end"]
     for cell, after, before in zip(row, steps[:-1], steps[1:], strict=True):
         args = ("check", "--crash", "B", "--between", f"{after},{before}", "--delays", 0, "--quiet")
@@ -408,7 +410,7 @@ def test_atomic_migration_needs_a_server_that_has_it(slotlab):
 
 def test_list_of_dialects_states_the_severity(slotlab):
     args = ("check", "--crash", "B", "--between", "4,5", "--dialect", "redis-8,redis-7.0")
-    assert re.search(r"FAIL +redis-8 +permanent: slot 7", slotlab.output(*args, status=1))
+    assert re.search(r"FAIL +redis-8 +outage: slot 7", slotlab.output(*args, status=1))
 
 
 def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):

@@ -70,6 +70,10 @@ CHECK_KEYS = [
     "tables_bytes",
     "sent_bytes",
     "headline",
+    "outcome",
+    "extent",
+    "counterexamples",
+    "unsearched",
 ]
 PROPERTY_KEYS = [
     "name",
@@ -178,7 +182,7 @@ def test_json_keys_are_documented(slotlab):
     for target in (SMALL_MODEL, WRONG_ORDER):
         report = json.loads(slotlab.run("check", target, "--json").stdout)
         assert list(report) == CHECK_KEYS
-        assert report["format"] == "slotlab-check/4"
+        assert report["format"] == "slotlab-check/5"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
     document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")

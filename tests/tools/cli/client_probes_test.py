@@ -38,7 +38,7 @@ def make_scenario(steps, cluster="{masters: 3}"):
 def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file, tmp_path, text):
     path, trace = write_file(text), tmp_path / "run.trace"
     assert slotlab.json("check", path, status=1)["answer"] == "FAIL"
-    slotlab.expect(1, "(permanent, Redis 8)", "check", path, "--verbose", "--trace", trace)
+    slotlab.expect(1, "an acknowledged write to", "check", path, "--verbose", "--trace", trace)
     assert "clients:" in trace.read_text()
     slotlab.output("show", trace, status=1)
 

@@ -19,7 +19,7 @@ def make_timed(slotlab):
 
 
 def count_damaged_runs(report):
-    return report["timed_runs"]["damage"]["permanent"]["runs"]
+    return report["timed_runs"]["failed"]["runs"]
 
 
 def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
@@ -69,7 +69,7 @@ def test_refusal_is_searched_if_its_text_is_ignored(slotlab, write_file, length)
 
 def test_crash_points_says_that_a_cell_needs_a_refusal(slotlab, write_file):
     args = (write_file(IGNORES_ERRORS), "--process", "operator", "--delays", 0)
-    slotlab.expect(1, "+ if the destination refuses MIGRATE", "crash-points", *args)
+    slotlab.expect(1, "* if the destination refuses MIGRATE", "crash-points", *args)
 
 
 def test_listed_refusal_is_timed(timed, write_file):

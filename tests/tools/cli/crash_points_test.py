@@ -103,10 +103,10 @@ def test_builtin_procedures(slotlab):
         slotlab.output("crash-points", tool, "--process", "operator")
     # Redis 3.0 updates the source first, so an abort at that point leaves the slot unowned.
     old = list_failures(slotlab, "reshard", "--process", "operator", "--dialect", "redis-3.0")
-    assert old == {"stops 4,5": "LOST"}
+    assert old == {"stops 4,5": "OUTAGE"}
     # On Redis 7.0.15, the first seven commands of fix left 5 of 21 keys unreachable.
     fix = list_failures(slotlab, "fix", "--process", "operator", "--repair", "fix")
-    assert fix["stops 7,8"] == fix["stops 8,9"] == "KEYS"
+    assert fix["stops 7,8"] == fix["stops 8,9"] == "OUTAGE"
     slotlab.expect_error(
         "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
     )
@@ -116,7 +116,7 @@ def test_builtin_procedures(slotlab):
 def test_wrong_order_loses_the_slot_before_step_4(slotlab, write_file):
     args = (write_file(FAIR_WRONG_ORDER), "--process", "operator")
     failures = list_failures(slotlab, *args)
-    assert [cell for cell in failures if failures[cell] == "LOST"] == ["stops 5,4"]
+    assert [cell for cell in failures if failures[cell] == "OUTAGE"] == ["stops 5,4"]
     one, two = (slotlab.output("crash-points", *args, "--threads", n, status=1) for n in (1, 2))
     assert one == two
 
@@ -135,7 +135,7 @@ def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
                 drawn += chunk
         assert process.stdout.read() == slotlab.output(*args, status=1)
     first, refined = drawn.split(b"making timed runs", 1)
-    assert b"LOST" in first and b"operator stops" in refined
+    assert b"OUTAGE" in first and b"at step" in refined
 
 
 @pytest.mark.parametrize("label", ["start", "end", "1 (A, slot 7)"])
@@ -143,7 +143,7 @@ def test_any_label_selects_its_cell(slotlab, write_file, label):
     text = FAIR_WRONG_ORDER.replace("step: 5", f'step: "{label}"')
     path = write_file(text.replace("between-steps: [5, 4], ", ""))
     failures = list_failures(slotlab, path, "--process", "operator", "--delays", 0)
-    assert [cell for cell in failures if failures[cell] == "LOST"] == [f"stops {label},4"]
+    assert [cell for cell in failures if failures[cell] == "OUTAGE"] == [f"stops {label},4"]
 
 
 @pytest.mark.no_sanitize
@@ -166,7 +166,7 @@ def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     """Observed on Redis 8.6.2 and 8.8.0, Valkey 9.0.3 and 9.1.0: docs/findings.md."""
     path = tmp_path / "mine.yaml"
     args = ("reshard", "--process", "operator", "--dialect", dialect, "--repair", "fix")
-    assert list_failures(slotlab, *args, "--delays", 1, "--out", path)["stops 2,3"] == "KEYS"
+    assert list_failures(slotlab, *args, "--delays", 1, "--out", path)["stops 2,3"] == "DATA LOSS"
     slotlab.expect(1, "k3{41432}", "check", path, "--abort", "--between", "2,3")
 
 
@@ -184,7 +184,7 @@ operator:
 def test_fix_repairs_each_slot_of_a_range_after_the_procedure(slotlab, write_file):
     args = ("--process", "operator", "--delays", 1)
     path = write_file(REASSIGNED_RANGE)
-    assert list_failures(slotlab, path, *args) == {"stops 1,2": "LOST"}
+    assert list_failures(slotlab, path, *args) == {"stops 1,2": "OUTAGE"}
     slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)
     path = write_file(REASSIGNED_RANGE.replace("5 6", "5 13"))
     slotlab.expect_error("up to 8 slots", "crash-points", path, *args, "--repair", "fix")

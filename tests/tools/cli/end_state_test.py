@@ -46,8 +46,8 @@ def test_recovery_ends_the_excuse_of_a_crash(answer, release):
         unassign = f"after: 3s, to: [B, C], send: CLUSTER {release.format(last)}"
         return script("crash: A", unassign, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
 
-    assert answer(recover(5459), 1).startswith("FAIL Slot 5460 has no owner")
-    assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS No node lists the key b")
+    assert answer(recover(5459), 1).startswith("FAIL Outage: slot 5460 has no owner")
+    assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS Data loss: no node lists the key b")
 
 
 def test_slot_that_only_the_script_names_is_checked(answer):
@@ -55,9 +55,9 @@ def test_slot_that_only_the_script_names_is_checked(answer):
     add = "to: A, send: CLUSTER ADDSLOTS 99"
     answer(script(add, cluster=cluster), 0)
     release = "after: 5s, to: A, send: CLUSTER SETSLOT 99 NODE B"
-    assert "Slot 99" in answer(script(add, release, cluster=cluster), 1)
+    assert "slot 99" in answer(script(add, release, cluster=cluster), 1)
     start = "to: B, send: CLUSTER SETSLOT 99 IMPORTING A"
-    assert "Slot 99" in answer(script(start, cluster=cluster), 1)
+    assert "slot 99" in answer(script(start, cluster=cluster), 1)
 
 
 def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
@@ -72,13 +72,14 @@ def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
 def test_new_cluster_needs_every_slot(answer):
     cluster = "title: t\ncluster: {A: {joined: false}}\n"
     text = script("to: A, send: CLUSTER ADDSLOTSRANGE %d 16383", cluster=cluster)
-    assert answer(text % 1, 1).startswith("FAIL Slot 0 has no owner")
+    assert answer(text % 1, 1).startswith("FAIL Outage: slot 0 has no owner")
     assert answer(text % 0, 0).startswith(NONE)
 
 
 def test_restart_reopens_a_slot(answer):
     """Needs a Redis release before 8."""
-    assert answer(read_case("restart-reopens-a-slot"), 1).startswith("FAIL Slot 0 is still open")
+    text = answer(read_case("restart-reopens-a-slot"), 1)
+    assert text.startswith("FAIL Unfinished: slot 0 is still open")
 
 
 @pytest.mark.parametrize(
@@ -86,8 +87,8 @@ def test_restart_reopens_a_slot(answer):
     [
         ("sleep: 1ms", 0, NONE),
         ("to: [A, B], send: CLUSTER SETSLOT 7 STABLE", 0, NONE),
-        ("to: A, send: CLUSTER SETSLOT 7 STABLE", 1, "FAIL Slot 7 is still open on B"),
-        ("to: C, send: CLUSTER SETSLOT 8 IMPORTING A", 1, "FAIL Slot 8 is still open on C"),
+        ("to: A, send: CLUSTER SETSLOT 7 STABLE", 1, "FAIL Unfinished: slot 7 is still open on B"),
+        ("to: C, send: CLUSTER SETSLOT 8 IMPORTING A", 1, "FAIL Unfinished: slot 8 is still open"),
     ],
 )
 def test_interruption_excuses_only_its_slot_until_a_repair(answer, step, status, first_line):
@@ -157,7 +158,7 @@ def test_shutdown_is_no_excuse(answer, stop):
     assert answer(script(*steps), 1).startswith("FAIL")
     assert answer(script(*steps, cluster=REPLICATED), 0).startswith(NONE)
     crash = script(*steps, "restart: B, after: 1s", "crash: B, after: 3s")
-    assert answer(crash, 0).startswith("DOCUMENTED LOSS")
+    assert answer(crash, 0).startswith("DOCUMENTED OUTAGE")
 
 
 def test_script_that_stops_in_some_runs(answer):
@@ -188,15 +189,17 @@ def test_empty_master_has_no_failover(answer):
 def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file):
     """A refuses to give up a slot in which it has a key."""
     text = operator("to: A, send: CLUSTER SETSLOT 3300 NODE B, on-error: continue")
-    slotlab.expect(1, "A still owns slot 3300", "check", write_file(text), "--delays", 0)
-    assert answer(text, 1).startswith("FAIL The migration has not happened")
+    args = (write_file(text), "--delays", 0, "--property", "procedure-done leads to slots-moved")
+    slotlab.expect(1, "A still owns slot 3300", "check", *args)
+    # It does give up the slot if a client has deleted that key.
+    assert answer(text, 1).startswith("FAIL Outage: slot 3300 has no owner")
 
 
 @pytest.mark.parametrize("importing", ["A", "B"])
 def test_step_that_names_the_node_itself(slotlab, write_file, importing):
     text = read_case("own-id-with-a-reader").replace("IMPORTING B", f"IMPORTING {importing}")
     report = " ".join(slotlab.output("check", write_file(text), "--delays", 1, status=1).split())
-    for part in ("to itself", "not redirect", "MIGRATING B in step 2"):
+    for part in ("to itself", "Data loss", "MIGRATING B in step 2"):
         assert part in report
 
 
@@ -207,7 +210,7 @@ def test_tool_stops_a_replica(slotlab, write_file, forgetting, status):
     args = [write_file(REPLICATED), "--dialect", "redis-7.0", "--faults", 0, "--seeds", 1]
     args += ["--goal", "owner(0) = A", "--", "sh", "-c", program + "true"]
     text = slotlab.output("test", *args, status=status)
-    assert text.startswith("FAIL  B1 is down" if status else NONE)
+    assert text.startswith("FAIL  Unfinished: B1 is down" if status else NONE)
 
 
 def test_documented_loss_says_that_it_is_inconclusive(answer):

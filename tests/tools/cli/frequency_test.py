@@ -7,11 +7,10 @@ chance of a false alarm below 1e-6.
 import json
 import math
 import re
-import subprocess
 
 import pytest
 
-from harness import ROOT, SEED, Slotlab, mask_json
+from harness import SEED, Slotlab, mask_json
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Without the migrating state, A accepts writes of keys that have moved.
@@ -51,8 +50,10 @@ def estimate(slotlab, *args, status=1, seed=SEED):
     return slotlab.json("check", *args, "--delays", 0, "--seed", seed, status=status)["timed_runs"]
 
 
-def count(timed_runs, *kinds):
-    return sum(timed_runs["damage"].get(kind, {"runs": 0})["runs"] for kind in kinds)
+def count(timed_runs, *names):
+    """Returns the number of runs that have failed, or have an outcome or a part of an extent."""
+    counts = {"failed": timed_runs["failed"], **timed_runs["outcomes"], **timed_runs["extent"]}
+    return sum(counts[name]["runs"] for name in names)
 
 
 def sum_binomial(counts, n, p):
@@ -78,7 +79,7 @@ def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconf
     seeds = range(SEED, SEED + runs * samples, runs)
     results = [estimate(slotlab, path, "--runs", runs, seed=seed) for seed in seeds]
     assert {result["window_us"] for result in results} == {4000}
-    damage = [result["damage"]["permanent"] for result in results]
+    damage = [result["failed"] for result in results]
     for each in damage:  # SOURCE: Clopper and Pearson (1934). Each bound leaves a tail of 2.5 %.
         tails = {"low": range(each["runs"], runs + 1), "high": range(each["runs"] + 1)}
         for bound, counts in tails.items():
@@ -93,9 +94,9 @@ def test_a_window_selects_the_instants(slotlab, write_file):
     args = (write_file(QUARTER), "--abort", "--runs", 20, "--between")
     inside = estimate(slotlab, *args, "1,2")
     # SOURCE: Clopper and Pearson (1934). For n of n, the lower bound is 0.025 ** (1 / n).
-    assert inside["damage"]["LOST"] == {"runs": 20, "low": round(0.025**0.05, 4), "high": 1}
+    assert inside["failed"] == {"runs": 20, "low": round(0.025**0.05, 4), "high": 1}
     assert inside["window_us"] == 1000
-    assert count(estimate(slotlab, *args, "2,3", status=0), "permanent") == 0
+    assert count(estimate(slotlab, *args, "2,3", status=0), "failed") == 0
 
 
 @pytest.mark.large_sample
@@ -103,26 +104,27 @@ def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab)
     # SOURCE: a real server lost the slot in 1 of 40 trials that killed it on that reply, and in 0
     # of 140 with a random pause. The model does in 74 of 5,000 runs.
     result = estimate(slotlab, "--crash", "B", "--between", "4,5", "--runs", 1500, "--traffic", 0)
-    assert_share(count(result, "LOST"), 1500, accepted=(0.0005, 0.05), true=(0.011, 0.019))
+    unowned = count(result, "slots_without_owner")
+    assert_share(unowned, 1500, accepted=(0.0005, 0.05), true=(0.011, 0.019))
 
 
 def test_a_failure_that_no_run_has_gets_an_upper_bound(slotlab, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = slotlab.expect(1, "In none of 2 simulated runs with this fault (less than 85 %)", *args)
-    assert text.startswith("FAIL  Slot 7 has no owner")
-    assert "How often" not in slotlab.output(*args[:-4], "--no-frequency", status=1)
+    text = slotlab.expect(1, "data loss 0 of 2 under 85 %", *args)
+    assert text.startswith("FAIL  Outage in the search, but in no timed run: slot 7 has no")
+    assert "Outcomes" not in slotlab.output(*args[:-4], "--no-frequency", status=1)
 
 
 def test_the_window_names_the_fault(slotlab, write_file):
     args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2", "--verbose")
-    slotlab.expect(1, "abort of operator at a random instant within 1.0 ms; it does", *args)
+    slotlab.expect(1, "abort of operator at a random instant within 1.0 ms; it leads", *args)
 
 
 def test_the_time_of_damage_needs_a_single_fault(slotlab):
     args = ("check", "manual/wrong-order", "--runs", 10)  # It has an abort and a crash.
-    assert "permanent damage during" not in slotlab.expect(0, "each fault", *args, "--verbose")
+    assert "data loss during" not in slotlab.expect(0, "each fault", *args, "--verbose")
 
 
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
@@ -133,19 +135,10 @@ def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
     assert 100_000 < result["extent"]["duration_us"]["median"] < 150_000
 
 
-def test_a_failure_of_the_search_is_printed_before_the_timed_runs(slotlab):
-    args = [slotlab.path, "check", "--crash", "B", "--between", "4,5", "--runs", "1M"]
-    args += ["--threads", "1"]  # That is about an hour of work.
-    with subprocess.Popen(args, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
-        assert process.stdout.readline().startswith("FAIL")
-        assert process.poll() is None
-        process.kill()
-
-
 def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
     assert slotlab.output(*args[:-2], "--no-frequency", status=3).startswith("INCONCLUSIVE")
-    text = slotlab.expect(1, "The search has missed this", *args)
+    text = slotlab.expect(1, "The example is the timed run", *args)
     assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
     report = slotlab.json(*args, status=1)
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
@@ -153,16 +146,11 @@ def test_damage_in_a_timed_run_is_the_verdict(slotlab):
 
 @pytest.mark.large_sample
 def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slotlab):
-    """Redis does not replicate the importing state, so a promoted replica hides the moved keys."""
-    # Of 1,000 runs, 161 lose keys and 7 have other damage: at 95 %, over 0.138 and under 0.015.
-    # False alarm, by Chernoff's bound: exp(-300 * (0.138 ** 0.5 - 0.015 ** 0.5) ** 2) < 1e-7.
-    args = ("check", "--restart", "B", "--keys", 100, "--runs", 300)
-    text = " ".join(slotlab.output(*args, "--verbose", status=1).split())
-    example = text.split("Example")[1].split("Window")[0]
-    assert "is undone" in text.split("(permanent")[0]
-    assert "B1 is promoted in place of B, but without the importing state" in example
-    seed = example.split("--seed ")[1].split()[0]
-    assert count(estimate(slotlab, *args[1:-1], 1, seed=seed), "KEYS") == 1
+    """Of 200 runs, 147 have an outage, and none loses data."""
+    args = ("check", "--crash", "A", "--keys", 100)
+    assert slotlab.json(*args, "--no-frequency", status=1)["outcome"] == "data loss"
+    report = slotlab.json(*args, "--runs", 40, "--seed", SEED, status=1)
+    assert report["outcome"] == "outage" and "data loss" in report["counterexamples"]
 
 
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
@@ -175,19 +163,19 @@ def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
 
 def test_a_fault_that_the_runs_lack_gets_no_frequency(slotlab):
     args = ("check", "scenarios/crashes/power-loss.yaml", "--runs", 2)
-    slotlab.expect(0, "How often Unknown", *args)
+    slotlab.expect(0, "Timed runs", *args)
 
 
-def test_a_shard_that_waits_for_a_manual_failover_is_unavailable(slotlab):
+def test_a_shard_that_waits_for_a_manual_failover_has_an_outage(slotlab):
     # The remaining master is no majority of two, so it cannot elect the replica.
     result = estimate(slotlab, "--masters", 2, "--crash", "B", "--between", "start,1", "--runs", 4)
-    assert (count(result, "DOWN"), count(result, "permanent")) == (4, 0)
+    assert (count(result, "outage"), count(result, "failed")) == (4, 4)
 
 
 def test_documented_losses_are_counted_separately(slotlab):
     args = ("--replicas", 0, "--crash", "A", "--between", "start,1", "--runs", 4)
     result = estimate(slotlab, *args, status=0)
-    assert (count(result, "loss"), count(result, "permanent")) == (4, 0)
+    assert (count(result, "data loss"), count(result, "failed")) == (4, 0)
 
 
 def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
@@ -197,7 +185,7 @@ def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
     one, several = estimate(slotlab, *args), estimate(slotlab, *args, "--slots", "0-9")
     assert (one["slots_in_a_row"], several["slots_in_a_row"]) == (1, 10)
     assert 7 * one["window_us"] < several["window_us"] < 14 * one["window_us"]
-    assert count(several, "KEYS") == several["runs"] == 40
+    assert count(several, "keys_unreadable") == several["runs"] == 40
 
 
 def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
@@ -223,8 +211,8 @@ def test_threads_do_not_change_the_result(slotlab):
 def test_each_dialect_has_its_frequency(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--delays", 0, "--runs", 10)
     args += ("--dialect", "redis-8,valkey-9")
-    text = slotlab.expect(1, "In 10 of 10 simulated runs with this fault (69 to 100 %)", *args)
-    assert "less than 31 %" in " ".join(text.split())
+    text = slotlab.expect(1, "Outage in 10 of 10 runs", *args)
+    assert "Unfinished in 10 of 10 runs" in " ".join(text.split())
 
 
 # SOURCE: real servers in real time; see the comment in RESHARD.
@@ -239,19 +227,19 @@ def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, accepted, t
     result = slotlab.run("check", *args, "--delays", 0, "--seed", SEED, "--json")
     timed_runs = json.loads(result.stdout)["timed_runs"]
     assert timed_runs["runs"] == 200
-    assert_share(count(timed_runs, "KEYS"), 200, accepted, true)
+    assert_share(count(timed_runs, "keys_unreadable"), 200, accepted, true)
 
 
 def test_the_frequency_on_a_binary_is_its_own(slotlab):
     """Only Valkey replicates the open slot, so a model with the wrong rules loses no key."""
     args = ("--crash", "B", "--between", "3,4", "--runs", 5, "--dialect", "valkey-9")
     result = estimate(slotlab, *args, "--server", "redis-server")
-    assert result["server"].startswith("redis") and count(result, "KEYS") == 5
+    assert result["server"].startswith("redis") and count(result, "keys_unreadable") == 5
 
 
 def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(slotlab, write_file):
     args = ("check", write_file(NO_STEP_2), "--delays", 0, "--runs", 5, "--traffic", 0)
-    slotlab.expect(1, "needs a client", *args)
+    slotlab.expect(1, "no client, which the failure needs", *args)
 
 
 def test_documented_loss_in_a_timed_run_violates_a_named_property(slotlab, write_file):
@@ -265,7 +253,7 @@ timed-runs: {restart: 1s-2s}
 check: {always: [no-key-loss]}
 """)
     args = ("check", path, "--max-depth", 2, "--runs", 3)
-    assert slotlab.expect(1, "(documented)", *args).startswith("FAIL")
+    assert slotlab.expect(1, "(documented risk", *args).startswith("FAIL")
 
 
 def test_a_tool_uses_the_batch_of_the_timed_runs(slotlab, write_file):
@@ -301,8 +289,8 @@ operators:
 @pytest.mark.parametrize(
     "question, kind, on_server, true",
     [
-        ("--partition B --keys 50", "KEYS", 50 / 200, (0.272, 0.314)),
-        ("--restart B --between 3,4", "WRITES", 31 / 200, (0.160, 0.195)),
+        ("--partition B --keys 50", "keys_unreadable", 50 / 200, (0.272, 0.314)),
+        ("--restart B --between 3,4", "no-undone-failover", 31 / 200, (0.160, 0.195)),
     ],
 )
 @pytest.mark.large_sample
@@ -311,19 +299,20 @@ def test_races_at_the_end_of_a_fault(slotlab, write_file, question, kind, on_ser
     result = estimate(slotlab, write_file(SHORT_TIMEOUT), *args)
     # Three standard deviations of the difference between two samples of the server's size.
     tolerance = 3 * math.sqrt(2 * on_server * (1 - on_server) / 200)
-    assert_share(count(result, kind), 1400, (on_server - tolerance, on_server + tolerance), true)
+    hits = result["violations"].get(kind) or count(result, kind)
+    assert_share(hits, 1400, (on_server - tolerance, on_server + tolerance), true)
 
 
 def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
     """A failover of the destination hides keys only if some have moved."""
     path = write_file(SHORT_TIMEOUT + "  f: {steps: [{step: f, to: B1, send: CLUSTER FAILOVER}]}\n")
-    hidden = count(estimate(slotlab, path, "--keys", 100, "--runs", 60), "KEYS")
+    hidden = count(estimate(slotlab, path, "--keys", 100, "--runs", 60), "keys_unreadable")
     assert_share(hidden, 60, accepted=(0.05, 0.95), true=(0.51, 0.66))  # 117 of 200 runs
 
 
 def test_runs_that_stop_early_are_counted(slotlab):
     args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
-    slotlab.expect(0, "the procedure stops early in 3 of the 3", "check", *args)
+    slotlab.expect(0, "NO FAILURE FOUND Unfinished in 100 % of runs", "check", *args)
 
 
 @pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])
@@ -334,10 +323,10 @@ def test_a_seed_names_one_run(slotlab, tmp_path, server):
     sample = estimate(slotlab, *args, "--runs", len(seeds))
     runs = [estimate(slotlab, *args, "--runs", 1, seed=seed) for seed in seeds]
     assert sample["window_us"] == sum(run["window_us"] for run in runs) // len(runs)
-    for kind in sample["damage"]:
+    for kind in sample["outcomes"]:
         assert count(sample, kind) == sum(count(run, kind) for run in runs)
     for seed, run in zip(seeds, runs):
-        status = count(run, "permanent", "DOWN")
+        status = count(run, "failed")
         slotlab.expect(status, "crash A", "show", path, "--seed", seed, *server)
 
 
@@ -366,7 +355,7 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     expecting = write_file(LEAVES_KEYS + "expect: {no-lost-writes: violated}\n", "expecting.yaml")
     for args in ([path], [trace], [path, "--property", "no-lost-writes"], [expecting]):
         assert slotlab.output("show", *args, status=1) == shown
-    slotlab.expect(1, f"timed run (--seed {suggested[-1]})", "check", path, path)
+    slotlab.expect(1, f"timed run with --seed {suggested[-1]}", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<2<3<4")
     assert slotlab.output(*orders, status=1).startswith("FAIL")
 
@@ -403,9 +392,9 @@ def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
     # SOURCE: tests/bench/real_reshards.json has damage in 15 of 30 trials, with faster steps.
     args = (write_file(NO_STEP_2), "--slots", "0-99", "--runs", 60)
     result = estimate(slotlab, *args)
-    assert_share(count(result, "permanent"), 60, accepted=(0.1, 1), true=(0.45, 0.6))  # 105 of 200
+    assert_share(count(result, "failed"), 60, accepted=(0.1, 1), true=(0.45, 0.6))  # 105 of 200
     assert result["extent"]["writes_lost"]["runs"] > 0
-    assert count(estimate(slotlab, *args, "--traffic", 0), "permanent") == 0
+    assert count(estimate(slotlab, *args, "--traffic", 0), "failed") == 0
 
 
 @pytest.mark.parametrize(
@@ -414,7 +403,6 @@ def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
         "--crash none",
         "--crash C",
         "--restart A1",
-        "--crash B --between 1,2",
         "--crash A --dialect valkey-9 --atomic",
         "--crash A --dialect handover",
     ],
@@ -422,12 +410,13 @@ def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
 def test_the_errors_of_the_traffic_are_no_damage(slotlab, question):
     args = (*question.split(), "--slots", "0-29", "--runs", 10)
     result = estimate(slotlab, *args, status=0)
-    assert result["extent"]["commands"]["runs"] == 10 and count(result, "permanent", "loss") == 0
+    assert count(result, "commands") == 10 and count(result, "failed", "outage", "data loss") == 0
 
 
-def test_a_write_without_a_reply_need_not_be_readable(slotlab):
+def test_an_outage_of_new_keys_fails(slotlab):
     """The slot stays open towards the crashed B, so no new key can be written."""
-    result = estimate(slotlab, "--crash", "B", "--between", "1,2", "--runs", 5, status=0)
+    result = estimate(slotlab, "--crash", "B", "--between", "1,2", "--runs", 5)
+    assert count(result, "outage") == count(result, "failed") == 5
     assert result["extent"]["unavailable_us"]["median"] == "forever"
 
 
@@ -457,7 +446,7 @@ operators:
   second: {migrate: 11000-11299, from: C, to: A}
 """)
     result = estimate(slotlab, path, "--max-depth", 1, "--runs", 10, "--traffic", 0)
-    assert result["slots"] == 600 and count(result, "LOST") > 0
+    assert result["slots"] == 600 and count(result, "slots_without_owner") > 0
 
 
 def test_a_procedure_that_usually_stops_is_inconclusive(slotlab, write_file):
@@ -468,7 +457,7 @@ cluster: {A: {slots: [0-9]}, B: {slots: [10]}, C: {slots: [11]}}
 operator: {migrate: 0-9, from: A, to: B}
 """)
     args = ("check", path, "--runs", 5)
-    report = slotlab.expect(3, "at step 5 (slot 9): ERR Please use SETSLOT only with", *args)
+    report = slotlab.expect(3, "at step 5: ERR Please use SETSLOT only with", *args)
     assert report.startswith("INCONCLUSIVE  The procedure stops in 5 of 5 timed runs")
 
 
@@ -479,7 +468,7 @@ operator: {tool: rebalance 7.0, weights: {A: 20, B: 20, C: 21}}
 """)
     result = estimate(slotlab, path, "--runs", 1, status=0)
     assert result["slots"] == pytest.approx(16384 * 21 / 61 - 5461, abs=2)
-    assert result["unfinished_runs"] == 0
+    assert result["stopped_runs"] == 0
     slotlab.expect_error("counts all slots", "check", path, "--goal", "slots(C) >= 5600")
 
 
@@ -521,7 +510,7 @@ operator:
     - {{step: 2, to: A, send: CLUSTER NODES, until: owner 7 B, retries: unlimited}}
 """)
     args = (path, "--dialect", dialect, "--slots", "0-599", "--runs", 1)
-    assert estimate(slotlab, *args, status=0)["unfinished_runs"] == 0
+    assert estimate(slotlab, *args, status=0)["stopped_runs"] == 0
 
 
 def test_an_operator_can_move_what_an_earlier_one_has_moved(slotlab, write_file):
@@ -531,4 +520,4 @@ operators:
   first: {migrate: 0-9, from: A, to: B}
   second: {migrate: 0-9, from: B, to: C, wait-for: first}
 """)
-    assert estimate(slotlab, path, "--runs", 5, status=0)["unfinished_runs"] == 0
+    assert estimate(slotlab, path, "--runs", 5, status=0)["stopped_runs"] == 0

@@ -222,11 +222,12 @@ def test_the_checker_attacks_a_procedure(server):
     wait, steps = level["solution"][0], level["procedure"].splitlines()
     assert check(level["solution"])["status"] == "passed"
     attack = check(steps)
-    assert (attack["status"], attack["reason"]) == ("failed", "the key alice is lost")
+    assert attack["status"] == "failed" and attack["causes"]
+    assert attack["reason"] == "data loss: slot 749 has no owner, and its 2 keys are lost"
     end = replay(server, attack["scenario"], attack["lines"])
     assert [node["keys"] for node in end["nodes"][:3]] == [[], [], []]
     attack = check([wait, *steps])
-    assert attack["status"] == "failed" and attack["reason"].startswith("B crashes")
+    assert attack["status"] == "failed" and attack["reason"].startswith("outage: slot 749 has no")
     assert list_claims({"cluster": replay(server, attack["scenario"], attack["lines"])}, 749) == []
     # Only the search with two delays refutes this one.
     indirect = ["C> CLUSTER NODES until greatest-epoch A", *level["solution"][1:]]
@@ -234,7 +235,7 @@ def test_the_checker_attacks_a_procedure(server):
     assert "loop" in check([wait, steps[1], steps[0], *steps[2:]])["reason"]
     without_step_2 = [line for line in level["solution"] if "MIGRATING" not in line]
     for lines in without_step_2, [*level["solution"], "B> SET alice junk"]:
-        assert "does not get its value" in check(lines)["reason"]
+        assert re.match("data loss: |.*does not get its value", check(lines)["reason"])
     assert "no commands" in check(["# nothing"])["error"]["text"]
     assert "ends without" in check([wait])["reason"]
     assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]
@@ -271,7 +272,7 @@ def test_a_hint_addresses_the_counterexample(server):
 
 
 @pytest.mark.no_sanitize
-@pytest.mark.parametrize("step, label", [(3, "KEYS 100 %"), (4, "LOST")])  # the level's goal
+@pytest.mark.parametrize("step, label", [(3, "OUTAGE 100 %"), (4, "OUTAGE")])  # the level's goal
 def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file, step, label):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
     cell = server.call("crashes", level=LEVELS[8], text=text, process="B", cell=step)
@@ -280,7 +281,7 @@ def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file,
     (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
     assert sum(line.startswith("take step operator") for line in cell["lines"][:crash]) == step
     end = replay(server, cell["scenario"], cell["lines"])
-    assert (list_claims({"cluster": end}, 749) == []) == (label == "LOST")
+    assert (list_claims({"cluster": end}, 749) == []) == (step == 4)
     assert [probe["hops"][-1]["reply"]["text"] for probe in end["probes"]] != ['"v0"'] * 2
 
 
@@ -288,7 +289,7 @@ def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file,
 def test_a_migration_that_never_starts_does_no_damage(server):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
     cell = server.call("crashes", level=LEVELS[8], text=text, process="operator", cell=0)
-    assert cell["label"] == "none"
+    assert cell["label"] == "unfinished 100 %"
 
 
 def test_the_crash_map_does_not_call_a_bounded_search_a_pass(server):

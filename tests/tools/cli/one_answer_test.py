@@ -27,13 +27,13 @@ def ask(slotlab, name, release, *options, status):
         ("crash-after-step-4", REDIS, "has no owner"),
         ("two-lost-elections", VALKEY, "loses its 2 keys"),
         ("new-replica-keeps-the-mark", VALKEY, "open on N"),
-        ("reshard-then-fix", REDIS, "Slot 0 loses"),
-        ("counterexample-overflows", REDIS, "Slot 0 loses"),
+        ("reshard-then-fix", REDIS, "slot 0 loses"),
+        ("counterexample-overflows", REDIS, "slot 0 loses"),
     ],
 )
 def test_model_finds_the_damage_and_binary_confirms_it(slotlab, name, release, damage):
     text = ask(slotlab, name, release, status=1)
-    assert text.startswith("FAIL") and damage in text.split("(permanent")[0]
+    assert text.startswith("FAIL") and damage in text.split(" 1. ")[0]
     assert "confirmed on" in text and "4096" not in text.split("(permanent")[0]
 
 

@@ -126,7 +126,7 @@ def test_invalid_input_files(slotlab, tmp_path):
         (("ch",), {"check"}),
         (("check", "--max"), {"--max-depth", "--max-states", "--max-memory", "--max-time"}),
         (("check", "--dialect", "valkey-8"), {"valkey-8.0", "valkey-8.1"}),
-        (("check", "--property", "slot"), {"slot-has-owner", "slots-moved"}),
+        (("check", "--property", "slot"), {"slot-has-owner", "slots-moved", "slots-served"}),
         (("list", "f"), {"faults"}),
         (("check", "scen"), set()),
         (("nothing", ""), set()),

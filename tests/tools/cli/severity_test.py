@@ -32,7 +32,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
         r"B1: role: master",
-        r"Outcome: +slot 7 has no owner \(permanent\)",
+        r"In the end: +slot 7 has no owner \(permanent\)",
         r"Delays: +none needed",
     ]
     assert re.search(".*".join(expected), output, re.DOTALL), output
@@ -131,7 +131,7 @@ def test_crash_points_with_failover(slotlab):
     report = slotlab.json("crash-points", *args, status=1)
     assert report["max_delays"] == 0
     labels = {(cell["failure"], cell["between"]): cell["label"] for cell in report["cells"]}
-    assert (labels["crashes", "6,end"], labels["restarts", "start,1"]) == ("none", "WRITES")
+    assert (labels["crashes", "6,end"], labels["restarts", "start,1"]) == ("no failure", "OUTAGE")
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):

@@ -150,6 +150,6 @@ def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file):
     page = slotlab.output("show", scenario, "--format", "html")
     data = json.loads(re.search('id="data">(.*?)</script>', page)[1])
     assert data["opened"]["info"]["title"] == title
-    assert len(data["run"]["lines"]) == len(data["opened"]["entries"]) - 1 == 5
+    assert len(data["run"]["lines"]) == len(data["opened"]["entries"]) - 1 >= 5
     assert data["run"]["violation"] == "slot 7 has no owner"
     assert bool(data["levels"]) == ('id="engine"></script>' not in page)

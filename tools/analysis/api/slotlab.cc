@@ -125,9 +125,9 @@ Report make_report(const CheckResult& answer) {
   report.status = to_public(answer.verdict.status);
   report.answer = answer_name(answer.verdict.answer);
   report.outcome = describe_answer(answer.verdict);
-  if (answer.estimate) report.timed_runs = answer.estimate->runs;
-  if (answer.estimate) report.damaged_runs = answer.estimate->count_permanent();
-  if (answer.has_timed_damage()) report.seed = answer.estimate->worst().seed;
+  report.timed_runs = answer.verdict.count_runs();
+  if (answer.estimate) report.damaged_runs = answer.estimate->count_damaged();
+  report.seed = answer.verdict.seed;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     report.properties.push_back(make_property_report(target, result, i));
   }

@@ -115,9 +115,9 @@ struct Report {
   std::string dialect;  // The server version that was modelled.
   // These three cover the search and the timed runs; `properties` has only the search's verdicts.
   Status status = Status::inconclusive;
-  std::string answer;   // "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".
+  std::string answer;   // The first words of the report of `check`, such as "FAIL".
   std::string outcome;  // A clause for display, such as "the key k is lost (1 delay)".
-  std::uint64_t timed_runs = 0, damaged_runs = 0;  // With a verdict, and with permanent damage.
+  std::uint64_t timed_runs = 0, damaged_runs = 0;  // All, and those with an outage or data loss.
   std::optional<std::uint64_t>
       seed;  // Of the timed run with `outcome`, if the search has missed it.
   std::vector<PropertyReport> properties;  // One for each entry of the scenario's `check`.

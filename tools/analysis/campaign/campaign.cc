@@ -236,8 +236,7 @@ class Campaign {
       result_.tolerated[signature].add(seed);  // milder than fail_on
       result_.tolerated_outcomes.try_emplace(signature, violation);
       properties::Violation& example = result_.tolerated_outcomes.at(signature);
-      if (violation.is_documented_loss() && !example.is_documented_loss())
-        example = violation;  // lost data matters most to the user
+      if (violation.rank() > example.rank()) example = violation;
     }
   }
 
@@ -318,8 +317,8 @@ class Campaign {
 };
 }  // namespace
 
-std::string format_outcome(const Finding& finding) {
-  return properties::format_outcome(finding.violation) +
+std::string format_with_excuse(const Finding& finding) {
+  return properties::format_with_excuse(finding.violation) +
          (finding.has_recurred ? "" : " (this did not recur when the run was repeated)");
 }
 

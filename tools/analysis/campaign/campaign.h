@@ -81,7 +81,7 @@ struct Finding {
 };
 
 // Describes the violation, with a note if Finding::has_recurred is false.
-std::string format_outcome(const Finding& finding);
+std::string format_with_excuse(const Finding& finding);
 
 struct CampaignResult {
   Status status = Status::inconclusive;

@@ -174,7 +174,7 @@ Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
   trace.property = finding.signature.check;
   trace.settings = {{"server", server_description},
                     {"severity", sim::severity_name(finding.signature.severity)},
-                    {"outcome", format_outcome(finding)},
+                    {"outcome", format_with_excuse(finding)},
                     {"cause", format_cause(finding.violation.cause)}};
   trace.events = std::move(outcome.events);
   trace.scenario_text = scenario::to_yaml(finding.scenario);

@@ -92,6 +92,15 @@ class ChainSearch {
     add(last_of_any({refuse}), Weight::essential);
   }
 
+  void explain_failed_ask(const std::string& source, const std::string& destination) {
+    explain_open_slot({source});
+    add(index_.find_last(destination, {end_import}, end()), Weight::useful);
+    for (const Entry promotion : index_.list({promote})) {
+      if (promotion->peer == destination || promotion->node == destination)
+        add(promotion, Weight::useful);
+    }
+  }
+
   void explain_key(std::optional<std::size_t> wrong_read) {
     const Entry read = wrong_read ? last_of_any({serve}) : nullptr;
     const std::string server = read && read->event == wrong_read ? read->node : find_claimant();
@@ -804,6 +813,8 @@ void explain_damage(ChainSearch& search, const properties::Violation& violation,
   if (!violation.key.empty()) return search.explain_key(wrong_read);
   if (violation.slots) search.explain_slot();
   if (search.has_essential()) return;
+  if (check == properties::kSlotsServed && nodes.size() == 2)
+    search.explain_failed_ask(nodes[0], nodes[1]);
   if (check == properties::kSlotsMoved) search.explain_unmoved_slot();
   if (check == properties::kBoundedRedirects) search.explain_redirections();
   if (check == properties::kProcedureTerminates) search.explain_hang();

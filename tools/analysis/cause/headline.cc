@@ -1,6 +1,6 @@
 // select_headline_form() decides what a headline says, and describe_in_form() words it.
 // A position is a number of events: 0 is the initial state, and history.size() the final one.
-// Damage is lasting harm, such as a lost key. Its `documented_` kinds are known risks of Redis.
+// Damage is lasting harm, such as a lost key.
 #include "tools/analysis/cause/headline.h"
 
 #include <fmt/format.h>
@@ -12,11 +12,8 @@
 namespace slotlab {
 namespace {
 
-using DamageKind = properties::Damage::Kind;
-
 enum class HeadlineForm {
   hang,             // "the procedure never gets past step 4"
-  extent,           // "slot 7 has no owner, and its 3 keys are unreadable"
   first_violation,  // "the key k is lost"
   until_recovery,   // "slot 7 has no owner until B gets SETSLOT NODE"
   final_violation,  // "the nodes never agree on slot 7 ..."
@@ -26,10 +23,9 @@ enum class HeadlineForm {
 HeadlineForm select_headline_form(const RunHistory& history, const sim::Property& property) {
   const Classification& run = history.result();
   const properties::Scope reads = find_scope(property.name);
-  if (!run.extent.empty()) return HeadlineForm::extent;
   if (is_hang(run, property)) return HeadlineForm::hang;
   // The general form would add the reason for a documented loss, which is left to the cause.
-  if (run.damage == DamageKind::documented_data && reads == properties::Scope::data)
+  if (run.has_documented_data_damage() && reads == properties::Scope::data)
     return HeadlineForm::first_violation;
   if (run.severity == sim::Severity::transient) {
     const bool fails_once = run.first_violation == run.onset;  // `onset` is where it last fails.
@@ -37,7 +33,8 @@ HeadlineForm select_headline_form(const RunHistory& history, const sim::Property
     return is_invariant && fails_once ? HeadlineForm::until_recovery : HeadlineForm::general;
   }
   // Damage matters more than the violation that reveals it, unless it is a known risk to a slot.
-  if (run.damage && run.damage != DamageKind::documented_slot) return HeadlineForm::general;
+  if (run.damage && (run.violation.excuse.empty() || history.loses_data()))
+    return HeadlineForm::general;
   const bool is_about_past_events = reads == properties::Scope::history;
   return is_about_past_events ? HeadlineForm::general : HeadlineForm::final_violation;
 }
@@ -50,7 +47,7 @@ std::string describe_hang(const RunHistory& history) {
     }
   }
   const auto op = history.find_unfinished_operator(history.size());
-  if (!op) return format_outcome(history.result());  // There is no step to name.
+  if (!op) return format_with_excuse(history.result());  // There is no step to name.
   return "the procedure never gets past " +
          history.format_step(*op, history.event(history.size()).operators[*op].next_step);
 }
@@ -82,8 +79,6 @@ std::optional<std::string> describe_in_form(HeadlineForm form, const RunHistory&
   switch (form) {
     case HeadlineForm::hang:
       return describe_hang(history);
-    case HeadlineForm::extent:
-      return describe_lasting_damage(history.target(), history.result());
     case HeadlineForm::first_violation:
       return describe_state(history.result().first_violation);
     case HeadlineForm::until_recovery: {
@@ -114,18 +109,16 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const HeadlineForm form = select_headline_form(history, property);
   const Classification& run = history.result();
-  std::optional<std::string> text = describe_in_form(form, history, classifier, property);
+  std::optional<std::string> text = describe_lasting_damage(history.target(), run);
+  if (!text) text = describe_in_form(form, history, classifier, property);
   if (!text) text = format_headline(select_reported_violation(classifier, property, run));
   // That a master is out of service goes without saying only if a slot has no owner.
-  std::vector<std::string> refusing;
-  for (std::size_t node = 0; node < history.node_count(); ++node) {
-    const RunHistory::NodeState& state = history.state(history.size(), node);
-    if (state.is_live() && state.is_master() && !state.serves_clients &&
-        history.state(0, node).serves_clients)
-      refusing.push_back(history.name(node));
-  }
-  if (refusing.empty() || !run.damage || !run.extent.unowned_slots.empty()) return *text;
-  return fmt::format("{}; all clients of {} get CLUSTERDOWN", *text, join_with_and(refusing));
+  const Outcome refusal{.refusing_masters = run.outcome.refusing_masters};
+  const bool is_unsaid =
+      run.damage && run.outcome.unowned_slots.empty() && !checks_outcome(history.target());
+  return is_unsaid && !refusal.refusing_masters.empty()
+             ? *text + "; " + describe_extent(refusal, /*fewer_keys=*/false)
+             : *text;
 }
 
 }  // namespace slotlab

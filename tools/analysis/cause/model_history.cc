@@ -6,8 +6,10 @@
 
 #include "models/properties/names.h"
 #include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/cause/prompt_replay.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab::cause {
 namespace {
@@ -85,18 +87,20 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
 // Returns the sentences on what the headline names besides `explained`, and on the faults.
 std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
                                                const properties::Violation& explained) {
-  const Extent& extent = run.result().extent;
+  const Outcome& outcome = run.result().outcome;
   std::vector<Chain::Sentence> sentences;
   const auto explain = [&](const properties::Violation& damage) {
-    if (!extent.includes(damage)) return;
+    if (!is_shown_by(outcome, damage) && damage.property != properties::kSlotsServed) return;
     const Chain chain = find_chain(collect_reasons(run, run.size()), damage);
     if (!chain.kinds.empty()) append_range(sentences, chain.sentences);
   };
   const auto unowned =
       properties::at_slot(run.roles(), run.slot(), {.property = properties::kSlotHasOwner});
   if (explained.property != unowned.property) explain(unowned);
+  if (!explained.key.empty() && outcome.unowned_slots.empty() && !outcome.refused_slots.empty())
+    explain({.property = properties::kSlotsServed, .slots = unowned.slots});
   const bool follows_from_slot =
-      extent.includes(unowned) && extent.unreadable_keys.contains(run.key());
+      is_shown_by(outcome, unowned) && outcome.keys_of(protocol::key_slot(run.key())).lost == 0;
   if (explained.key.empty() && !follows_from_slot)
     explain({.property = properties::kNoLostWrites, .key = run.key()});
   for (std::size_t position = 1; position <= run.size(); ++position) {
@@ -149,11 +153,10 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   append_range(chain.sentences, list_other_causes(run, focus.violation));
   chain.sentences = select_sentences(chain.sentences);
   // The chain follows one key, which stands for all that end in the same way.
-  const Extent& extent = run.result().extent;
-  const auto& alike =
-      extent.lost_keys.contains(run.key()) ? extent.lost_keys : extent.unreadable_keys;
+  const properties::SlotKeys keys = run.result().outcome.keys_of(protocol::key_slot(run.key()));
   const bool has_many_keys =
-      alike.contains(run.key()) && (alike.size() > 1 || run.target().has_fewer_keys);
+      contains(run.roles().initial_keys, std::pair(run.slot(), run.key())) &&
+      std::max(keys.lost, keys.unreadable) > (run.target().has_fewer_keys ? 0u : 1u);
   // An anchor slot stands for all other slots of a master, so its number would only confuse.
   const auto is_anchor = [&](protocol::SlotRange range) {
     const std::optional<protocol::SlotClass> slot = run.roles().slots.find_class(range.first);

@@ -36,7 +36,7 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   // No state of a slot shows a hang, or a violation in past events, such as too many redirections.
   if (is_hang(history.result(), checked) || reads == properties::Scope::history)
     return Subject::neither;
-  if (is(properties::kNoOpenSlots) || is(properties::kSlotsMoved) ||
+  if (is(properties::kNoOpenSlots) || is(properties::kSlotsServed) || is(properties::kSlotsMoved) ||
       is(properties::kMigrationPeersAreMasters))
     return Subject::slot;
   // Any other violation is about the slot only if the owner of the slot is in doubt.
@@ -46,7 +46,7 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
 // Returns the name of the property whose violation needs a cause. For example, if the user checks
 // that the views agree, but the run also loses a key permanently, that is no-key-loss.
 std::string name_explained_property(const Classification& run, const sim::Property& checked) {
-  if (run.damage) return run.outcome.detected_by();
+  if (run.damage) return run.violation.detected_by();
   const properties::PropertyInfo* const info = properties::find_property_info(checked);
   return info ? std::string(info->name) : checked.name;  // Only built-in properties have an `info`.
 }
@@ -57,7 +57,9 @@ properties::Violation identify_violation(const RunHistory& history, const sim::P
   properties::Violation violation{.property = name_explained_property(run, checked),
                                   .severity = run.severity};
   // Some violations concern only nodes, as in "the failover from B to B1 is undone".
-  if (!run.outcome.slots && run.outcome.key.empty()) violation.nodes = run.outcome.nodes;
+  if ((!run.violation.slots && run.violation.key.empty()) ||
+      violation.property == properties::kSlotsServed)
+    violation.nodes = run.violation.nodes;
   if (subject == Subject::neither) return violation;
   if (subject == Subject::key) violation.key = history.key();
   return properties::at_slot(history.roles(), history.slot(), violation);

@@ -8,6 +8,7 @@
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
 #include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/search/violation.h"
 
 namespace slotlab {
 namespace {
@@ -47,13 +48,13 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
                        .has_no_owner = !history.has_owner(position, slot),
                        .is_disputed = history.is_disputed(position, slot)};
   result.is_disputed_forever =
-      result.is_disputed && history.result().damage == properties::Damage::Kind::views;
-  const Extent& extent = history.result().extent;
+      result.is_disputed && history.result().damage >= properties::Damage::Kind::views;
+  const Outcome& outcome = history.result().outcome;
   const bool keys_decide =
-      history.loses_data() || result.has_no_owner || extent.unowned_slots.empty();
+      history.loses_data() || result.has_no_owner || outcome.unowned_slots.empty();
   for (const properties::KeyStatus& key : final_keys) {
     if (key.slot == slot) result.has_keys = true;
-    if (key.slot == slot && extent.includes({.key = key.key}) && keys_decide)
+    if (key.slot == slot && is_shown_by(outcome, {.key = key.key}) && keys_decide)
       result.has_lost_key = true;
   }
   for (std::size_t node = 0; node < history.node_count(); ++node) {
@@ -61,7 +62,7 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
     if (sees_migration(history, node, slot)) result.was_migrated = true;
   }
   if (history.result().damage == properties::Damage::Kind::undone_failover && result.was_migrated) {
-    const auto node = history.find_node(history.result().outcome.nodes[1]);
+    const auto node = history.find_node(history.result().violation.nodes[1]);
     result.precedes_demotion = node && RunHistory::find_last(position, [&](auto p) {
                                  return history.state(p, *node).claims(slot);
                                });
@@ -115,7 +116,8 @@ SelectedKey select_key(const RunHistory& history, const KeyStatuses& at_violatio
     if (const auto* key = find_last_if(at_violation, is_unreadable)) return {.name = key->key};
   }
   const KeyStatuses at_end = properties::inspect_keys(history.roles(), end);
-  if (const auto* key = find_by(at_end, &properties::KeyStatus::key, history.result().outcome.key);
+  if (const auto* key =
+          find_by(at_end, &properties::KeyStatus::key, history.result().violation.key);
       key && is_unreadable(*key))
     return {.name = key->key};
   if (const auto* key = find_first_if(at_end, is_unreadable)) return {.name = key->key};
@@ -185,10 +187,7 @@ void RunHistory::record(const sim::World& world, Event event) {
   events_.push_back(std::move(event));
 }
 
-bool RunHistory::loses_data() const {
-  using Kind = properties::Damage::Kind;
-  return run_.damage == Kind::data || run_.damage == Kind::documented_data;
-}
+bool RunHistory::loses_data() const { return run_.damage == properties::Damage::Kind::data; }
 
 bool RunHistory::is_disputed(std::size_t position, protocol::SlotClass slot) const {
   std::set<protocol::NodeId> owners;
@@ -285,10 +284,6 @@ const sim::LinkSpec* RunHistory::find_link(std::size_t position) const {
 
 std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
   return properties::find_value(state(position, node).keys[slot()], key());
-}
-
-bool RunHistory::replies_to(std::size_t position, sim::ActorId caller) const {
-  return contains(events_[position].replies, caller, &Event::Reply::caller);
 }
 
 bool RunHistory::is_fault_or_recovery(std::size_t position) const {

@@ -102,7 +102,6 @@ class RunHistory {
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_step_of(std::size_t position, sim::ActorId actor) const;  // its command or timer
   bool is_client(std::size_t position) const { return is_step_of(position, roles().clients); }
-  bool replies_to(std::size_t position, sim::ActorId caller) const;
   bool is_fault_or_recovery(std::size_t position) const;
   const sim::FaultRule* find_fault(std::size_t position) const;  // that the event injects, or null
   const sim::LinkSpec* find_link(std::size_t position) const;    // on which it delivers, or null

@@ -70,18 +70,19 @@ class RunDescriber {
     const RunHistory history(target_, classifier_, result_);
     const cause::Chain chain = cause::explain_model_run(history, target_.properties[property_]);
     ViolationSummary summary{
-        .outcome = format_outcome(result_),
+        .reason = format_with_excuse(result_),
         .headline = make_headline(history, classifier_, target_.properties[property_]),
-        .extent = result_.extent,
+        .outcome = result_.outcome,
+        .names_outcome = checks_outcome(target_),
         .line = locate_cause(history, chain),
-        .violation = result_.outcome,
+        .violation = result_.violation,
         .chain =
             map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history))),
         .mechanism = name_chain(chain),
         .finding = identify_finding(chain, target_.dialect)};
     if (result_.severity == sim::Severity::transient && result_.recovery) {
-      summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
-                                    describe_event(history, *result_.recovery));
+      summary.reason = fmt::format("the violation ends when {}, and nothing is lost",
+                                   describe_event(history, *result_.recovery));
     }
     summary.table = make_run_table(history, summary.chain);
     for (ViolationSummary::Link& link : summary.chain) {
@@ -165,7 +166,7 @@ RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const
   // A witness (a run that reaches a goal) is no violation, so the table must not focus on damage.
   continued.is_violation = false;
   continued.damage.reset();
-  continued.extent = {};
+  continued.outcome = {};
   return make_run_table(RunHistory(target, classifier, continued), /*causes=*/{});
 }
 

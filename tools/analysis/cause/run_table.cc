@@ -44,7 +44,7 @@ bool is_data_command(const RunHistory& history, std::size_t position) {
 
 // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
 bool ends_with_wrong_view(const RunHistory& history, std::size_t node) {
-  if (history.result().damage != properties::Damage::Kind::views) return false;
+  if (history.result().damage < properties::Damage::Kind::views) return false;
   const auto& states = history.event(history.outcome_position()).nodes;
   for (const auto& owner : states) {
     if (!owner->is_live() || !owner->claims(history.slot())) continue;
@@ -54,7 +54,7 @@ bool ends_with_wrong_view(const RunHistory& history, std::size_t node) {
 }
 
 ColumnRank rate_column(const RunHistory& history, std::size_t node) {
-  const bool is_named = contains(history.result().outcome.nodes, history.name(node));
+  const bool is_named = contains(history.result().violation.nodes, history.name(node));
   ColumnRank rank =
       is_named || ends_with_wrong_view(history, node) ? ColumnRank::damaged : ColumnRank::none;
   const auto raise_to = [&](ColumnRank other) { rank = std::max(rank, other); };
@@ -90,10 +90,10 @@ ViewColumns select_view_columns(const RunHistory& history, const Causes& causes)
   }
   const bool has_clients = history.roles().clients != sim::kNoActor;
   // Keys are left out if they would only distract from a violation that concerns ownership.
-  const Extent& extent = history.result().extent;
-  const bool keys_matter = history.loses_data() || !extent.lost_keys.empty() ||
-                           (extent.unowned_slots.empty() && !extent.empty()) || has_clients ||
-                           !history.result().is_violation;
+  const Outcome& outcome = history.result().outcome;
+  const bool keys_matter = history.loses_data() || outcome.count(&properties::SlotKeys::lost) > 0 ||
+                           (outcome.unowned_slots.empty() && outcome.damages_slots_or_keys()) ||
+                           has_clients || !history.result().is_violation;
   columns.shows_keys = keys_matter && !history.key().empty();
   for (std::size_t position = 1; causes.empty() && position <= history.size(); ++position) {
     for (std::size_t node = 0; node < history.node_count(); ++node) {
@@ -126,7 +126,7 @@ std::vector<std::string> format_view_cells(const RunHistory& history, const View
 std::string format_row_reply(const RunHistory& history, const sim::World::Event::Reply& reply) {
   const std::vector<protocol::Identity>& nodes = history.roles().directory.identities;
   const protocol::Reply value = get_reply_value(reply);
-  for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
+  for (const char* code : {"TRYAGAIN", "CLUSTERDOWN", "IOERR"}) {
     if (value.is_error() && value.text.starts_with(code)) return code;  // without its long message
   }
   const bool is_simple = value.is_error() || value.type == protocol::Reply::Type::status;
@@ -368,7 +368,7 @@ std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunT
   }
   const bool is_past_damage =  // No later state shows it.
       history.result().damage == properties::Damage::Kind::undone_failover &&
-      history.result().extent.empty();
+      history.result().outcome.kind() < OutcomeKind::outage;
   std::vector<RunTable::Row> folded = {rows.front()};
   folded[0].event = "at the start";
   for (auto first = rows.begin() + 1; first != rows.end();) {

@@ -2,6 +2,8 @@
 
 #include "models/protocol/dialect.h"
 #include "models/scenario/node_versions.h"
+#include "models/scenario/ranges.h"
+#include "tools/analysis/search/stages.h"
 
 namespace slotlab {
 namespace {
@@ -42,17 +44,29 @@ std::vector<Candidate> list_candidates(const CheckTarget& target,
 }
 
 frequency::Interval bound_damage(const frequency::Estimate& estimate) {
-  return frequency::compute_interval(estimate.count_damaged(), estimate.runs);
+  return frequency::compute_interval(estimate.count_damaged(), estimate.runs.size());
 }
 
 bool is_safer_than(const frequency::Estimate& other, const frequency::Estimate& own) {
-  if (other.runs == 0 || !other.unchecked.empty() || other.stopped_runs > 0) return false;
+  const auto stops = [](const auto& run) { return !run.stop_without_faults.empty(); };
+  const auto fails = [](const auto& run) { return run.failure != OutcomeKind::done; };
+  if (other.runs.empty() || !other.unchecked.empty() || other.count(stops) > 0) return false;
   const auto measure_exposure = [](const frequency::Estimate& each) {
-    return each.share(each.count_damaged()) * static_cast<double>(each.window.us);
+    return each.count_damaged() * each.window().us / each.runs.size();
   };
   return bound_damage(other).high < bound_damage(own).low &&
          measure_exposure(other) <= measure_exposure(own) &&
-         other.share(other.count_permanent()) <= own.share(own.count_permanent());
+         other.count(fails) * own.runs.size() <= own.count(fails) * other.runs.size();
+}
+
+// Such damage is too rare for the few timed runs of an alternative.
+bool can_hit_all_slots(CheckTarget& target, SearchOptions options, const AnalysisContext& context) {
+  options.max_delays = kRequiredDelays;
+  const Outcome found = make_brief_answer(search_pruned_target(target, options, context)).outcome;
+  return std::ranges::all_of(
+      list_slots(scenario::list_moved_slots(*target.scenario)), [&](protocol::Slot slot) {
+        return contains_slot(found.unowned_slots, slot) || found.keys_of(slot).is_damaged();
+      });
 }
 
 }  // namespace
@@ -61,19 +75,22 @@ std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequ
                                           const AlternativeRequest& request,
                                           const SearchOptions& search,
                                           const AnalysisContext& context) {
-  SIM_ASSERT(own.runs > 0);
+  SIM_ASSERT(!own.runs.empty());
   std::vector<Candidate> candidates = list_candidates(target, request);
   const auto can_decide = [&](std::uint64_t runs) {
     return runs > 0 && (!request.varies_server ||
                         frequency::compute_interval(0, runs).high < bound_damage(own).low);
   };
   std::size_t count = candidates.size();
-  while (count > 0 && !can_decide(own.runs / count)) --count;
+  while (count > 0 && !can_decide(own.runs.size() / count)) --count;
   for (auto& [alternative, other] : std::span(candidates).first(count)) {
-    const std::uint64_t runs = own.runs / count;
+    const std::uint64_t runs = own.runs.size() / count;
     alternative.estimate =
         frequency::estimate_frequency(other, {runs, request.seed}, search, context);
     alternative.is_safer = is_safer_than(alternative.estimate, own);
+    alternative.can_hit_all_slots = alternative.is_safer && own.size.slots > 1 &&
+                                    scenario::starts_atomic_migration(other.whole()) &&
+                                    can_hit_all_slots(other, search, context);
   }
   return map_to_vector(candidates, &Candidate::first);
 }

@@ -16,6 +16,7 @@ struct Alternative {
   frequency::Estimate estimate = {};
   // Its 95 % interval of damage is wholly lower, and not just because its window is longer.
   bool is_safer = false;
+  bool can_hit_all_slots = false;  // It is safer, but a search finds damage to every moving slot.
 };
 
 struct AlternativeRequest {
@@ -26,7 +27,7 @@ struct AlternativeRequest {
 
 // Returns the alternatives to which the question applies. Together, they get as many timed runs as
 // `own`, the estimate for `target`. With `varies_server`, the last get none if a share would be
-// too small to show that one is safer. REQUIRES: own.runs > 0.
+// too small to show that one is safer. REQUIRES: `own` has runs.
 std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
                                           const AlternativeRequest& request,
                                           const SearchOptions& search,

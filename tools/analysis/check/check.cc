@@ -35,7 +35,7 @@ SearchResult search_larger_cluster(Question& question, SearchResult small,
   options.max_delays = std::min(small.max_delays.value_or(kRequiredDelays), kRequiredDelays);
   SearchResult large = search_target(larger, options, context);
   if (large.answer == Answer::fail ||
-      (large.answer == Answer::documented_loss && small.answer != large.answer)) {
+      (is_documented(large.answer) && large.answer > small.answer)) {
     large.scope.other_masters = small.scope.masters;
     question.target = std::move(larger);
     return large;
@@ -80,8 +80,8 @@ SearchResult search_question(Question& question, const AnalysisContext& context)
   return search_larger_cluster(question, std::move(result), context);
 }
 
-// Prepares the target as the question asks, searches it, and finds the causes.
-SearchResult search_and_explain(Question& question, const AnalysisContext& context) {
+// Prepares the target as the question asks, and searches it.
+SearchResult prepare_and_search(Question& question, const AnalysisContext& context) {
   CheckTarget& target = *question.target;
   if (target.unreduced && (question.goal || question.is_unreduced)) {
     target = make_target(
@@ -110,28 +110,83 @@ SearchResult search_and_explain(Question& question, const AnalysisContext& conte
   }
   target.idle_tools = std::move(idle);
   result.selected_property = selected;
-  if (result.status == Status::passed ? question.wants.expected_causes : question.wants.causes)
-    explain_violations(target, question.search.budget, result);
   return result;
 }
 
-// A pass does not count if some work has no result. A loss that was found stands.
+// The counterexamples of a question, by the outcome of their permanent damage. A search of the
+// default properties ends at its first failure, so each other outcome takes a search of its own.
+class Counterexamples {
+ public:
+  Counterexamples(const Question& question, const SearchResult& first,
+                  const AnalysisContext& context)
+      : question_(question), context_(context), first_(first) {
+    const OutcomeKind known = make_brief_answer(first).outcome.permanent;
+    if (known == OutcomeKind::done || question.property || !has_default_checks(*question.target))
+      return;
+    results_[known] = first;
+    for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
+      if (has_counterexample(kind)) break;
+      const SearchResult& without = results_.at(kind);
+      if (without.search.stopped_by != sim::StopCause::delays)
+        unsearched = fmt::format("the search for {} is incomplete ({})", outcome_name(kind),
+                                 describe_inconclusive(without));
+    }
+  }
+
+  // Returns a search whose counterexample has this outcome, or else the one with the worst. If it
+  // needs no more delays, an outage of slots or keys is a better example than mere errors.
+  const SearchResult& select(OutcomeKind kind) {
+    if (results_.empty()) return first_;
+    if (kind == OutcomeKind::done || !has_counterexample(kind)) kind = list().rbegin()->first;
+    const BriefAnswer known = make_brief_answer(results_.at(kind));
+    const WantedOutcome better{kind, /*damages_slots_or_keys=*/true};
+    if (kind == OutcomeKind::outage && !better.accepts(known.outcome)) {
+      SearchResult other = search(better, known.delays);
+      if (other.answer == Answer::fail) results_[kind] = std::move(other);
+    }
+    return results_.at(kind);
+  }
+
+  std::map<OutcomeKind, BriefAnswer> list() const {
+    std::map<OutcomeKind, BriefAnswer> found;
+    for (const auto& [kind, result] : results_) {
+      if (result.answer == Answer::fail) found[kind] = make_brief_answer(result);
+    }
+    return found;
+  }
+
+  std::string unsearched;  // see CheckResult
+
+ private:
+  SearchResult search(WantedOutcome wanted, std::optional<std::uint32_t> delays) const {
+    SearchOptions options = question_.search;
+    options.max_delays = std::min(delays.value_or(kRequiredDelays), kRequiredDelays);
+    options.outcome = wanted;
+    if (wanted.damages_slots_or_keys) options.adds_clients = false;
+    SearchResult result = search_target(*question_.target, options, context_);
+    std::tie(result.scope, result.max_delays, result.stop) =
+        std::tie(first_.scope, first_.max_delays, first_.stop);
+    return result;
+  }
+
+  bool has_counterexample(OutcomeKind kind) {
+    if (!results_.contains(kind)) results_[kind] = search({kind}, first_.max_delays);
+    return results_.at(kind).answer == Answer::fail;
+  }
+
+  const Question& question_;
+  const AnalysisContext& context_;
+  const SearchResult first_;
+  std::map<OutcomeKind, SearchResult> results_;
+};
+
+// A pass does not count if some work has no result. Documented damage that was found stands.
 BriefAnswer add_unchecked(BriefAnswer verdict, const std::string& reason) {
   if (reason.empty() || verdict.status != Status::passed) return verdict;
-  if (verdict.answer != Answer::documented_loss) verdict.answer = Answer::inconclusive;
+  if (!is_documented(verdict.answer)) verdict.answer = Answer::inconclusive;
   verdict.status = Status::inconclusive;
   verdict.unchecked = reason;
   return verdict;
-}
-
-BriefAnswer judge_search(const SearchResult& search, const ProcedureComparison& comparison) {
-  const std::optional<sim::StopCause> stop = comparison.cancelled_by;
-  return add_unchecked(make_brief_answer(search), stop ? format_stop_cause(*stop) : "");
-}
-
-// Whether no timed run can change the verdict. On a binary, even expected damage can.
-bool is_certain_failure(const Question& question, const BriefAnswer& verdict) {
-  return verdict.answer == Answer::fail && (verdict.status == Status::failed || !question.servers);
 }
 
 bool needs_timed_runs(const Question& question) {
@@ -146,30 +201,63 @@ frequency::Backend select_backend(const Question& question) {
   return question.servers ? question.servers->make_backend() : frequency::make_model_backend();
 }
 
-bool is_failed_run(const frequency::OrdinaryRun& timed, const scenario::Scenario& scenario,
-                   std::optional<sim::Severity> fail_on) {
-  return timed.violation && timed.violation->severity >=
-                                run::select_fail_on(scenario, timed.violation->property, fail_on);
+OutcomeCounts count_failures(const std::optional<frequency::Estimate>& estimate) {
+  OutcomeCounts counts;
+  for (std::size_t i = 0; estimate && i < estimate->runs.size(); ++i)
+    ++counts[estimate->runs[i].failure];
+  counts.erase(OutcomeKind::done);
+  return counts;
 }
 
-// Damage in a timed run is the verdict if the earlier stages have missed it.
-BriefAnswer judge_timed_runs(BriefAnswer verdict, const frequency::Estimate& estimate,
-                             std::optional<sim::Severity> fail_on) {
-  const frequency::OrdinaryRun& worst = estimate.worst();
-  if (is_failed_run(worst, estimate.scenario, fail_on))
-    return {.answer = Answer::fail,
-            .status = Status::failed,
-            .violation = worst.violation,
-            .headline = describe_timed_damage(worst)};
-  const std::string stop = estimate.describe_usual_stop();
-  if (!stop.empty() && verdict.status == Status::passed && estimate.scenario.expects.empty())
-    return {.answer = Answer::inconclusive, .status = Status::inconclusive, .unchecked = stop};
-  if (worst.violation && !verdict.violation && verdict.status != Status::failed) {
-    verdict.answer = Answer::documented_loss;
-    verdict.violation = worst.violation;
-    verdict.headline = describe_timed_damage(worst);
+// Returns the worst timed run, if possible of those with the most frequent failure, or null.
+const frequency::OrdinaryRun* select_timed_run(const CheckResult& result) {
+  if (!result.estimate) return nullptr;
+  const OutcomeCounts failures = count_failures(result.estimate);
+  return failures.empty() ? result.estimate->find_worst()
+                          : result.estimate->find_worst(find_most_frequent(failures));
+}
+
+// REQUIRES: the run has a violation.
+BriefAnswer make_timed_answer(const frequency::OrdinaryRun& run, bool has_failed) {
+  return {.answer = has_failed ? Answer::fail : make_documented_answer(run.outcome.kind()),
+          .status = has_failed ? Status::failed : Status::passed,
+          .violation = run.violation,
+          .headline = describe_end(run.outcome, *run.violation),
+          .outcome = run.outcome,
+          .seed = run.seed};
+}
+
+// Returns the verdict of all stages. A timed run is explained only if no counterexample is like it.
+BriefAnswer merge_verdicts(const CheckResult& result) {
+  BriefAnswer verdict = result.untimed_verdict;
+  if (!result.estimate) return verdict;
+  const frequency::Estimate& estimate = *result.estimate;
+  const frequency::OrdinaryRun* const run = select_timed_run(result);
+  // On a binary, even damage that the scenario expects is a failure.
+  const bool has_failed =
+      verdict.answer == Answer::fail && (verdict.status == Status::failed || !result.server);
+  const bool can_yield =
+      !result.counterexamples.empty() && !(result.server && result.server->shows_runs);
+  const std::string stop = estimate.scenario.expects.empty() ? estimate.describe_usual_stop() : "";
+  if (run && run->failure != OutcomeKind::done &&
+      (!has_failed || (can_yield && run->failure != verdict.kind()))) {
+    verdict = make_timed_answer(*run, /*has_failed=*/true);
+  } else if (run && run->violation && verdict.answer != Answer::fail &&
+             run->outcome.kind() > verdict.outcome.kind() &&
+             (!is_documented(verdict.answer) ||
+              make_documented_answer(run->outcome.kind()) >= verdict.answer)) {
+    verdict = add_unchecked(make_timed_answer(*run, /*has_failed=*/false), verdict.unchecked);
+    verdict.status = result.untimed_verdict.status;
   }
-  return add_unchecked(verdict, estimate.unchecked);
+  verdict.names_outcome = checks_outcome(result.target());
+  verdict.runs = estimate.count_outcomes();
+  verdict.failed_runs = count_failures(result.estimate);
+  if (has_failed && !result.counterexamples.empty())
+    verdict.worst_failure = result.counterexamples.rbegin()->first;
+  if (run) verdict.worst_failure = std::max(verdict.worst_failure, estimate.find_worst()->failure);
+  const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;
+  verdict.is_measurable = !verdict.scope.needs_refusal && (has_clients || !verdict.has_client);
+  return has_failed ? verdict : add_unchecked(verdict, stop.empty() ? estimate.unchecked : stop);
 }
 
 frequency::RecordedRun record_timed_run(const CheckResult& result,
@@ -183,59 +271,51 @@ frequency::RecordedRun record_timed_run(const CheckResult& result,
   return run;
 }
 
-std::optional<frequency::RecordedRun> find_example(const CheckResult& result) {
-  const frequency::Estimate& estimate = *result.estimate;
-  if (result.has_timed_damage())
-    return result.worst_run ? *result.worst_run : record_timed_run(result, estimate.worst());
-  const frequency::OrdinaryRun& usual = estimate.worst_runs.at(estimate.find_most_frequent());
-  const std::optional<properties::Violation>& shown = result.verdict.violation;
-  if (!result.question.wants.usual_example || !usual.violation ||
-      (shown && frequency::classify_damage(*shown) == usual.damage))
-    return std::nullopt;
-  return record_timed_run(result, usual);
-}
-
 }  // namespace
 
-CheckResult answer_question(Question question, const AnalysisContext& context,
-                            const std::function<void(const CheckResult&)>& on_failure) {
+CheckResult answer_question(Question question, const AnalysisContext& context) {
   SIM_ASSERT(question.target || (question.servers && !question.file.empty()));
   CheckResult result{std::move(question)};
   const Question& asked = result.question;
+  const WantedEvidence& wants = asked.wants;
+  if (asked.target) {
+    // Which outcomes are possible, and how often do they occur?
+    SearchResult& search = result.search.emplace(prepare_and_search(result.question, context));
+    Counterexamples found(asked, search, context);
+    if (needs_timed_runs(asked) &&
+        (wants.frequency || asked.servers || search.answer != Answer::fail))
+      result.estimate = frequency::estimate_frequency(
+          *asked.target, {asked.runs, asked.seed.value_or(1), select_backend(asked)}, asked.search,
+          context);
+    search = found.select(find_most_frequent(count_failures(result.estimate)));
+    result.counterexamples = found.list();
+    result.unsearched = found.unsearched;
 
-  // Is damage possible, why, and what would avoid it?
-  if (asked.target) result.search = search_and_explain(result.question, context);
-  if (asked.target && asked.wants.advice) {
-    result.fixes = find_fixes(*asked.target, *result.search, asked.search);
-    result.comparison = compare_with_documented(*asked.target, *result.search, asked.search);
+    // Why, and what would avoid it?
+    if (search.status == Status::passed ? wants.expected_causes : wants.causes)
+      explain_violations(*asked.target, asked.search.budget, search);
+    if (wants.advice) result.fixes = find_fixes(*asked.target, search, asked.search);
+    if (wants.advice)
+      result.comparison = compare_with_documented(*asked.target, search, asked.search);
+    const std::optional<sim::StopCause> stop = result.comparison.cancelled_by;
+    result.untimed_verdict =
+        add_unchecked(make_brief_answer(search), stop ? format_stop_cause(*stop) : "");
   }
 
   // Does the binary do that too?
   if (asked.servers) result.server = asked.servers->confirm(asked, result.search, context);
-  result.verdict = result.untimed_verdict =
-      result.server ? result.server->verdict : judge_search(*result.search, result.comparison);
-
-  // How often does it happen?
-  const bool has_failed = is_certain_failure(asked, result.verdict);
-  if (!needs_timed_runs(asked) || (has_failed && !asked.wants.frequency)) return result;
-  if (has_failed && on_failure) on_failure(result);
-  result.estimate = frequency::estimate_frequency(
-      *asked.target, {asked.runs, asked.seed.value_or(1), select_backend(asked)}, asked.search,
-      context);
-  if (!has_failed)
-    result.verdict = judge_timed_runs(result.verdict, *result.estimate, asked.search.fail_on);
-  const frequency::Estimate& estimate = *result.estimate;
-  if (estimate.runs > 0 &&
-      (asked.wants.plot || (asked.wants.advice && !asked.servers && result.has_worse_timed_run())))
-    result.worst_run = record_timed_run(result, estimate.worst());
-  if (asked.wants.example) result.example = find_example(result);
+  if (asked.servers) result.untimed_verdict = result.server->verdict;
+  result.verdict = merge_verdicts(result);
+  const frequency::OrdinaryRun* const run = select_timed_run(result);
+  if (run && (wants.any_example || (wants.example && result.verdict.seed)))
+    result.example = record_timed_run(result, *run);
 
   // Would another method or server do better?
-  if (const auto& request = asked.wants.alternatives;
-      request && !asked.servers && result.fixes.empty() &&
-      (request->varies_server ? estimate.count_damaged() : estimate.runs) > 0)
-    result.alternatives =
-        try_alternatives(*asked.target, estimate, *request, asked.search, context);
+  if (run && wants.alternatives && !asked.servers && result.fixes.empty() &&
+      (wants.alternatives->varies_server ? result.estimate->count_damaged()
+                                         : result.estimate->runs.size()) > 0)
+    result.alternatives = try_alternatives(*asked.target, *result.estimate, *wants.alternatives,
+                                           asked.search, context);
   return result;
 }
 
@@ -251,9 +331,18 @@ sim::Trace make_timed_trace(const CheckTarget& target, const frequency::Recorded
     if (!text.empty()) trace.settings.emplace_back(name, text);
   };
   add("backend", server.empty() ? "the model of " + target.dialect : server);
-  if (run.violation)
+  if (run.violation) {
+    BriefAnswer answer = make_timed_answer(run, !trace.property.empty());
+    answer.names_outcome = checks_outcome(target);
+    add("answer", answer_name(answer.answer));
     add("outcome",
-        fmt::format("{} ({})", describe_timed_damage(run), severity_name(run.violation->severity)));
+        describe_headline(answer) +
+            (answer.names_outcome ? ""
+                                  : fmt::format(" ({})", severity_name(run.violation->severity))));
+  } else if (run.unchecked.empty()) {
+    add("outcome", outcome_name(run.outcome.kind()) +
+                       (run.stop.empty() ? "" : ": the procedure stops " + run.stop));
+  }
   add("cause", join_with_spaces(run.causes));
   std::string unchecked = server.empty() ? describe_unhonoured(target) : "";
   if (unchecked.empty()) unchecked = run.lacks_fault ? "a fault could not occur" : run.unchecked;

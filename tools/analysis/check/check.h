@@ -20,6 +20,7 @@ struct ServerEvidence;  // see ../confirm/server_check.h
 struct ServerResult {
   BriefAnswer verdict;  // It replaces that of the search.
   std::shared_ptr<const ServerEvidence> evidence;
+  bool shows_runs = false;    // The verdict is that of the runs with random timing.
   bool has_diverged = false;  // The binary leaves a counterexample, so its other runs decide.
 };
 
@@ -47,15 +48,14 @@ enum class TimedRuns : std::uint8_t {
   always,
 };
 
-// The evidence that a caller wants. It takes time, but does not change the verdict.
+// The evidence that a caller wants. It takes time, but does not change the answer or the status.
 struct WantedEvidence {
   bool causes = false;           // of the counterexamples, unless the check passes
   bool expected_causes = false;  // also if it passes
   bool advice = false;           // fixes, and the comparison with the documented steps
   bool frequency = false;        // timed runs even if an earlier stage has found a failure
   bool example = false;          // see CheckResult, if a timed run decides the verdict
-  bool usual_example = false;    // also if none does
-  bool plot = false;             // CheckResult::worst_run
+  bool any_example = false;      // also if none does
   std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
 
@@ -80,40 +80,33 @@ struct Question {
 // The result of each stage that has run, and the verdict of all. Callers only read it.
 struct CheckResult {
   Question question;                        // with the target as it was searched
-  std::optional<SearchResult> search = {};  // unset without a target
+  std::optional<SearchResult> search = {};  // with the run to explain; unset without a target
+  std::map<OutcomeKind, BriefAnswer> counterexamples = {};  // by the outcome of their failure
+  std::string unsearched = {};  // why the search may have missed a worse outcome, or ""
   std::vector<std::string> fixes = {};
   ProcedureComparison comparison = {};
   std::optional<ServerResult> server = {};
   BriefAnswer untimed_verdict = {};  // of the stages above
   std::optional<frequency::Estimate> estimate = {};
   BriefAnswer verdict = {};  // The first line of a report and the exit status follow from this.
-  // The timed run that decides the verdict, or else one with the most frequent permanent damage,
-  // unless the search has found that kind. It has no events if the budget ended before it.
+  // The worst timed run, if possible with the outcome of the verdict. It has no events if the
+  // budget ended before it.
   std::optional<frequency::RecordedRun> example = {};
-  std::optional<frequency::RecordedRun> worst_run = {};  // Estimate::worst(), likewise
   std::vector<Alternative> alternatives = {};
 
   const CheckTarget& target() const { return question.target.value(); }
   bool is_decided_by_timed_runs() const {
-    return verdict.answer != untimed_verdict.answer || verdict.status != untimed_verdict.status;
+    return verdict.seed || verdict.answer != untimed_verdict.answer ||
+           verdict.status != untimed_verdict.status;
   }
-  // Whether a timed run loses slots or data, and the run of the verdict does not.
-  bool has_worse_timed_run() const {
-    return estimate && verdict.violation && estimate->worst().damage >= frequency::Damage::keys &&
-           frequency::identify_damage(*verdict.violation, verdict.extent) < frequency::Damage::keys;
-  }
-  // Whether the damage of the verdict is that of a timed run.
-  bool has_timed_damage() const { return verdict.violation != untimed_verdict.violation; }
 };
 
-// If a failure is certain before the timed runs begin, `on_failure` gets the result so far.
 // REQUIRES: the question has a target, or a file and servers.
 // ERRORS: throws InputError for an unknown property or an invalid goal, and as Servers does.
-CheckResult answer_question(Question question, const AnalysisContext& context = {},
-                            const std::function<void(const CheckResult&)>& on_failure = {});
+CheckResult answer_question(Question question, const AnalysisContext& context = {});
 
-// Returns the trace of a timed run of `target`, with the settings "backend", "outcome", "cause" and
-// "unchecked". It names a property if the run is a failure.
+// Returns the trace of a timed run of `target`, with the settings "backend", "answer", "outcome",
+// "cause" and "unchecked". It names a property if the run is a failure.
 sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
                             const std::string& server, std::optional<sim::Severity> fail_on);
 

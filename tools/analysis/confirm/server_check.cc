@@ -87,7 +87,7 @@ Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Clas
   std::span<const sim::Action> actions = classified.actions;
   options.required_events =
       std::min(std::max(run.actions.size(), classified.shown_at), actions.size());
-  const bool can_recover = !is_irreversible(classified.outcome);
+  const bool can_recover = !is_irreversible(classified.violation);
   actions = actions.first(
       std::min(actions.size(), options.required_events + (can_recover ? kMaxContinuedEvents : 0)));
   std::optional<run::RunOutcome> end;
@@ -132,7 +132,7 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
   if (classified && classified->severity == sim::Severity::permanent) {
     // The damage may be that of another property than the violated one.
     const properties::PropertyInfo* row =
-        properties::find_property(classified->outcome.detected_by());
+        properties::find_property(classified->violation.detected_by());
     if (row == nullptr) row = properties::find_property_info(target.properties[*index]);
     result = confirm_damage(target, run, classifier, *classified, std::string(row->name), options);
   } else {
@@ -142,7 +142,7 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
   result.index = index;
   if (index) result.property = target.properties[*index].name;
   if (!classified) return result;
-  result.outcome = classified->outcome;
+  result.outcome = classified->violation;
   result.is_failure =
       result.verdict == ReplayVerdict::confirmed &&
       classified->severity >= run::select_fail_on(*target.scenario, result.property, fail_on);
@@ -306,22 +306,18 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
 }
 
 BriefAnswer judge_servers(const ServerEvidence& found, const std::optional<SearchResult>& search) {
-  BriefAnswer verdict{Answer::no_failure_found, found.status()};
-  const BriefAnswer model = search ? make_brief_answer(*search) : BriefAnswer{Answer::pass};
-  verdict.scope = model.scope;
-  if (!found.shows_runs) verdict.answer = model.answer;
+  SearchResult model = search.value_or(SearchResult());
+  if (found.shown_replay) model.selected_property = found.replays[*found.shown_replay].index;
+  BriefAnswer verdict{.answer = found.shows_runs ? Answer::no_failure_found : Answer::pass,
+                      .scope = model.scope};
+  if (search && !found.shows_runs) verdict = make_brief_answer(model);
+  verdict.status = found.status();
+  verdict.unchecked.clear();
   if (verdict.status == Status::inconclusive) verdict.answer = Answer::inconclusive;
-  if (model.answer != Answer::fail || found.find_failure()) {
-    verdict.violation = model.violation;
-    verdict.headline = model.headline;
-    verdict.extent = model.extent;
-  }
-  const auto is_loss = [](const auto& each) { return each.second.is_documented_loss(); };
-  const auto* loss =
-      found.shows_runs ? find_first_if(found.runs->tolerated_outcomes, is_loss) : nullptr;
-  if (loss && verdict.status != Status::failed)
-    return {Answer::documented_loss, verdict.status, loss->second};
   if (verdict.status == Status::failed) verdict.answer = Answer::fail;
+  if (!found.shows_runs || verdict.status == Status::failed) return verdict;
+  verdict.violation = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
+  if (verdict.violation) verdict.answer = make_documented_answer(verdict.violation->outcome());
   return verdict;
 }
 
@@ -362,6 +358,7 @@ class SimulatedServers final : public Servers {
       found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
     }
     return {judge_servers(found, search), std::make_shared<const ServerEvidence>(found),
+            found.shows_runs,
             found.shows_runs &&
                 contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }

@@ -68,20 +68,6 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
   return unchecked;
 }
 
-CellLabel label_damage(frequency::Damage damage) {
-  const auto [word, clause] = frequency::describe_damage(damage);
-  return {word, clause};
-}
-
-CellLabel label_failure(const properties::Violation& violation) {
-  if (frequency::identify_damage(violation) == frequency::Damage::open)
-    return label_damage(frequency::Damage::open);
-  if (violation.severity != sim::Severity::permanent) {
-    return {"FAIL", "a checked property is violated, but only for a while or in a documented way"};
-  }
-  return label_damage(frequency::classify_damage(violation));
-}
-
 struct Method {
   const char *name, *dialect;
   bool is_atomic = false;
@@ -111,19 +97,19 @@ CheckTarget make_method_target(const Method& method, std::size_t column, Variati
   return make_varied_target(scenario, variation);
 }
 
-auto rank_method(const MethodRow& row) {
-  std::uint64_t permanent = 0, unavailable = 0, failures = 0, documented = 0;
+// The three faults have the same window, so their runs form one sample.
+MethodRow add_risk(MethodRow row) {
+  std::uint64_t damaged = 0, runs = 0;
   for (const auto& [answer, estimate] : row.cells) {
-    if (answer.status != Status::passed) ++failures;
-    if (estimate.runs == 0) continue;
-    const auto to_time = [&e = estimate](std::uint64_t n) { return e.scale_window(e.share(n)).us; };
-    const frequency::Interval share =
-        frequency::compute_interval(estimate.count_permanent(), estimate.runs);
-    if (answer.status != Status::passed) permanent += estimate.scale_window(share.high).us;
-    unavailable += to_time(estimate.count(frequency::Damage::unavailable));
-    documented += to_time(estimate.count(frequency::Damage::documented_loss));
+    if (estimate.runs.empty() || !estimate.unchecked.empty()) return row;
+    damaged += estimate.count_damaged();
+    runs += estimate.runs.size();
   }
-  return std::tuple(permanent, unavailable, failures, documented);
+  const auto [low, high] = frequency::compute_interval(damaged, runs);
+  row.min_risk = row.cells[0].estimate.scale_window(low);
+  row.max_risk = row.cells[0].estimate.scale_window(high);
+  row.rank = row.dialect == protocol::kHandoverDialect ? 0 : 1;
+  return row;
 }
 
 }  // namespace
@@ -198,39 +184,14 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
   }
 }
 
-std::string CellLabel::text() const {
-  if (!share) return word;
-  return fmt::format("{} {}", word, frequency::format_percentage(*share));
-}
-
-CellLabel label_answer(const BriefAnswer& brief) {
-  if (brief.answer == Answer::fail && brief.violation) return label_failure(*brief.violation);
-  if (brief.status != Status::passed) return {"?", "inconclusive"};
-  if (brief.answer == Answer::documented_loss)
-    return label_damage(frequency::Damage::documented_loss);
-  if (brief.answer == Answer::pass) return {"pass", "no run fails; the search was exhaustive"};
-  return {"none", "no failure found, but no proof"};
-}
-
-std::vector<CellLabel> label_cell(const Cell& cell) {
-  const auto& [brief, estimate] = cell;
-  std::vector<CellLabel> labels;
-  const auto add = [&](frequency::Damage damage) {
-    labels.emplace_back(label_damage(damage)).share =
-        cell.estimate.share(cell.estimate.count(damage));
-  };
-  for (auto each = estimate.counts.rbegin(); each != estimate.counts.rend(); ++each) {
-    if (each->first >= frequency::Damage::unavailable) add(each->first);
-  }
-  if (!labels.empty()) return labels;
-  const auto damage =
-      brief.violation ? frequency::classify_damage(*brief.violation) : frequency::Damage::none;
-  const bool is_measured = estimate.runs > 0 && damage != frequency::Damage::none &&
-                           !estimate.lacks_client_of(brief) && !brief.scope.needs_refusal &&
-                           std::string_view(label_answer(brief).word) == label_damage(damage).word;
-  if (!is_measured) return {label_answer(brief)};
-  add(damage);
-  return labels;
+std::string label_answer(const BriefAnswer& brief) {
+  const bool has_failed = brief.answer == Answer::fail;
+  if (!has_failed && brief.status != Status::passed) return "?";
+  if (!brief.violation && brief.runs.empty()) return has_failed ? "FAIL" : "no failure";
+  if (has_failed && brief.kind() == OutcomeKind::done) return "FAIL";
+  const std::string word = outcome_name(brief.kind());
+  return (has_failed ? to_upper(word) : word) +
+         (brief.runs.empty() || !brief.is_measurable ? "" : " " + brief.format_share(brief.kind()));
 }
 
 std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
@@ -244,8 +205,15 @@ std::vector<MethodRow> compare_methods(const Variation& load, const SearchOption
       row.cells[i] = make_cell(answer_question(
           make_cell_question(std::move(target), search, runs, !load.masters), context));
     }
+    row = add_risk(std::move(row));
   }
-  std::ranges::stable_sort(rows, {}, rank_method);
+  std::ranges::stable_sort(rows, {},
+                           [](auto& row) { return std::pair(row.rank == 0, row.min_risk); });
+  sim::Duration highest = rows[0].max_risk;
+  for (std::size_t i = 1; i < rows.size() && rows[i].rank > 0; ++i) {
+    rows[i].rank = rows[i - 1].rank + (rows[i].min_risk > highest ? 1 : 0);
+    highest = std::max(highest, rows[i].max_risk);
+  }
   return rows;
 }
 

@@ -85,16 +85,9 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
                       std::optional<std::uint64_t> runs,
                       const std::function<void(std::size_t)>& on_cell);
 
-struct CellLabel {
-  const char* word;                  // In upper case for a failure.
-  const char* meaning;               // A clause for the legend.
-  std::optional<double> share = {};  // Of the timed runs, 0..1; unset if they do not measure it.
-
-  std::string text() const;  // "KEYS 90 %", "LOST rare" or "pass"
-};
-CellLabel label_answer(const BriefAnswer& answer);
-// Returns the failures of the timed runs, worst first. Without any, returns the cell's answer.
-std::vector<CellLabel> label_cell(const Cell& cell);
+// Returns the outcome that `check` names, in capitals for a failure, and its share: "OUTAGE 74 %".
+// Without one, returns "?" if the answer is inconclusive, and else "no failure" or "FAIL".
+std::string label_answer(const BriefAnswer& answer);
 
 // The table of `slotlab crash-points --methods`: the ways to move a slot, each with a fault at any
 // time of the migration.
@@ -103,11 +96,14 @@ struct MethodRow {
   std::string method, dialect;
   // For a permanent crash of the source, one of the destination, and a manual failover of either.
   std::array<Cell, 3> cells = {};
+  // The 95 % interval of the time per slot during which one of these faults, taken at random, leads
+  // to an outage or data loss.
+  sim::Duration min_risk = {}, max_risk = {};
+  std::size_t rank =
+      0;  // From 1; equal if the intervals overlap. 0 for a proposal, or without runs.
 };
 
-// Returns the rows with the safest first. They are ranked by the time per slot during which a fault
-// may do permanent damage: the upper end of its interval, or 0 if no failure is found. Ties are
-// broken by the time for unavailability, the failures, and the time for documented losses.
+// Returns the rows by their rank, and then those without one.
 // `load` has the keys per slot, the traffic and, unless that is open, the number of masters.
 std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
                                        std::optional<std::uint64_t> runs,

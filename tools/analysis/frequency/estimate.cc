@@ -54,91 +54,77 @@ std::string describe_progress(std::uint64_t done, std::uint64_t runs, double sec
   return fmt::format("{}, about {} left", count, format_seconds(std::ceil(left)));
 }
 
-// Among the kinds that lose slots or data, the extent decides.
-auto rank_run(const OrdinaryRun& run) {
-  using enum Measure;
-  return std::tuple(std::min(run.damage, Damage::keys), run.get(unowned_slots),
-                    run.get(lost_keys) + run.get(unreadable_keys), run.get(lost_writes), run.damage,
-                    run.get(longest_wait));
-}
-
-void add_run(const OrdinaryRun& run, Estimate& estimate) {
-  OrdinaryRun& worst = estimate.worst_runs.try_emplace(run.damage, run).first->second;
-  const bool is_first =
-      estimate.runs + estimate.runs_without_fault == 0 && estimate.unchecked.empty();
-  if (is_first || rank_run(run) > rank_run(worst)) worst = run;
-  if (run.unchecked.empty() && !run.stop.empty() && estimate.stopped_runs++ == 0)
-    estimate.stop = run.stop;
-  if (!run.unchecked.empty()) {
-    if (estimate.unchecked.empty())
-      estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
-  } else if (run.lacks_fault) {
-    ++estimate.runs_without_fault;
-  } else {
-    ++estimate.runs;
-    if (!run.is_finished) ++estimate.unfinished_runs;
-    ++estimate.counts[run.damage];
-    if (run.damage == Damage::documented_loss)
-      ++estimate.documented_counts[identify_damage(*run.violation)];
-    for (std::size_t i = 0; i < kMeasureCount; ++i)
-      ++estimate.extent[i].runs_by_value[run.extent[i]];
-    estimate.window = estimate.window + run.window;
-    auto& lengths = estimate.step_lengths;
-    lengths.resize(std::max(lengths.size(), run.step_lengths.size()));
-    for (std::size_t i = 0; i < run.step_lengths.size(); ++i)
-      lengths[i] = lengths[i] + run.step_lengths[i];
-  }
+void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& estimate) {
+  if (is_failed_run(run, estimate.scenario, fail_on))
+    run.failure = rate_outcome(run.outcome, *run.violation);
+  if (!run.unchecked.empty() && estimate.unchecked.empty())
+    estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
+  const bool is_counted = run.unchecked.empty() && !run.lacks_fault;
+  (is_counted ? estimate.runs : estimate.other_runs).push_back(std::move(run));
 }
 
 }  // namespace
 
-std::uint64_t Distribution::median() const {
-  std::uint64_t total = 0, seen = 0;
-  for (const auto& [value, runs] : runs_by_value) total += runs;
-  for (const auto& [value, runs] : runs_by_value) {
-    if (seen += runs; 2 * seen > total) return value;
-  }
-  return 0;
+std::uint64_t Estimate::count_damaged() const {
+  return count([](const OrdinaryRun& run) { return run.outcome.kind() >= OutcomeKind::outage; });
 }
 
-std::uint64_t Distribution::count_above_zero() const {
-  std::uint64_t total = 0;
-  for (const auto& [value, runs] : runs_by_value) total += value > 0 ? runs : 0;
-  return total;
+OutcomeCounts Estimate::count_outcomes() const {
+  OutcomeCounts counts;
+  for (const OrdinaryRun& run : runs) ++counts[run.outcome.kind()];
+  return counts;
+}
+
+std::vector<std::uint64_t> Estimate::list(Measure measure, std::optional<OutcomeKind> kind) const {
+  std::vector<std::uint64_t> values;
+  for (const OrdinaryRun& run : runs) {
+    if (!kind || run.outcome.kind() == kind) values.push_back(run.get(measure));
+  }
+  std::ranges::sort(values);
+  return values;
+}
+
+std::uint64_t Estimate::median(Measure measure, std::optional<OutcomeKind> kind) const {
+  const std::vector<std::uint64_t> values = list(measure, kind);
+  return values.empty() ? 0 : values[values.size() / 2];
+}
+
+std::uint64_t Estimate::max(Measure measure, std::optional<OutcomeKind> kind) const {
+  const std::vector<std::uint64_t> values = list(measure, kind);
+  return values.empty() ? 0 : values.back();
+}
+
+const OrdinaryRun* Estimate::find_worst(OutcomeKind failure) const {
+  const auto rank = [&](const OrdinaryRun& run) {
+    return std::tuple(run.failure == failure && run.outcome.kind() == failure,
+                      run.failure == failure, run.failure, run.outcome.rank(),
+                      run.get(Measure::longest_wait));
+  };
+  const OrdinaryRun* worst = nullptr;
+  for (const auto* group : {&runs, &other_runs}) {
+    for (const OrdinaryRun& run : *group) worst = !worst || rank(run) > rank(*worst) ? &run : worst;
+  }
+  return worst;
 }
 
 std::string Estimate::describe_usual_stop() const {
-  const std::uint64_t total = runs + runs_without_fault;
-  if (2 * stopped_runs <= total) return {};
+  std::vector<std::string> stops = map_to_vector(runs, &OrdinaryRun::stop_without_faults);
+  append_range(stops, map_to_vector(other_runs, &OrdinaryRun::stop_without_faults));
+  const std::size_t total = stops.size();
+  if (2 * std::erase(stops, "") >= total) return {};
   return fmt::format("the procedure stops in {} of {} without a fault, {}",
-                     format_number(stopped_runs), format_count(total, "timed run"), stop);
+                     format_number(stops.size()), format_count(total, "timed run"), stops.front());
 }
 
-std::uint64_t Estimate::count_permanent() const {
-  std::uint64_t total = 0;
-  for (auto each = counts.lower_bound(Damage::other); each != counts.end(); ++each)
-    total += each->second;
-  return total;
-}
-
-const OrdinaryRun& Estimate::worst() const {
-  return std::ranges::max_element(worst_runs, {}, [](auto& each) { return rank_run(each.second); })
-      ->second;
-}
-
-Damage Estimate::find_most_frequent() const {
-  const auto most = std::ranges::max_element(counts.lower_bound(Damage::other), counts.end(), {},
-                                             [](const auto& each) { return each.second; });
-  return most == counts.end() ? Damage::none : most->first;
-}
-
-double Estimate::share(std::uint64_t count) const {
-  SIM_ASSERT(runs > 0);
-  return static_cast<double>(count) / static_cast<double>(runs);
+sim::Duration Estimate::window() const {
+  sim::Duration total;
+  for (const OrdinaryRun& run : runs) total = total + run.window;
+  return {total.us / std::max<std::uint64_t>(runs.size(), 1)};
 }
 
 sim::Duration Estimate::scale_window(double probability) const {
-  const double per_slot = static_cast<double>(window.us) / static_cast<double>(size.slots_in_a_row);
+  const double per_slot =
+      static_cast<double>(window().us) / static_cast<double>(size.slots_in_a_row);
   return {static_cast<std::uint64_t>(std::llround(probability * per_slot))};
 }
 
@@ -179,46 +165,14 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
       if (!each.error.empty()) throw InputError(each.error);
       stop = each.stopped_by;
       if (stop) break;  // The later runs that have ended are the short ones, and so no fair sample.
-      add_run(each.run, estimate);
+      add_run(each.run, search.fail_on, estimate);
     }
     done += count;
   }
   if (stop) estimate.unchecked = format_stop_cause(*stop);
-  if (estimate.runs == 0 && estimate.runs_without_fault > 0 && estimate.unchecked.empty())
+  if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
     estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";
-  if (estimate.runs == 0) return estimate;
-  estimate.window.us /= estimate.runs;
-  for (sim::Duration& length : estimate.step_lengths) length.us /= estimate.runs;
   return estimate;
-}
-
-DamageText describe_damage(Damage damage) {
-  static constexpr std::array<DamageText, 9> kTexts = {{
-      {"none", "no damage"},
-      {"loss", "a documented loss, such as a key that no replica had yet"},
-      {"DOWN", "a slot is left without an owner until a manual failover"},
-      {"OTHER", "other permanent damage, such as a shard with two masters"},
-      {"OPEN", "a slot stays open"},
-      {"SPLIT", "the nodes never agree on the owner"},
-      {"KEYS", "data is lost or unreadable"},
-      {"WRITES", "a failover is undone, which can lose acknowledged writes"},
-      {"LOST", "a slot is left without an owner"},
-  }};
-  return kTexts.at(static_cast<std::size_t>(damage));
-}
-
-std::string describe_damage_kind(const properties::Violation& violation, const Extent& extent) {
-  static const std::map<std::string, std::string> kOthers = {
-      {properties::kNoUndoneFailover, "a failover is undone"},
-      {properties::kNoOrphanedKeys, "keys stay outside their owner"},
-      {properties::kProcedureTerminates, "the procedure hangs"},
-      {properties::kSlotsMoved, "the slots do not move"},
-      {properties::kStateOk, "the cluster is down"},
-      {properties::kNoServerCrash, "a server crashes"}};
-  const Damage damage = identify_damage(violation, extent);
-  if (damage != Damage::other && damage != Damage::writes) return describe_damage(damage).clause;
-  return find_or_default(kOthers, violation.detected_by(),
-                         "'" + violation.detected_by() + "' is violated");
 }
 
 Interval compute_interval(std::uint64_t count, std::uint64_t runs) {
@@ -231,21 +185,6 @@ Interval compute_interval(std::uint64_t count, std::uint64_t runs) {
   const auto trials = static_cast<double>(runs), successes = static_cast<double>(count);
   return {Binomial::find_lower_bound_on_p(trials, successes, kTail),
           Binomial::find_upper_bound_on_p(trials, successes, kTail)};
-}
-
-std::string format_percentage(double probability, Rounding rounding) {
-  SIM_ASSERT(probability >= 0 && probability <= 1);
-  const double percent = 100 * probability, distance = std::min(percent, 100 - percent);
-  int decimals = 0;
-  double scale = 1;
-  if (distance > 0 && (percent < 2 || percent > 99)) {
-    for (; distance * scale < 10; scale *= 10) ++decimals;
-  }
-  double units = std::nearbyint(percent * scale);
-  if (rounding == Rounding::down) units = std::floor(percent * scale);
-  if (rounding == Rounding::up) units = std::ceil(percent * scale);
-  for (double rest = units; decimals > 0 && std::fmod(rest, 10) == 0; rest /= 10) --decimals;
-  return fmt::format("{:.{}f} %", units / scale, decimals);
 }
 
 }  // namespace slotlab::frequency

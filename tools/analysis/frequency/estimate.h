@@ -1,4 +1,4 @@
-// Estimates how often a scenario ends in each kind of damage, given that its faults occur. A search
+// Estimates how often a scenario ends in each outcome, given that its faults occur. A search
 // says only whether damage is possible. See docs/reference/results.md, "How often".
 #pragma once
 
@@ -10,6 +10,7 @@
 
 #include "tools/analysis/frequency/ordinary_run.h"
 #include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/verdict_text.h"
 
 namespace slotlab::frequency {
 
@@ -23,53 +24,30 @@ struct EstimateOptions {
   Backend backend = make_model_backend();
 };
 
-// The values of one Measure in a sample of runs.
-struct Distribution {
-  std::map<std::uint64_t, std::uint64_t> runs_by_value = {};
-
-  // These return 0 for an empty sample. Of two middle values, the median is the greater.
-  std::uint64_t median() const;
-  std::uint64_t worst() const { return runs_by_value.empty() ? 0 : runs_by_value.rbegin()->first; }
-  std::uint64_t count_above_zero() const;
-};
-
 struct Estimate {
   scenario::Scenario scenario = {};  // see TimedScenario::with_ranges()
   std::string server = {};           // see Backend
   OperationSize size = {};
   Pilot pilot = {};
+  std::vector<OrdinaryRun> runs = {};  // with an outcome and all faults, in the order of seeds
+  std::vector<OrdinaryRun> other_runs = {};  // They are not counted, but can fail.
+  std::string unchecked = {};  // why a run has no outcome or was not made, as a clause, or ""
 
-  std::uint64_t runs = 0;  // with a verdict and with all faults; the following are of these
-  std::map<Damage, std::uint64_t> counts = {};
-  std::map<Damage, std::uint64_t> documented_counts = {};  // `documented_loss` by identify_damage()
-  std::array<Distribution, kMeasureCount> extent = {};
-  sim::Duration window = {};                     // the mean; see OrdinaryRun
-  std::vector<sim::Duration> step_lengths = {};  // likewise
-
-  std::uint64_t unfinished_runs = 0;  // of `runs`: an operator has stopped, or waits forever
-  std::uint64_t runs_without_fault = 0;
-  std::uint64_t stopped_runs = 0;  // of those and `runs`: they have an OrdinaryRun::stop
-  std::string stop = {};           // that of the first
-  std::string unchecked = {};      // why a run has no verdict or was not made, as a clause, or ""
-  // For each damage, the first run with the greatest extent, whether or not it is counted.
-  std::map<Damage, OrdinaryRun> worst_runs = {{Damage::none, {}}};
-
-  std::uint64_t count(Damage damage) const { return find_or_default(counts, damage); }
-  std::uint64_t count_permanent() const;  // without `unavailable`
-  Damage find_most_frequent() const;      // of the permanent kinds; `none` if there is none
-  std::uint64_t count_damaged() const { return runs - count(Damage::none); }  // of any severity
-  const OrdinaryRun& worst() const;
-  const Distribution& get(Measure measure) const {
-    return extent[static_cast<std::size_t>(measure)];
+  std::uint64_t count(const auto& matches) const {
+    return static_cast<std::uint64_t>(std::ranges::count_if(runs, matches));
   }
-  // Whether the search has added a client to find its failure, which these runs then cannot have.
-  bool lacks_client_of(const BriefAnswer& searched) const {
-    return searched.has_client && scenario.clients.sessions.empty() && size.traffic == 0;
-  }
+  std::uint64_t count_damaged() const;  // the runs with an outage or a loss of data
+  OutcomeCounts count_outcomes() const;
+  // Returns the values of `measure` in the runs, or in those with an outcome, in ascending order.
+  std::vector<std::uint64_t> list(Measure measure, std::optional<OutcomeKind> kind = {}) const;
+  // These return 0 without such runs. Of two middle values, the median is the greater.
+  std::uint64_t median(Measure measure, std::optional<OutcomeKind> kind = {}) const;
+  std::uint64_t max(Measure measure, std::optional<OutcomeKind> kind = {}) const;
+  // Returns the worst run, if possible of those with this OrdinaryRun::failure, or else null.
+  const OrdinaryRun* find_worst(OutcomeKind failure = OutcomeKind::data_loss) const;
   // Says that the procedure stops in most runs without a fault, as a clause, or returns "".
   std::string describe_usual_stop() const;
-  // Returns the share of `count` in the runs. REQUIRES: runs > 0.
-  double share(std::uint64_t count) const;
+  sim::Duration window() const;  // the mean; see OrdinaryRun
   // Returns the time per slot during which the fault does a damage that has this probability.
   sim::Duration scale_window(double probability) const;
 };
@@ -79,14 +57,6 @@ struct Estimate {
 // REQUIRES: `target` is a scenario. ERRORS: throws InputError if the backend cannot run it.
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context = {});
-
-struct DamageText {
-  const char* word;    // for a table; in upper case for a failure
-  const char* clause;  // "data is lost or unreadable"
-};
-DamageText describe_damage(Damage damage);
-// Returns a short clause for all violations with this identify_damage() and property.
-std::string describe_damage_kind(const properties::Violation& violation, const Extent& extent = {});
 
 // The uncertainty of a frequency that is estimated from independent runs.
 
@@ -98,13 +68,5 @@ struct Interval {
 // It contains the true probability in at least 95 % of all samples.
 // REQUIRES: count <= runs, and runs > 0.
 Interval compute_interval(std::uint64_t count, std::uint64_t runs);
-
-// A lower bound is rounded down and an upper bound up, so that the printed claim still holds.
-enum class Rounding : std::uint8_t { nearest, down, up };
-
-// Returns "58 %". Below 2 % and above 99 %, the distance from 0 or 100 has two significant digits,
-// as in "0.012 %" or "99.98 %". Only 0 and 1 are shown as "0 %" and "100 %".
-// REQUIRES: 0 <= probability <= 1.
-std::string format_percentage(double probability, Rounding rounding = Rounding::nearest);
 
 }  // namespace slotlab::frequency

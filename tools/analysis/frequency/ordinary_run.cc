@@ -14,6 +14,7 @@
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
+#include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/violation.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
@@ -87,26 +88,6 @@ std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutco
   return plan;
 }
 
-// Whether a running replica still follows a master that is down and has slots, and each of `slots`
-// has a claimant if the nodes that are down count too.
-bool awaits_manual_failover(cluster::Cluster& cluster, protocol::SlotRanges slots) {
-  const properties::ClusterSnapshot all = cluster.snapshot();
-  for (const properties::NodeSnapshot& node : all.nodes)
-    if (node.view) slots = subtract_ranges(slots, node.view->myself().slots);
-  return slots.empty() && std::ranges::any_of(all.nodes, [&](const auto& node) {
-           if (node.status != sim::Status::up || !node.view) return false;
-           const protocol::NodeLine* const master =
-               node.view->find_node(node.view->myself().master_id);
-           return master && !master->slots.empty() &&
-                  cluster::is_unavailable_peer(cluster, *master);
-         });
-}
-
-bool is_loss_of_data(const properties::Violation& violation) {
-  return classify_damage(violation) == Damage::writes ||
-         (!violation.key.empty() && violation.kind != properties::Violation::Kind::unreadable_key);
-}
-
 // Only the operators and clients are needed. Unless there are clients, one key names its slot.
 scenario::CompiledScenario compile_actors(scenario::Scenario scenario) {
   for (scenario::NodeSpec& node : scenario.nodes) {
@@ -157,16 +138,25 @@ struct StartedRun {
   run::Execution execution;
 };
 
-// Returns "" unless the run has a single operator, which has not finished.
+// Describes the first operator that has not finished, or returns "".
 std::string describe_stop(const StartedRun& run) {
-  if (run.context.scenario.operators.size() != 1 || run.get_operator(0).is_done()) return {};
-  const oper::Operator& op = run.get_operator(0);
-  const std::string place = op.phase() < op.plan().size()
-                                ? "at step " + op.plan()[op.phase()].label.value
-                                : "before its first step";
-  if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
-  if (op.is_refused()) return place + ", after an unexpected reply";
-  return place + (op.is_running() ? ", where it waits forever" : ", where it gives up");
+  for (std::size_t i = 0; i < run.context.scenario.operators.size(); ++i) {
+    const oper::Operator& op = run.get_operator(i);
+    if (op.is_done()) continue;
+    std::string place = "before its first step";
+    if (op.phase() < op.plan().size()) {  // A user does not know the numbers of a tool's steps.
+      const oper::Step& step = op.plan()[op.phase()];
+      place = !op.config().tool
+                  ? "at step " + step.base_label()
+                  : "at " + (step.move ? "MIGRATE"
+                                       : abbreviate_command(map_to_vector(
+                                             step.send->args, &oper::CommandArg::text)));
+    }
+    if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
+    if (op.is_refused()) return place + ", after an unexpected reply";
+    return place + (op.is_running() ? ", where it waits forever" : ", where it gives up");
+  }
+  return {};
 }
 
 // Operators that wait for no other can meet in any way. The longest starts at once, and each other
@@ -196,22 +186,25 @@ auto measure_extent(const RunOutcome& outcome, const run::Traffic& traffic,
   for (const auto& [name, time] : outcome.last_steps)
     at(Measure::duration) = std::max(at(Measure::duration), time.us);
   const run::ClientReport& clients = traffic.report();
-  at(Measure::longest_wait) = clients.is_still_waiting ? kForever : clients.longest_wait.us;
+  at(Measure::longest_wait) = clients.longest_wait.us;
+  at(Measure::error_time) = clients.error_time.us;
+  at(Measure::error_time_commands) = clients.error_time_commands;
   at(Measure::commands) = clients.commands;
   at(Measure::redirected_commands) = clients.redirected;
   std::ranges::copy(clients.errors, &at(Measure::failed_commands));
   if (!end) return extent;
-  protocol::SlotRanges unowned = end->task.slots;
-  for (const properties::NodeSnapshot& node : end->members.nodes) {
-    if (node.view && !cluster::is_down(node))
-      unowned = subtract_ranges(std::move(unowned), node.view->myself().slots);
+  at(Measure::unowned_slots) = count_slots(end->outcome.unowned_slots);
+  at(Measure::down_slots) = count_slots(end->outcome.list_down_slots());
+  at(Measure::lost_keys) = end->outcome.count(&properties::SlotKeys::lost);
+  at(Measure::unreadable_keys) = end->outcome.count_unreadable_keys();
+  at(Measure::lost_writes) = end->outcome.count(&properties::SlotKeys::lost_writes);
+  at(Measure::unreplicated_writes) = end->unreplicated_writes;
+  const auto is_used = [&](protocol::Slot slot) { return traffic.uses_slot(slot); };
+  if (std::ranges::any_of(list_slots(end->outcome.list_down_slots()), is_used))
+    at(Measure::longest_wait) = at(Measure::error_time) = kForever;
+  for (const properties::SlotKeys& keys : end->outcome.keys) {
+    if (keys.lost > 0 && is_used(keys.slot)) at(Measure::error_time) = kForever;
   }
-  for (const protocol::SlotRange range : unowned) at(Measure::unowned_slots) += range.size();
-  at(Measure::lost_keys) = end->loss.lost_keys;
-  at(Measure::unreadable_keys) = end->loss.unreadable_keys;
-  if (end->loss.unreadable_keys > 0) at(Measure::longest_wait) = kForever;
-  for (const std::string& key : end->loss.lost_writes)
-    at(Measure::lost_writes) += traffic.weigh_write(key);
   return extent;
 }
 
@@ -229,7 +222,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
       StartedRun first(setup);
       first.execution.finish_work();
       own_run = first.execution.summarize();
-      run.stop = describe_stop(first);
+      if (operators.size() == 1) run.stop_without_faults = describe_stop(first);
     }
     const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
     timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
@@ -247,9 +240,8 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
   }
-  run.is_finished = std::ranges::all_of(std::views::iota(std::size_t{0}, operators.size()),
-                                        [&](auto i) { return started.get_operator(i).is_done(); });
-  if (!has_faults) run.stop = describe_stop(started);
+  run.stop = describe_stop(started);
+  if (!has_faults && operators.size() == 1) run.stop_without_faults = run.stop;
   run.extent = measure_extent(outcome, execution.traffic(), end);
   run.extent[static_cast<std::size_t>(Measure::moved_slots)] = count_moved_slots(context);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
@@ -260,7 +252,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   result.start = {context.cluster.now().us - context.elapsed().us};
   result.events = context.events();
   result.plot = context.make_plot(execution.traffic(), {result.get(Measure::duration)},
-                                  end ? end->loss.lost_writes : std::vector<std::string>());
+                                  end ? end->lost_writes : std::vector<std::string>());
   if (const auto* write =
           execution.traffic().find_write(result.violation ? result.violation->key : ""))
     result.events.insert(
@@ -296,65 +288,38 @@ Backend make_model_backend() {
   }};
 }
 
-Damage identify_damage(const properties::Violation& violation, const Extent& extent) {
-  if (!extent.empty()) return extent.unowned_slots.empty() ? Damage::keys : Damage::lost;
-  const std::string& name = violation.detected_by();
-  if (name == properties::kSlotHasOwner) return Damage::lost;
-  if (name == properties::kViewsAgree) return Damage::split;
-  if (name == properties::kNoUndoneFailover) return Damage::writes;
-  if (name == properties::kNoOpenSlots) return Damage::open;
-  return violation.key.empty() || name == properties::kNoOrphanedKeys ? Damage::other
-                                                                      : Damage::keys;
+bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
+                   std::optional<sim::Severity> fail_on) {
+  return run.violation &&
+         run.violation->severity >= run::select_fail_on(scenario, run.violation->property, fail_on);
 }
 
-std::string describe_timed_damage(const OrdinaryRun& run) {
-  std::vector<std::string> clauses;
-  const auto add = [&](std::uint64_t count, const char* noun, const char* state) {
-    if (count > 0)
-      clauses.push_back(format_count(count, noun) + (count == 1 ? " is " : " are ") + state);
-  };
-  add(run.get(Measure::unowned_slots), "slot", "without an owner");
-  add(run.get(Measure::lost_keys) + run.get(Measure::unreadable_keys), "key",
-      run.get(Measure::lost_keys) == 0 ? "unreadable" : "lost or unreadable");
-  add(run.get(Measure::lost_writes), "acknowledged write", "lost");
-  const Damage kind = identify_damage(run.violation.value());
-  if (clauses.empty() || (kind != Damage::lost && kind != Damage::keys))
-    clauses.push_back(format_headline(*run.violation));
-  if (clauses.size() > 1) clauses.back().insert(0, "and ");
-  return join(clauses, ", ");
-}
-
-Damage classify_damage(const properties::Violation& violation) {
-  if (violation.severity == sim::Severity::permanent) return identify_damage(violation);
-  return violation.is_documented_loss() ? Damage::documented_loss : Damage::none;
-}
-
-// The monitor also makes checks that a scenario with its own properties has not asked for.
-OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome outcome,
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome judged,
                         const std::optional<cluster::Evidence>& end) {
-  const auto add = [&](const run::RunViolation& violation) {
+  if (const auto& failures = context.cluster.failures(); !failures.empty())
+    judged.violations = {{cluster::describe_server_failure(failures.front())}};
+  if (end) run.outcome = end->outcome;
+  for (const run::RunViolation& each : judged.violations) {
+    run.outcome.is_unfinished |= each.severity > sim::Severity::transient;
+    // The monitor also makes checks that a scenario with its own properties has not asked for.
     const bool is_asked =
-        scenario::has_default_checks(context.scenario) || violation.is_server_failure() ||
-        contains(context.scenario.checks, violation.property, &scenario::CheckSpec::name);
-    const Damage damage = classify_damage(violation);
-    const bool is_worse_loss = damage == Damage::documented_loss && damage == run.damage &&
-                               identify_damage(violation) > identify_damage(*run.violation);
-    if (!is_asked || (damage <= run.damage && !is_worse_loss)) return;
-    run.damage = damage;
-    run.violation = violation;
-  };
-  const auto& failures = context.cluster.failures();
-  if (!failures.empty())
-    outcome.violations = {{cluster::describe_server_failure(failures.front())}};
-  std::ranges::for_each(outcome.violations, add);
-  if (run.damage < Damage::other) {
-    if (!outcome.is_complete) run.unchecked = *outcome.unchecked.begin();
-  } else if (end && failures.empty() && !is_loss_of_data(*run.violation) &&
-             awaits_manual_failover(context.cluster, end->task.slots)) {
-    run.damage = Damage::unavailable;  // unless data is lost too, which `outcome` omits
-    for (const properties::Violation& each : judge_end_state(*end).violations)
-      if (is_loss_of_data(each)) add({each});
+        scenario::has_default_checks(context.scenario) || each.is_server_failure() ||
+        contains(context.scenario.checks, each.property, &scenario::CheckSpec::name);
+    const bool matters = each.severity == sim::Severity::permanent || each.is_documented_damage();
+    if (is_asked && matters && (!run.violation || each.rank() > run.violation->rank()))
+      run.violation = each;
   }
+  OutcomeKind& permanent = run.outcome.permanent;
+  if (run.violation && run.violation->severity == sim::Severity::permanent) {
+    permanent = std::clamp(run.violation->outcome(), permanent, run.outcome.kind());
+    return run;
+  }
+  permanent = OutcomeKind::done;
+  if (run.outcome.kind() < OutcomeKind::outage) run.violation.reset();
+  if (!judged.is_complete) run.unchecked = *judged.unchecked.begin();
+  SIM_ASSERT(run.violation || run.outcome.kind() < OutcomeKind::outage || !judged.is_complete ||
+                 !scenario::has_default_checks(context.scenario),
+             describe_extent(run.outcome, false));
   return run;
 }
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/outcome.h"
 #include "sim/trace/trace.h"
 #include "tools/analysis/frequency/run_plot.h"
 #include "tools/analysis/frequency/timed_scenario.h"
-#include "tools/analysis/search/extent.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {
@@ -28,32 +28,19 @@ struct Backend {
 };
 Backend make_model_backend();
 
-// The state in which a run ends, from the mildest to the worst.
-enum class Damage : std::uint8_t {
-  none,
-  documented_loss,
-  unavailable,  // a master is down, and its replica waits for a manual failover
-  other,        // This and the following are permanent.
-  open,
-  split,
-  keys,
-  writes,
-  lost,
-};
-Damage classify_damage(const properties::Violation& violation);  // never `unavailable`
-// Returns the kind that the violation would have if it were permanent. With the `extent` of its
-// run, returns the kind that the headline names first.
-Damage identify_damage(const properties::Violation& violation, const Extent& extent = {});
-
 // How much a run has cost its users. Times are in microseconds.
 enum class Measure : std::uint8_t {
-  duration,     // until the operators have taken their last step
-  moved_slots,  // see count_moved_slots()
-  unowned_slots,
-  lost_keys,  // These three are as in cluster::DataLoss.
+  duration,       // until the operators have taken their last step
+  moved_slots,    // see count_moved_slots()
+  unowned_slots,  // These five are the extent of the outcome.
+  down_slots,
+  lost_keys,
   unreadable_keys,
   lost_writes,
-  longest_wait,  // see run::ClientReport; kForever if a key stays unavailable
+  unreplicated_writes,  // see cluster::Evidence
+  longest_wait,         // see run::ClientReport; kForever after an outage
+  error_time,           // likewise
+  error_time_commands,
   commands,
   redirected_commands,
   failed_commands,  // the first of one for each run::ClientError
@@ -64,28 +51,29 @@ inline constexpr std::uint64_t kForever = UINT64_MAX;
 
 struct OrdinaryRun {
   std::uint64_t seed = 0;
-  Damage damage = Damage::none;
-  std::optional<properties::Violation> violation = {};  // set unless the damage is `none`
-  std::vector<std::string> faults = {};                 // such as "crash of B, 3200us after step 3"
-  bool lacks_fault = false;                             // one of them could not occur
-  std::string unchecked = {};                           // why the run has no verdict, if so
-  sim::Duration window = {};                            // the longest of any fault
-  std::vector<sim::Duration> step_lengths = {};         // of the first operator, without faults
-  bool is_finished = false;                             // Every operator has taken its last step.
-  std::string stop = {};  // where a single operator stops without a fault: "at step 5, with ..."
+  Outcome outcome = {};
+  std::optional<properties::Violation> violation =
+      {};                                   // the worst that is permanent or does damage
+  OutcomeKind failure = OutcomeKind::done;  // in an Estimate: the outcome of its failing damage
+  std::vector<std::string> faults = {};     // such as "crash of B, 3200us after step 3"
+  bool lacks_fault = false;                 // one of them could not occur
+  std::string unchecked = {};               // why the run has no verdict, if so
+  sim::Duration window = {};                // the longest of any fault
+  std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
+  // Where an operator has stopped, as in "at step 5: ERR ...", and where a single one does anyway.
+  std::string stop = {}, stop_without_faults = {};
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
 
   std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
 
   auto members() {  // for serialization
-    return std::tie(seed, damage, violation, faults, lacks_fault, unchecked, window, step_lengths,
-                    is_finished, stop, extent);
+    return std::tie(seed, outcome, violation, faults, lacks_fault, unchecked, window, step_lengths,
+                    stop, stop_without_faults, extent);
   }
 };
 
-// Returns the lasting damage of a run with its extent, such as "12 slots have no owner".
-// REQUIRES: it has a violation.
-std::string describe_timed_damage(const OrdinaryRun& run);
+bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
+                   std::optional<sim::Severity> fail_on);
 
 // What the runs of a scenario need to know in advance. It does not depend on their seeds.
 struct Pilot {
@@ -95,8 +83,8 @@ struct Pilot {
 };
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend);
 
-// Returns `run` with the worst damage in `outcome`. The cluster must still be in the state `end`.
-OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome outcome,
+// Returns `run` with the outcome of `end`, and the worst violation in `judged`.
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome judged,
                         const std::optional<cluster::Evidence>& end);
 
 // The seed alone determines the run, including its order of config epochs and node IDs.

@@ -29,6 +29,30 @@ void spread_sample(const run::CommandSample& sample, sim::Duration time, std::ui
   }
 }
 
+// Where one simulated command counts for many, a bin would show the chance of a few commands.
+// Joins such bins until each has enough of them, but not across a fault or a failover.
+std::vector<RunPlot::Bin> join_sparse_bins(const RunPlot& plot,
+                                           const std::vector<run::CommandSample>& samples,
+                                           sim::Instant start) {
+  constexpr std::ptrdiff_t kMinSamples = 30;
+  const auto count_samples = [&](sim::Duration from, sim::Duration to) {
+    return std::ranges::count_if(
+        samples, [&](auto& each) { return from < each.time - start && each.time - start <= to; });
+  };
+  std::set<sim::Duration> ends = {sim::Duration{}, plot.scale_break, plot.bins.back().end};
+  for (const RunPlot::Mark& mark : plot.marks) {
+    if (mark.kind != "lost-write") ends.insert(mark.time);
+  }
+  for (const RunPlot::Bin& bin : plot.bins) {
+    const auto next = ends.lower_bound(bin.end);
+    if (*next != bin.end && count_samples(*std::prev(next), bin.end) >= kMinSamples &&
+        count_samples(bin.end, *next) >= kMinSamples)
+      ends.insert(bin.end);
+  }
+  if (ends.size() > 1) ends.erase(ends.begin());
+  return map_to_vector(ends, [](sim::Duration end) { return RunPlot::Bin{end}; });
+}
+
 }  // namespace
 
 std::uint64_t count_moved_slots(const run::RunContext& context) {
@@ -48,10 +72,7 @@ std::uint64_t count_moved_slots(const run::RunContext& context) {
           subtract_ranges(std::move(unmoved), intersect_ranges(initial, node.view->myself().slots));
     }
   }
-  std::uint64_t count = 0;
-  for (const protocol::SlotRange range : subtract_ranges(protocol::kEverySlot, unmoved))
-    count += range.size();
-  return count;
+  return protocol::kSlots - count_slots(unmoved);
 }
 
 void PlotContext::update_reasons() {
@@ -105,6 +126,7 @@ RunPlot PlotContext::make_plot(const run::Traffic& traffic, sim::Duration durati
     add_bins(plot.scale_break, 12, interval_us, plot.bins);
   }
   add_bins(end, 60, interval_us, plot.bins);
+  plot.bins = join_sparse_bins(plot, samples, start);
   for (const run::CommandSample& each : samples)
     spread_sample(each, each.time - start, interval_us, plot.bins);
   return plot;

@@ -60,7 +60,7 @@ TimedScenario::TimedScenario(const CheckTarget& target)
   const protocol::SlotRanges moved =
       protocol::intersect_ranges(protocol::kEverySlot, scenario::list_moved_slots(with_ranges_));
   protocol::SlotRanges with_keys;
-  for (const protocol::SlotRange range : moved) size_.slots += range.size();
+  size_.slots = count_slots(moved);
   for (const auto& [slot, count] : scenario::count_keys(with_ranges_)) {
     with_keys.push_back({slot, slot});
     size_.keys += count;

@@ -52,7 +52,7 @@ struct WalkSummary {  // the combined results of one or more searches
     append_range(failures, other.failures);
     for (const properties::Violation& violation : other.tolerated) {
       const auto is_same = [&](const properties::Violation& known) {
-        return known.property == violation.property && known.severity == violation.severity;
+        return known.property == violation.property && known.rank() == violation.rank();
       };
       if (std::ranges::none_of(tolerated, is_same)) tolerated.push_back(violation);
     }

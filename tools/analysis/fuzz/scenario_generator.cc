@@ -275,6 +275,7 @@ scenario::Scenario make_scenario(const GeneratedScenario& generated) {
   if (!scenario.clients.sessions.empty())
     add_check(scenario, sim::Modality::always, "no-lost-writes");
   add_check(scenario, sim::Modality::eventually_always, "views-agree");
+  add_check(scenario, sim::Modality::eventually_always, "slots-served");
   add_check(scenario, sim::Modality::eventually_always, "procedure-terminates");
   return scenario;
 }

@@ -6,11 +6,14 @@
 #include "models/properties/names.h"
 #include "models/properties/predicates.h"
 #include "models/properties/violation_text.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/engines.h"
 #include "tools/analysis/search/trace_replay.h"
 
@@ -91,8 +94,25 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
   return {/*name=*/kLearnLevelGoal, sim::Modality::always, holds, nullptr, explain};
 }
 
+// If the run ends in an outage or a loss of data, gives `result` the words and causes of `check`.
+ProcedureResult add_outcome(ProcedureResult result, scenario::Scenario scenario,
+                            const sim::Run& run) {
+  scenario.checks = make_default_checks(scenario);
+  scenario.expects.clear();
+  const CheckTarget target = make_target(scenario);
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    const std::optional<ViolationSummary> summary =
+        summarize_run(target, i, {.actions = run.actions});
+    if (!summary || summary->outcome.kind() < OutcomeKind::outage) continue;
+    result.reason = describe_headline(make_brief_answer(*summary));
+    result.causes = summary->list_causes();
+    break;
+  }
+  return result;
+}
+
 ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scenario,
-                                    const ProcedureStage& stage) {
+                                    const ProcedureStage& stage, Effort effort) {
   if (!stage.has_faults) scenario.faults.clear();
   CheckTarget target = make_target(scenario);
   std::vector<sim::Property> checked = {make_level_invariant(level, target, stage.has_faults)};
@@ -108,9 +128,11 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   for (const sim::PropertyResult& property : found.properties) {
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const bool hangs = property.modality != sim::Modality::always;
-    return {.status = Status::failed,
-            .reason = hangs ? "the procedure waits forever for a condition" : property.explanation,
-            .trace = make_trace(target, "bounded", make_timeline(target.system, *property.run))};
+    const ProcedureResult result{
+        .status = Status::failed,
+        .reason = hangs ? "the procedure waits forever for a condition" : property.explanation,
+        .trace = make_trace(target, "bounded", make_timeline(target.system, *property.run))};
+    return effort == Effort::quick ? result : add_outcome(result, scenario, *property.run);
   }
   const bool has_searched_all = found.stopped_by == sim::StopCause::delays;  // within the bound
   if (!has_searched_all) return {Status::inconclusive, "the search ran out of its budget"};
@@ -176,7 +198,7 @@ ProcedureResult check_procedure(const Level& level, const std::string& text, Eff
   ProcedureResult result;
   std::size_t passed = 0;
   for (; passed < count; ++passed) {
-    result = run_procedure_stage(level, scenario, kProcedureStages[passed]);
+    result = run_procedure_stage(level, scenario, kProcedureStages[passed], effort);
     if (result.status != Status::passed) break;
   }
   const std::uint32_t delays = scenario.max_delays.value_or(1);

@@ -18,9 +18,10 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
 
 struct ProcedureResult {
   Status status = Status::inconclusive;
-  std::string reason = {};  // why the procedure has not passed
-  std::string extent = {};  // the runs that a complete check searches, as a clause
-  sim::Trace trace = {};    // the counterexample; has no events if there is none
+  std::string reason = {};               // why the procedure has not passed
+  std::vector<std::string> causes = {};  // of an outage or a loss of data
+  std::string extent = {};               // the runs that a complete check searches, as a clause
+  sim::Trace trace = {};                 // the counterexample; has no events if there is none
   std::optional<std::size_t> passed_stages = {};  // searches passed; unset for an invalid procedure
 };
 

@@ -8,6 +8,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/search/verdict_text.h"
 #include "tools/analysis/search/violation.h"
 
 namespace slotlab {
@@ -27,28 +28,58 @@ SearchResult search_pruned_target(CheckTarget& target, const SearchOptions& opti
   return search_target(target, options, context);
 }
 
+OutcomeKind rate_outcome(const Outcome& outcome, const properties::Violation& violation) {
+  return violation.severity == sim::Severity::permanent ? outcome.permanent : outcome.kind();
+}
+
+OutcomeKind find_most_frequent(const OutcomeCounts& counts) {
+  if (counts.empty()) return OutcomeKind::done;
+  return std::ranges::max(properties::kOutcomesWorstFirst, {},
+                          [&](OutcomeKind kind) { return find_or_default(counts, kind); });
+}
+
+OutcomeKind BriefAnswer::kind() const {
+  return violation ? rate_outcome(outcome, *violation) : find_most_frequent(runs);
+}
+
+std::uint64_t BriefAnswer::count_runs() const {
+  std::uint64_t total = 0;
+  for (const auto& [each, count] : runs) total += count;
+  return total;
+}
+
+std::string BriefAnswer::format_share(OutcomeKind of) const {
+  return format_percentage(find_or_default(answer == Answer::fail ? failed_runs : runs, of),
+                           count_runs());
+}
+
+BriefAnswer make_brief_answer(const ViolationSummary& summary) {
+  return {.answer = Answer::fail,
+          .violation = summary.violation,
+          .headline = summary.headline,
+          .outcome = summary.outcome,
+          .names_outcome = summary.names_outcome};
+}
+
 BriefAnswer make_brief_answer(const SearchResult& result) {
-  BriefAnswer brief{.answer = result.answer, .status = result.status, .scope = result.scope};
-  if (result.status == Status::inconclusive) brief.unchecked = describe_inconclusive(result);
-  const auto reported = find_reported_property(result);  // the index of the worst violation
-  if (result.answer == Answer::fail) {
-    if (!reported || !result.violations[*reported]) return brief;  // It has no counterexample.
-    brief.violation = result.violations[*reported]->violation;
+  const auto reported = find_reported_property(result);
+  const bool has_counterexample =
+      result.answer == Answer::fail && reported && result.violations[*reported];
+  BriefAnswer brief;
+  if (is_documented(result.answer)) brief = make_brief_answer(*result.documented);
+  if (has_counterexample) {
+    brief = make_brief_answer(*result.violations[*reported]);
     brief.violation->report_as(result.search.properties[*reported].name);
-    brief.headline = result.violations[*reported]->headline;
-    brief.extent = result.violations[*reported]->extent;
-    brief.delays = result.origins.at(*reported).delays;
-    brief.may_need_more = !result.origins[*reported].has_exact_delays;
-    brief.has_client = !result.origins[*reported].target->scenario->clients.sessions.empty();
-    return brief;
+    const RunOrigin& origin = result.origins.at(*reported);
+    brief.delays = origin.delays;
+    brief.may_need_more = !origin.has_exact_delays;
+    brief.has_client = !origin.target->scenario->clients.sessions.empty();
+  } else if (result.answer != Answer::pass && result.answer != Answer::fail) {
+    brief.delays = result.completed_delays();
   }
-  for (const properties::Violation& each : result.tolerated) {  // too mild to fail the check
-    if (!each.is_documented_loss()) continue;
-    // Prefer the violation that names the lost key to others in the same run.
-    if (!brief.violation || !each.key.empty()) brief.violation = each;
-  }
-  if (result.documented_loss) brief.headline = result.documented_loss->headline;
-  if (result.answer != Answer::pass) brief.delays = result.completed_delays();
+  std::tie(brief.answer, brief.status, brief.scope) =
+      std::tie(result.answer, result.status, result.scope);
+  if (result.status == Status::inconclusive) brief.unchecked = describe_inconclusive(result);
   return brief;
 }
 
@@ -74,8 +105,59 @@ std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t
   return fmt::format("{} and {} masters", scope.masters, other);
 }
 
+namespace {
+
+// Returns "outage in 74 % of runs" or "outage is possible". The name is qualified if other runs
+// have the same outcome without failing.
+std::string describe_share(const BriefAnswer& brief, OutcomeKind kind) {
+  const OutcomeCounts& counts = brief.answer == Answer::fail ? brief.failed_runs : brief.runs;
+  std::string name = outcome_name(kind);
+  if (kind == OutcomeKind::unfinished && brief.answer == Answer::fail) {
+    name += " with a defect";
+  } else if (find_or_default(counts, kind) < find_or_default(brief.runs, kind)) {
+    name.insert(0, "undocumented ");
+  }
+  if (counts.contains(kind)) return fmt::format("{} in {} of runs", name, brief.format_share(kind));
+  if (kind != brief.kind()) return name + " is possible";
+  if (brief.runs.empty() || !brief.is_measurable) return name;
+  return fmt::format("{} in the search, but in no timed run", name);
+}
+
+}  // namespace
+
 std::string describe_headline(const BriefAnswer& brief) {
-  return brief.headline.empty() ? format_headline(brief.violation.value()) : brief.headline;
+  const std::string damage =
+      brief.headline.empty() ? format_headline(brief.violation.value()) : brief.headline;
+  const OutcomeKind kind = brief.kind();
+  const properties::Violation& violation = *brief.violation;
+  if (!brief.names_outcome || kind == OutcomeKind::done ||
+      violation.severity == sim::Severity::transient)
+    return damage;
+  const bool is_example =
+      (brief.answer == Answer::fail ? brief.failed_runs : brief.runs).contains(kind);
+  const properties::PropertyInfo* const row = properties::find_property(violation.detected_by());
+  // An undone failover, a wrong reply and a crash do harm that the end need not show.
+  const bool is_harmless = brief.outcome.kind() == OutcomeKind::unfinished &&
+                           violation.key.empty() && row && row->has_predicate();
+  return describe_share(brief, kind) + (is_example ? "; for example, " : ": ") +
+         (is_harmless ? "nothing is lost or down, yet " : "") + damage;
+}
+
+std::vector<std::string> list_other_outcomes(const BriefAnswer& brief) {
+  std::vector<std::string> clauses;
+  for (const OutcomeKind kind : {OutcomeKind::data_loss, OutcomeKind::outage}) {
+    const std::uint64_t all = find_or_default(brief.runs, kind),
+                        failed = find_or_default(brief.failed_runs, kind);
+    if (kind != brief.kind() && (failed > 0 || kind == brief.worst_failure))
+      clauses.push_back(describe_share(brief, kind));
+    if (all > failed && (kind != brief.kind() || brief.answer == Answer::fail))
+      clauses.push_back(fmt::format("documented {} in {} of runs", outcome_name(kind),
+                                    format_percentage(all - failed, brief.count_runs())));
+  }
+  if (brief.answer != Answer::fail && find_most_frequent(brief.runs) == OutcomeKind::unfinished)
+    clauses.push_back(describe_share(brief, OutcomeKind::unfinished));
+  if (!brief.names_outcome) clauses.clear();
+  return clauses;
 }
 
 std::string describe_answer(const BriefAnswer& brief) {
@@ -87,7 +169,8 @@ std::string describe_answer(const BriefAnswer& brief) {
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {
     const std::string& kept = brief.scope.kept_slots;
-    return brief.delays ? "all runs with up to " + delays + " were searched" + sizes +
+    const std::string usual = brief.runs.empty() ? "" : describe_share(brief, brief.kind()) + "; ";
+    return brief.delays ? usual + "all runs with up to " + delays + " were searched" + sizes +
                               (kept.empty() ? "" : ", with " + kept)
                         : "a sample of the runs was searched";
   }
@@ -97,20 +180,21 @@ std::string describe_answer(const BriefAnswer& brief) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }
   if (brief.scope.needs_more_masters())
-    text += " on " + format_count(brief.scope.masters, "master");
+    text += ", on " + format_count(brief.scope.masters, "master");
   if (brief.scope.needs_refusal) text += " if the destination refuses MIGRATE";
   if (brief.answer == Answer::fail && brief.delays)  // A timed run has no such number.
     text += (brief.may_need_more ? " (at least " : " (") + delays + ")";
+  for (const std::string& other : list_other_outcomes(brief)) text += "; " + other;
   return brief.unchecked.empty() ? text : text + "; inconclusive: " + brief.unchecked;
 }
 
 std::size_t find_worst_answer(std::span<const BriefAnswer> answers) {
   SIM_ASSERT(!answers.empty());
   const auto rank = [](const BriefAnswer& brief) {  // The least rank is the worst.
-    const bool is_permanent =
-        brief.violation && brief.violation->severity == sim::Severity::permanent;
+    const auto negate = [](auto value) { return -static_cast<int>(value); };
     return std::tuple(brief.status != Status::failed, brief.status != Status::inconclusive,
-                      !is_permanent, -static_cast<int>(brief.answer), brief.delays);
+                      brief.failed_runs.empty(), negate(brief.outcome.permanent),
+                      negate(brief.answer), brief.delays);
   };
   return static_cast<std::size_t>(std::ranges::min_element(answers, {}, rank) - answers.begin());
 }

@@ -11,6 +11,8 @@
 
 namespace slotlab {
 
+using OutcomeCounts = std::map<OutcomeKind, std::uint64_t>;  // of timed runs; none of them is 0
+
 struct BriefAnswer {
   Answer answer = Answer::inconclusive;  // What was found, from best to worst.
   Status status = Status::inconclusive;  // For the exit status: an expected failure has passed.
@@ -22,8 +24,21 @@ struct BriefAnswer {
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
   bool has_client = false;     // The failure was found in a scenario with a client.
   AnswerScope scope = {};
-  std::string headline = {};  // Of the run with `violation`, if more is known of that.
-  Extent extent = {};         // Likewise, for a run of the search.
+  std::string headline = {};               // Of the run with `violation`, if more is known of that.
+  Outcome outcome = {};                    // Likewise.
+  bool names_outcome = false;              // See checks_outcome().
+  std::optional<std::uint64_t> seed = {};  // Set if that run is a timed one.
+  OutcomeKind worst_failure = OutcomeKind::done;  // That any stage has found.
+  // All timed runs by their outcome, and the failing ones by that of their failing damage.
+  OutcomeCounts runs = {}, failed_runs = {};
+  bool is_measurable = true;  // False if the failure needs something that the timed runs lack.
+
+  // The outcome that the headline names. Without a violation, that is the most frequent one.
+  OutcomeKind kind() const;
+  std::uint64_t count_runs() const;
+  // Returns "74 %", the share of the timed runs with an outcome. For a failure, only failing damage
+  // counts. REQUIRES: there are timed runs.
+  std::string format_share(OutcomeKind of) const;
 };
 
 // Calls search_target() as `slotlab check` does: without the uninvolved masters.
@@ -31,6 +46,11 @@ SearchResult search_pruned_target(CheckTarget& target, const SearchOptions& opti
                                   const AnalysisContext& context = {});
 
 BriefAnswer make_brief_answer(const SearchResult& result);
+BriefAnswer make_brief_answer(const ViolationSummary& summary);  // As a failure.
+// Returns the outcome of the damage that is as severe as `violation`, the worst one of its run.
+OutcomeKind rate_outcome(const Outcome& outcome, const properties::Violation& violation);
+// Of equally frequent outcomes, returns the worse. Returns `done` if there is none.
+OutcomeKind find_most_frequent(const OutcomeCounts& counts);
 std::string describe_inconclusive(const SearchResult& result);  // Why a verdict is, as a clause.
 
 // Appends each of `more` whose text is not yet in `list`.
@@ -41,8 +61,10 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
 // bound of both, "3 masters (and on 5 with up to 1 delay)".
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays);
 
-std::string describe_headline(const BriefAnswer& brief);  // REQUIRES: it has a violation.
-
+// Returns "outage in 74 % of runs; for example, slot 7 has no owner". REQUIRES: it has a violation.
+std::string describe_headline(const BriefAnswer& brief);
+// Returns a clause for each other outcome that the reader of the headline must know of.
+std::vector<std::string> list_other_outcomes(const BriefAnswer& brief);
 // Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
 std::string describe_answer(const BriefAnswer& brief);
 
@@ -50,5 +72,14 @@ std::string describe_answer(const BriefAnswer& brief);
 // bounded search, and last a proof. Of equal answers, the first with the fewest delays is worst.
 // REQUIRES: `answers` is not empty.
 std::size_t find_worst_answer(std::span<const BriefAnswer> answers);
+
+// Returns the worst outage or loss of data with an excuse in a range of violations, if any.
+std::optional<properties::Violation> find_documented_damage(const auto& violations) {
+  std::optional<properties::Violation> worst;
+  for (const properties::Violation& each : violations) {
+    if (each.is_documented_damage() && (!worst || each.rank() > worst->rank())) worst = each;
+  }
+  return worst;
+}
 
 }  // namespace slotlab

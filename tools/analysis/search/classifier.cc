@@ -76,7 +76,7 @@ properties::Rating rate_lasting(const Violation& violation, const sim::Property&
 // than permanent damage, and a documented loss of data is why a data property is violated.
 bool supersedes_violation(const Damage& damage, const sim::Property& property) {
   if (damage.violation.severity == sim::Severity::permanent) return true;
-  return is_data_property(property) && damage.kind == Damage::Kind::documented_data;
+  return is_data_property(property) && damage.kind == Damage::Kind::data;
 }
 
 bool checks_property(const CheckTarget& target, const char* name) {
@@ -105,14 +105,18 @@ std::size_t locate_damage(const Damage& damage, const Classification& run, bool 
 
 }  // namespace
 
+bool checks_outcome(const CheckTarget& target) {
+  return checks_property(target, properties::kSlotsServed);
+}
+
 properties::Scope find_scope(const std::string& property) {
   const properties::PropertyInfo* const info = properties::find_property(property);
   return info == nullptr ? properties::Scope::cluster : info->scope;
 }
 
-std::string format_outcome(const Classification& run) {
-  if (run.damage == Damage::Kind::documented_data) return format_excuse(run.outcome.excuse);
-  return properties::format_outcome(run.outcome);
+std::string format_with_excuse(const Classification& run) {
+  if (run.has_documented_data_damage()) return format_excuse(run.violation.excuse);
+  return properties::format_with_excuse(run.violation);
 }
 
 Classifier::Classifier(const CheckTarget& target) : target_(target), continuation_(target) {
@@ -146,53 +150,59 @@ std::size_t Classifier::count_related_events(std::size_t property, const sim::Ru
   return size;
 }
 
-// Returns the worst damage that concerns `property` and is due to the run. `list` is worst first.
-std::optional<Damage> Classifier::select_damage(const sim::Property& property,
-                                                std::vector<Damage> list) const {
+// Returns the damage that concerns `property` and is due to the run. `list` is worst first.
+std::vector<Damage> Classifier::select_damage(const sim::Property& property,
+                                              std::vector<Damage> list) const {
   const auto ignore = [&](Damage::Kind kind) {
     std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
   };
   // A master crashes, and both its slot and an unreplicated key are lost. A property about keys
   // then reports the key, provided that another property of the scenario reports the rest.
-  if (is_data_property(property) && contains(list, Damage::Kind::documented_data, &Damage::kind)) {
+  if (is_data_property(property) && contains(list, Damage::Kind::data, &Damage::kind) &&
+      !checks_outcome(target_)) {
     if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
     if (checks_property(target_, properties::kViewsAgree)) ignore(Damage::Kind::views);
   }
+  if (!checks_outcome(target_)) ignore(Damage::Kind::unserved_slot);
   // Views need heartbeats to converge.
   if (!target_.scenario->network.suppressed_heartbeats.empty()) ignore(Damage::Kind::views);
   std::erase_if(list, [&](const Damage& damage) {
     return contains(initial_damage_, damage.violation, &Damage::violation);
   });
-  return list.empty() ? std::nullopt : std::optional(list.front());
+  return list;
 }
 
-// Sets `outcome`, `damage` and `shown_at` of a violating run whose last state is `end`.
+// Sets `violation`, `outcome`, `damage` and `shown_at` of a violating run whose last state is
+// `end`.
 void Classifier::set_outcome(const sim::Property& property,
                              const properties::DamageMonitor& monitor, const sim::SystemView& end,
                              Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
-  const std::vector<Damage> all = monitor.list_damage(end);
-  const auto damage = select_damage(property, all);
-  if (damage || lasting) result.extent = measure_extent(*target_.roles, end);
-  const auto has_expired = [&](const std::string& key) {
-    return !contains(all, key, [](const Damage& each) { return each.violation.key; });
-  };
-  std::erase_if(result.extent.lost_keys, has_expired);
-  std::erase_if(result.extent.lost_writes, has_expired);
+  const std::vector<Damage> all = select_damage(property, monitor.list_damage(end));
+  const Damage* const damage = all.empty() ? nullptr : &all.front();
   const std::size_t promotion = find_last_promotion(result, end);
   if (damage && (!lasting || supersedes_violation(*damage, property))) {
-    result.outcome = damage->violation;
+    result.violation = damage->violation;
     result.damage = damage->kind;
     result.shown_at = std::max(locate_damage(*damage, result, lasting.has_value()), promotion);
   } else if (lasting) {
-    result.outcome = *lasting;
-    result.outcome.set_rating(rate_lasting(*lasting, property, monitor, end));
+    result.violation = *lasting;
+    result.violation.set_rating(rate_lasting(*lasting, property, monitor, end));
     result.shown_at = std::max(result.onset, promotion);
   } else {
-    result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
-    result.outcome.set_rating(properties::classify({.has_recovered = true}));
+    result.violation = {.property = property.name, .kind = Violation::Kind::recovered};
+    result.violation.set_rating(properties::classify({.has_recovered = true}));
     result.shown_at = result.first_violation;
   }
+  if (damage || lasting) result.outcome = monitor.measure_outcome(end);
+  result.outcome.is_unfinished = true;
+  OutcomeKind worst = std::max(result.outcome.permanent, result.violation.outcome());
+  for (const Damage& each : all) {
+    if (each.violation.excuse.empty()) worst = std::max(worst, each.violation.outcome());
+  }
+  const bool is_permanent = result.violation.severity == sim::Severity::permanent;
+  result.outcome.permanent =
+      is_permanent ? std::min(worst, result.outcome.kind()) : OutcomeKind::done;
 }
 
 // Whether `run` uses up a bound of the search, such as that on elections, which a server lacks.
@@ -268,13 +278,13 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   locate_violations(truth, allows_recovery, has_cycle, result);
   if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
     result.shown_at = result.first_violation;
-    result.outcome = {.property = checked.name,
-                      .kind = Violation::Kind::not_quiescent,
-                      .values = {format_count(kMaxContinuationEvents, "further event")}};
+    result.violation = {.property = checked.name,
+                        .kind = Violation::Kind::not_quiescent,
+                        .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else if (result.is_violation) {
     continuation_.visit(
         [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
-    result.severity = result.outcome.severity;
+    result.severity = result.violation.severity;
   }
   return result;
 }

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "models/properties/damage.h"
+#include "models/properties/outcome.h"
 #include "sim/bounded/predicate_cache.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/search/continuation.h"
-#include "tools/analysis/search/extent.h"
 
 namespace slotlab {
 
@@ -21,9 +21,8 @@ struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
   std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
-  properties::Violation outcome = {};                   // How the run ends, with `severity`.
-  Extent extent = {};  // All that is lost in the end, with any severity.
-
+  properties::Violation violation = {};                 // The reason for `severity`.
+  Outcome outcome = {};  // With the damage of any severity. `done` if the run never becomes stable.
   std::vector<sim::Action> actions = {};               // The run, continued until it is quiescent.
   std::vector<properties::Milestone> milestones = {};  // Notable events, such as promotions.
   std::size_t first_violation = 0;
@@ -33,12 +32,19 @@ struct Classification {
 
   bool has_same_outcome(const Classification& other) const {
     return is_violation == other.is_violation && severity == other.severity &&
-           damage == other.damage && extent == other.extent;
+           damage == other.damage && outcome.extent() == other.outcome.extent() &&
+           outcome.permanent == other.outcome.permanent;
+  }
+  bool has_documented_data_damage() const {
+    return damage == properties::Damage::Kind::data && severity == sim::Severity::documented;
   }
 };
 
 // Returns the reason for the severity, such as "the failover from B to B1 is undone".
-std::string format_outcome(const Classification& run);
+std::string format_with_excuse(const Classification& run);
+// Whether every outage violates a property of the target, as it does with the default ones. Only
+// then does a headline begin with the outcome.
+bool checks_outcome(const CheckTarget& target);
 properties::Scope find_scope(const std::string& property);  // the kind of state that it reads
 
 // Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
@@ -61,8 +67,8 @@ class Classifier {
   bool renews_ban(const sim::Run& run);
   Classification classify(std::size_t property, const sim::Run& run, bool allows_recovery);
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
-  std::optional<properties::Damage> select_damage(const sim::Property& property,
-                                                  std::vector<properties::Damage> list) const;
+  std::vector<properties::Damage> select_damage(const sim::Property& property,
+                                                std::vector<properties::Damage> list) const;
   void set_outcome(const sim::Property& property, const properties::DamageMonitor& monitor,
                    const sim::SystemView& end, Classification& result) const;
 

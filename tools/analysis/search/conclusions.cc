@@ -24,8 +24,7 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
 // A loss that was found is the answer even if the search is unfinished; the status shows that.
 Answer choose_answer(const SearchResult& result) {
   if (result.verdict == sim::Verdict::violated) return Answer::fail;
-  if (std::ranges::any_of(result.tolerated, &properties::Violation::is_documented_loss))
-    return Answer::documented_loss;
+  if (result.documented) return make_documented_answer(result.documented->outcome.kind());
   if (result.verdict == sim::Verdict::inconclusive) return Answer::inconclusive;
   return result.verdict == sim::Verdict::holds ? Answer::pass : Answer::no_failure_found;
 }
@@ -117,8 +116,8 @@ std::optional<std::size_t> find_reported_property_or_witness(const SearchResult&
 }
 
 const char* answer_name(Answer answer) {
-  constexpr std::array kNames = {"PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE",
-                                 "FAIL"};
+  constexpr std::array kNames = {
+      "PASS", "NO FAILURE FOUND", "DOCUMENTED OUTAGE", "DOCUMENTED LOSS", "INCONCLUSIVE", "FAIL"};
   return kNames.at(static_cast<std::size_t>(answer));
 }
 

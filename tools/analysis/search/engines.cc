@@ -35,13 +35,14 @@ std::string encode_node_feature(const sim::Actor& actor) {
 }
 
 // A search may have only some of the properties, so this looks up the index in the target.
-sim::Severity find_run_severity(const CheckTarget& target,
+sim::Severity find_run_severity(const CheckTarget& target, std::optional<WantedOutcome> outcome,
                                 const std::shared_ptr<Classifier>& classifier,
                                 const sim::Property& property, const sim::Run& run) {
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const sim::Property& each = target.properties[i];
-    if (each.name == property.name && each.modality == property.modality)
-      return classifier->evaluate(i, run).severity;
+    if (each.name != property.name || each.modality != property.modality) continue;
+    const Classification end = classifier->evaluate(i, run);
+    return !outcome || outcome->accepts(end.outcome) ? end.severity : sim::Severity::transient;
   }
   SIM_ASSERT(false, property.name);
 }
@@ -123,7 +124,7 @@ SearchResult search(const CheckTarget& target, const ExhaustiveSearch& request) 
 }
 
 SearchResult search(const CheckTarget& target, const BoundedSearch& request) {
-  sim::BoundedModel model = make_bounded_model(target);
+  sim::BoundedModel model = make_bounded_model(target, request.outcome);
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
   if (contains(model.properties, kLearnLevelGoal, &sim::Property::name)) {
@@ -132,6 +133,13 @@ SearchResult search(const CheckTarget& target, const BoundedSearch& request) {
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   SearchResult result;
   result.search = std::move(bounded.search);
+  for (sim::PropertyResult& each : result.search.properties) {
+    if (request.outcome && each.severity == sim::Severity::transient)
+      each = {.name = each.name,
+              .modality = each.modality,
+              .verdict = sim::Verdict::bounded,
+              .explanation = "no failure with this outcome"};
+  }
   result.bounded = std::move(bounded.summary);
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
@@ -140,9 +148,10 @@ SearchResult search(const CheckTarget& target, const BoundedSearch& request) {
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
-sim::BoundedModel make_bounded_model(const CheckTarget& target) {
-  const auto make_classifier = [&target]() -> sim::RunClassifier {
-    return std::bind_front(find_run_severity, std::cref(target),
+sim::BoundedModel make_bounded_model(const CheckTarget& target,
+                                     std::optional<WantedOutcome> outcome) {
+  const auto make_classifier = [&target, outcome]() -> sim::RunClassifier {
+    return std::bind_front(find_run_severity, std::cref(target), outcome,
                            std::make_shared<Classifier>(target));
   };
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,

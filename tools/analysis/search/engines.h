@@ -30,6 +30,7 @@ struct BoundedSearch {
   sim::BoundedOptions options;
   std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
   bool requires_coverage = true;
+  std::optional<WantedOutcome> outcome = {};  // see SearchOptions
 };
 
 // Sets only the SearchFindings of the result. Each returned run has all its messages, even if the
@@ -53,6 +54,7 @@ sim::PropertyResult withdraw_verdict(sim::PropertyResult property, const std::st
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.
-sim::BoundedModel make_bounded_model(const CheckTarget& target);
+sim::BoundedModel make_bounded_model(const CheckTarget& target,
+                                     std::optional<WantedOutcome> outcome = {});
 
 }  // namespace slotlab

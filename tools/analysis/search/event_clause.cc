@@ -31,23 +31,14 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
   return fmt::format("{} sends \"{}\" to {}", sender, label.description, label.to);
 }
 
-std::string join_with_and(std::vector<std::string> parts) {
-  const std::string last = std::move(parts.back());
-  parts.pop_back();
-  return parts.empty() ? last : fmt::format("{} and {}", fmt::join(parts, ", "), last);
-}
-
 std::string make_sentence(std::string clause) {
   // Only these first words are capitalized. Any other may be the name of a node, key or command.
-  static const std::set<std::string> kWords = {
-      "a",          "an",     "add",     "two",     "clients",     "nothing", "neither",
-      "its",        "every",  "gossip",  "in",      "messages",    "no",      "operator",
-      "read",       "run",    "send",    "slot",    "slots",       "start",   "step",
-      "steps",      "the",    "traffic", "use",     "replication", "wait",    "at",
-      "both",       "client", "for",     "only",    "replaced",    "replica", "unaware",
-      "unmodified", "when",   "after",   "because", "it",          "if",      "on",
-      "all",        "keys",   "of"};
-  if (kWords.contains(clause.substr(0, clause.find(' ')))) {
+  static const auto kWords = split_whitespace(
+      "a add after all an at because both client clients commands data documented done every for "
+      "gossip if in incomplete it its keys messages neither no nothing of on only operator outage "
+      "read replaced replica replication run send slot slots start step steps the they traffic two "
+      "unaware undocumented unfinished unmodified use wait when");
+  if (contains(kWords, clause.substr(0, clause.find_first_of(" :")))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }
   return clause.ends_with('.') ? clause : clause + ".";

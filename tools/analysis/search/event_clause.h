@@ -15,8 +15,6 @@ namespace slotlab {
 std::string format_operator_step(const sim::EventLabel& label);
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind);
 
-// Returns "A, B and C". REQUIRES: `parts` is not empty.
-std::string join_with_and(std::vector<std::string> parts);
 // Adds a full stop, and a capital unless the clause may start with the name of a key or a node.
 std::string make_sentence(std::string clause);
 

@@ -5,9 +5,12 @@
 #include <cstdint>
 #include <optional>
 
+#include "models/properties/outcome.h"
 #include "sim/explorer.h"
 
 namespace slotlab {
+
+using properties::Outcome, properties::OutcomeKind;
 
 enum class SearchKind : std::uint8_t {
   exact,  // Drops inert messages, which can no longer change their receiver.
@@ -18,6 +21,18 @@ inline constexpr std::array<const char*, 2> kSearchKinds = {"exact", "full"};
 constexpr const char* search_kind_name(SearchKind kind) {
   return kSearchKinds[static_cast<std::size_t>(kind)];
 }
+
+// The failures that a search looks for.
+struct WantedOutcome {
+  OutcomeKind permanent;
+  bool damages_slots_or_keys = false;  // If set, they must, and without a documented loss.
+
+  bool accepts(const Outcome& outcome) const {
+    return outcome.permanent == permanent &&
+           (!damages_slots_or_keys ||
+            (outcome.damages_slots_or_keys() && outcome.kind() == permanent));
+  }
+};
 
 struct SearchOptions {
   unsigned threads = 1;                    // 1 to 64.
@@ -30,6 +45,9 @@ struct SearchOptions {
   // The mildest violation that is a failure. By default, that is a permanent one for the default
   // properties, and any for those that the scenario names.
   std::optional<sim::Severity> fail_on;
+  // If set, only such a run is a counterexample, and even the runs with up
+  // to `max_delays` delays are searched only within the usual budget.
+  std::optional<WantedOutcome> outcome;
   bool adds_clients = true;  // Whether the default properties also try single client commands.
 };
 

@@ -212,8 +212,12 @@ void OrderSearch::walk(std::size_t order_count, std::uint64_t seed, std::uint64_
 
 // Returns the indices in `evidence_` of the properties that a further run can change.
 std::vector<std::size_t> OrderSearch::list_undecided() const {
-  return filter_to_vector(std::views::iota(std::size_t{0}, evidence_.size()),
-                          [&](std::size_t p) { return !evidence_[p].is_final(); });
+  return filter_to_vector(std::views::iota(std::size_t{0}, evidence_.size()), [&](std::size_t p) {
+    const bool is_relevant = !options_.outcome ||
+                             options_.outcome->permanent != OutcomeKind::data_loss ||
+                             find_scope(evidence_[p].name) == properties::Scope::data;
+    return is_relevant && !evidence_[p].is_final();
+  });
 }
 
 BoundedSearch OrderSearch::make_request() const {
@@ -224,7 +228,8 @@ BoundedSearch OrderSearch::make_request() const {
                                     .budget = options_.budget,
                                     .communicator = context_.communicator},
                         .properties = list_undecided(),
-                        .requires_coverage = false};
+                        .requires_coverage = false,
+                        .outcome = options_.outcome};
   if (settings_.ends_at_first_failure) request.options.stop_at = sim::Severity::permanent;
   return request;
 }

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/outcome.h"
 #include "sim/bounded/bounded_search.h"
 #include "tools/analysis/context.h"
-#include "tools/analysis/search/extent.h"
 #include "tools/analysis/search/run_table.h"
 #include "tools/analysis/search/target.h"
 #include "tools/analysis/search/timeline.h"
@@ -81,12 +81,19 @@ struct SearchFindings {
 
 // The first line of a report. It does not depend on the expectations.
 enum class Answer : std::uint8_t {
-  pass,              // An exhaustive search has found no failure.
-  no_failure_found,  // A bounded search or a sample has found none.
-  documented_loss,   // The worst run found loses a slot, key or write in a documented way.
-  inconclusive,      // Less than the minimum was searched, or some input was not honoured.
+  pass,               // An exhaustive search has found no failure.
+  no_failure_found,   // A bounded search or a sample has found none.
+  documented_outage,  // The worst run found has that outcome, in a documented way.
+  documented_loss,    // Likewise.
+  inconclusive,       // Less than the minimum was searched, or some input was not honoured.
   fail,
 };
+inline bool is_documented(Answer answer) {
+  return answer == Answer::documented_outage || answer == Answer::documented_loss;
+}
+inline Answer make_documented_answer(OutcomeKind kind) {
+  return kind == OutcomeKind::data_loss ? Answer::documented_loss : Answer::documented_outage;
+}
 
 // The description of a counterexample. Its severity is in sim::PropertyResult.
 // search_target() sets what the run has done, and explain_violations() adds why.
@@ -102,14 +109,15 @@ struct ViolationSummary {
     std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state
     std::string node = {}, kind = {}, text = {};
   };
-  std::string outcome = {};   // How the run ends, which is the reason for the severity.
+  std::string reason = {};    // For the severity.
   std::string headline = {};  // The worst lasting damage, as a clause for a user.
-  Extent extent = {};
+  Outcome outcome = {};
+  bool names_outcome = false;            // See checks_outcome().
   std::uint32_t line = 0;                // The line of the scenario file that has the cause, or 0.
   std::vector<std::string> delays = {};  // The late messages and timers that the outcome needs.
   std::vector<Change> changes = {};
   RunTable table = {};
-  properties::Violation violation = {};  // The structured form of `outcome`.
+  properties::Violation violation = {};  // The structured form of `reason`.
   std::vector<Link> chain = {};          // Why it happens, in the order of time.
   std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
   std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
@@ -148,7 +156,9 @@ struct SearchResult : SearchFindings {
 
   // The violations that are milder than SearchOptions::fail_on.
   std::vector<properties::Violation> tolerated;
-  std::optional<ViolationSummary> documented_loss;  // The worst of them that loses something.
+  // The worst of them that is an outage or a loss of data, with its property and its run.
+  std::optional<ViolationSummary> documented;
+  std::pair<std::size_t, sim::Run> documented_run;
   std::vector<scenario::Assumption> assumptions;  // The limits within which the verdicts are valid.
   std::optional<std::size_t> selected_property;   // Set by the caller to choose the reported trace.
 };
@@ -181,7 +191,7 @@ bool meets_expectation(const CheckTarget& target, const SearchResult& result, st
 bool is_unexpected_verdict(const CheckTarget& target, const SearchResult& result,
                            std::size_t index);
 
-// Returns "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".
+// Returns the first words of a report, such as "NO FAILURE FOUND".
 const char* answer_name(Answer answer);
 // Returns "holds", "violated", "inconclusive" or "bounded".
 const char* verdict_name(sim::Verdict verdict);

@@ -116,6 +116,7 @@ void run_walk_stage(OrderSearch& search, std::uint64_t budget) {
 // fault is reached neither by `search` nor in `earlier_coverage`.
 SearchResult conclude_search(OrderSearch& search,
                              const sim::SearchCoverage& earlier_coverage = {}) {
+  if (search.options().outcome) return search.make_result();  // Only its run matters.
   const std::optional<ProcedureStop> stop = find_procedure_stop(search);
   SearchResult result = search.make_result();
   result.stop = stop;
@@ -147,8 +148,9 @@ SearchResult run_stages(OrderSearch& search) {
   StageResult earlier{.budget = choose_initial_budget(search.options())};
   // The required levels may take three times the budget, since there is no verdict without them.
   const bool has_bound = search.requested_delays().has_value();
+  const std::uint64_t limit = has_bound ? UINT64_MAX : 3 * earlier.budget;
   search.search_levels_up_to(search.progress().required_level,
-                             has_bound ? UINT64_MAX : 3 * earlier.budget);
+                             search.options().outcome ? earlier.budget : limit);
   if (!has_bound) {
     earlier = run_exhaustive_stage(search, earlier.budget);
     search_optional_levels(search, earlier.budget);

@@ -86,8 +86,15 @@ void use_atomic_migration(scenario::Scenario& scenario) {
     oper::Step& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
     poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
     poll.error_policy.max_retries = 0;  // unlimited
-    // In the handover proposal (slot_records) a migration may time out, so the poll must give up.
-    if (dialect.has(protocol::Rule::slot_records)) poll.error_policy.max_retries = 1;
+    if (!dialect.has(protocol::Rule::slot_records)) continue;
+    // In the handover proposal, a migration may time out, and only its source then knows that.
+    const auto has_state = [&](const char* state) {
+      return oper::Condition{oper::Condition::Test::migration, state, slots.back().last};
+    };
+    poll = oper::make_command_step(source.name.value, {"CLUSTER", "GETSLOTMIGRATIONS"});
+    poll.expect = {has_state("running or success")};
+    poll.until = has_state("success");
+    poll.error_policy.max_retries = 0;
   }
   oper::number_steps(steps);
   for (std::size_t i = 2; i < steps.size(); ++i) steps[i].repeats = steps[i % 2].label.value;

@@ -1,7 +1,9 @@
 #include "tools/analysis/search/verdict_text.h"
 
 #include <fmt/format.h>
+
 #include <fmt/ranges.h>
+#include <cmath>
 
 #include "models/properties/violation_text.h"
 #include "sim/base/quantities.h"
@@ -136,6 +138,25 @@ std::string format_counterexample(const SearchResult& result) {
       "{} {} for {} ({}{}):\n{}", is_shortest_run(property) ? "Shortest" : "Shrunk",
       violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),
       stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
+}
+
+std::string format_percentage(double probability, Rounding rounding) {
+  SIM_ASSERT(probability >= 0 && probability <= 1);
+  const double percent = 100 * probability, distance = std::min(percent, 100 - percent);
+  int decimals = 0;
+  double scale = 1;
+  if (distance > 0 && (percent < 2 || percent > 99)) {
+    for (; distance * scale < 10; scale *= 10) ++decimals;
+  }
+  double units = std::nearbyint(percent * scale);
+  if (rounding == Rounding::down) units = std::floor(percent * scale);
+  if (rounding == Rounding::up) units = std::ceil(percent * scale);
+  for (double rest = units; decimals > 0 && std::fmod(rest, 10) == 0; rest /= 10) --decimals;
+  return fmt::format("{:.{}f} %", units / scale, decimals);
+}
+
+std::string format_percentage(std::uint64_t count, std::uint64_t total) {
+  return format_percentage(static_cast<double>(count) / static_cast<double>(total));
 }
 
 }  // namespace slotlab

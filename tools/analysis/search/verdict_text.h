@@ -34,4 +34,13 @@ bool is_shortest_run(const sim::PropertyResult& property);
 // Returns a clause such as "the procedure can stop at step 3 with CLUSTERDOWN ...".
 std::string format_procedure_stop(const ProcedureStop& stop);
 
+// A lower bound is rounded down and an upper bound up, so that the printed claim still holds.
+enum class Rounding : std::uint8_t { nearest, down, up };
+
+// Returns "58 %". Below 2 % and above 99 %, the distance from 0 or 100 has two significant digits,
+// as in "0.012 %" or "99.98 %". Only 0 and 1 are shown as "0 %" and "100 %".
+// REQUIRES: 0 <= probability <= 1.
+std::string format_percentage(double probability, Rounding rounding = Rounding::nearest);
+std::string format_percentage(std::uint64_t count, std::uint64_t total);  // REQUIRES: total > 0.
+
 }  // namespace slotlab

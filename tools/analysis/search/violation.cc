@@ -6,6 +6,7 @@
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
+#include "models/protocol/key_slot.h"
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
 
@@ -69,10 +70,12 @@ Classification classify_with_extent(const CheckTarget& target, Classifier& class
     const sim::Action action = result.actions[i];
     const bool is_command =
         action.kind() == sim::ActionKind::step && !contains(target.roles->nodes, action.actor());
-    if (i >= std::max(run.actions.size(), result.shown_at) && !result.extent.empty() &&
+    if (i >= std::max(run.actions.size(), result.shown_at) &&
+        result.outcome.kind() >= OutcomeKind::outage &&
         (is_command || action.kind() == sim::ActionKind::recovery)) {
       replay.visit([&](const sim::SystemView& state) {
-        if (measure_extent(*target.roles, state) != result.extent) result.shown_at = i + 1;
+        const Outcome now = properties::DamageMonitor(*target.roles, state).measure_outcome(state);
+        if (now.extent() != result.outcome.extent()) result.shown_at = i + 1;
       });
     }
     replay.take(action);
@@ -117,7 +120,7 @@ std::set<sim::LinkId> list_delayed_links(const CheckTarget& target, Continuation
 sim::Run remove_incidental_delays(const CheckTarget& target, Classifier& classifier,
                                   std::size_t property, sim::Run run) {
   Continuation& replay = classifier.continuation();
-  Classification outcome = classifier.evaluate(property, run);
+  Classification known = classifier.evaluate(property, run);
   for (const sim::LinkId link : list_delayed_links(target, replay, run)) {
     sim::Run prompt;
     const auto try_take = [&](sim::Action action) {
@@ -131,20 +134,21 @@ sim::Run remove_incidental_delays(const CheckTarget& target, Classifier& classif
       while (try_take(sim::Action::make(sim::ActionKind::deliver, link))) continue;
     }
     Classification other = classifier.evaluate(property, prompt);
-    if (other.is_violation && other.outcome == outcome.outcome &&
-        other.extent.rank() < outcome.extent.rank() &&
+    if (other.is_violation && other.violation == known.violation &&
+        other.outcome.permanent == known.outcome.permanent &&
+        other.outcome.rank() < known.outcome.rank() &&
         other.first_violation <= prompt.actions.size() && fits_scenario(target, prompt))
-      std::tie(run, outcome) = std::pair(std::move(prompt), std::move(other));
+      std::tie(run, known) = std::pair(std::move(prompt), std::move(other));
   }
   return run;
 }
 
 ViolationSummary summarize_outcome(const CheckTarget& target, const Classification& run) {
-  return {.outcome = format_outcome(run),
-          .headline = run.extent.empty() ? format_headline(run.outcome)
-                                         : describe_lasting_damage(target, run),
-          .extent = run.extent,
-          .violation = run.outcome};
+  return {.reason = format_with_excuse(run),
+          .headline = describe_lasting_damage(target, run).value_or(format_headline(run.violation)),
+          .outcome = run.outcome,
+          .names_outcome = checks_outcome(target),
+          .violation = run.violation};
 }
 
 // Whether the run is long enough for a reader to see its outcome.
@@ -217,8 +221,8 @@ ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t pro
   result.depth = static_cast<std::uint32_t>(depth);
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
-  result.explanation =
-      explain_state(target.properties[property], world, classification.outcome, result.explanation);
+  result.explanation = explain_state(target.properties[property], world, classification.violation,
+                                     result.explanation);
   result.severity = classification.severity;
   return summarize_outcome(target, classification);
 }
@@ -236,9 +240,14 @@ void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
     const auto violation = select_reported_violation(classifier, searched.properties[i], run);
     if (violation.severity >= fail_on) continue;
     result.tolerated.push_back(violation);
-    std::optional<ViolationSummary>& worst = result.documented_loss;
-    if (violation.is_documented_loss() && (!worst || run.extent.rank() > worst->extent.rank()))
-      worst = summarize_outcome(searched, run);
+    if (violation.severity == sim::Severity::documented &&
+        run.outcome.kind() >= OutcomeKind::outage &&
+        (!result.documented ||
+         std::pair(run.outcome.rank(), run.violation.rank()) >
+             std::pair(result.documented->outcome.rank(), result.documented->violation.rank()))) {
+      result.documented = summarize_outcome(searched, run);
+      result.documented_run = {i, {.actions = run.actions}};
+    }
     property = judge_permanent_violations(result, i);
   }
 }
@@ -264,15 +273,16 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
 properties::Violation select_reported_violation(Classifier& classifier,
                                                 const sim::Property& property,
                                                 const Classification& classified) {
-  const properties::Violation& at_end = classified.outcome;
-  const bool prefers_first = classified.severity == sim::Severity::transient ||
-                             classified.damage == properties::Damage::Kind::documented_data;
+  const properties::Violation& at_end = classified.violation;
+  const bool prefers_first =
+      classified.severity == sim::Severity::transient || classified.has_documented_data_damage();
   const bool has_violating_state = property.modality != sim::Modality::leads_to;
   properties::Violation reported = at_end;
   if (prefers_first && has_violating_state) {
     reported = find_violation_at(classifier, property, classified, classified.first_violation)
                    .value_or(at_end);
     reported.set_rating({classified.severity, at_end.excuse});  // Only the end shows the severity.
+    reported.key_outcome = at_end.key_outcome;
   }
   reported.report_as(property.name);  // Another property may have found the damage.
   return reported;
@@ -307,11 +317,47 @@ std::string format_headline(const properties::Violation& reported) {
   return text + (is_about_key ? ": " : ", because ") + format_excuse(reported.excuse);
 }
 
-std::string describe_lasting_damage(const CheckTarget& target, const Classification& run) {
-  const bool is_sample = target.has_fewer_slots && run.extent.down_master.empty();
-  const std::string text = (is_sample ? "of the slots searched, " : "") +
-                           describe_extent(run.extent, *target.roles, target.has_fewer_keys);
-  return run.extent.includes(run.outcome) ? text : text + "; also, " + format_headline(run.outcome);
+std::string describe_end(const Outcome& outcome, const properties::Violation& violation,
+                         bool fewer_keys) {
+  const std::string extent = describe_extent(outcome, fewer_keys);
+  if (extent.empty()) return format_headline(violation);
+  constexpr const char* kExcused = "; also, in a documented way, ";
+  if (outcome.permanent == OutcomeKind::unfinished)
+    return format_headline(violation) + kExcused + extent;
+  if (outcome.permanent == OutcomeKind::outage && outcome.kind() > outcome.permanent) {
+    Outcome outage = outcome, loss{.keys = outcome.keys};
+    for (properties::SlotKeys& each : outage.keys) each.lost = each.lost_writes = 0;
+    for (properties::SlotKeys& each : loss.keys) each.unreadable = 0;
+    return describe_end(outage, violation, fewer_keys) + kExcused +
+           describe_extent(loss, fewer_keys);
+  }
+  const bool is_evident = violation.outcome() >= OutcomeKind::outage ||
+                          violation.detected_by() == properties::kViewsAgree ||
+                          violation.detected_by() == properties::kStateOk;
+  return extent + (is_evident ? "" : "; also, " + format_headline(violation));
+}
+
+std::optional<std::string> describe_lasting_damage(const CheckTarget& target,
+                                                   const Classification& run) {
+  const Outcome& outcome = run.outcome;
+  const bool is_sample =
+      target.has_fewer_slots && outcome.down_master.empty() && outcome.damages_slots_or_keys();
+  const std::string prefix = is_sample ? "of the slots searched, " : "";
+  if (checks_outcome(target) && outcome.kind() >= OutcomeKind::outage)
+    return prefix + describe_end(outcome, run.violation, target.has_fewer_keys);
+  if (!outcome.damages_slots_or_keys()) return std::nullopt;
+  // The properties that a user names are about slots and keys, and must appear in the headline.
+  const Outcome damage{.unowned_slots = outcome.unowned_slots,
+                       .down_master = outcome.down_master,
+                       .keys = outcome.keys};
+  return prefix + describe_extent(damage, target.has_fewer_keys) +
+         (is_shown_by(outcome, run.violation) ? "" : "; also, " + format_headline(run.violation));
+}
+
+bool is_shown_by(const Outcome& outcome, const properties::Violation& violation) {
+  if (!violation.key.empty())
+    return outcome.keys_of(protocol::key_slot(violation.key)).is_damaged();
+  return violation.slots && contains_slot(outcome.unowned_slots, violation.slots->first);
 }
 
 bool fits_scenario(const CheckTarget& target, const sim::Run& run) {

@@ -34,9 +34,15 @@ properties::Violation select_reported_violation(const CheckTarget& target, std::
 // crashed and does not persist k".
 std::string format_headline(const properties::Violation& reported);
 
-// Returns the worst lasting damage of the run with its extent, and the violation if that is other
-// damage: "slot 7 loses its 3 keys; also, slot 7 is still open on A". REQUIRES: it has an extent.
-std::string describe_lasting_damage(const CheckTarget& target, const Classification& run);
+// Returns the extent of an outcome, and the violation if that does not show it: "slot 7 loses its 3
+// keys; also, the failover from B to B1 is undone". `fewer_keys` is as for describe_extent().
+std::string describe_end(const Outcome& outcome, const properties::Violation& violation,
+                         bool fewer_keys = false);
+// Likewise for a run of the search. Returns nullopt if there is no extent to name.
+std::optional<std::string> describe_lasting_damage(const CheckTarget& target,
+                                                   const Classification& run);
+// Whether the slot of the violation has no owner, or that of its key has damaged keys.
+bool is_shown_by(const Outcome& outcome, const properties::Violation& violation);
 
 // Returns the violation after `events` events of the run, for use in a headline. Returns nullopt if
 // the property holds there, or can give no details.

@@ -15,6 +15,7 @@
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
 #include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/trace_replay.h"
 #include "tools/analysis/search/verdict_text.h"
 #include "tools/analysis/search/violation.h"
@@ -92,6 +93,31 @@ std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
 }
 
+// Returns the run without delays in which each fault occurs as soon as it can.
+sim::Run make_run_with_faults(const CheckTarget& target) {
+  sim::Run run;
+  Continuation continuation(target);
+  sim::World world(continuation.system());
+  while (run.actions.size() < kMaxContinuationEvents) {
+    std::optional<sim::Action> next = continuation.choose_action(/*is_fair_only=*/false);
+    const bool is_command = next && next->kind() == sim::ActionKind::step &&
+                            !contains(target.roles->nodes, next->actor());
+    for (const sim::Action action : world.enabled_actions()) {
+      if (sim::is_fault(action.kind()) && (!next || is_command)) next = action;
+    }
+    if (!next) break;
+    continuation.take(run.actions.emplace_back(*next));
+    world.take(*next, sim::TraceLevel::none);
+  }
+  return run;
+}
+
+// A continuation may retry more often than the scenario allows, so this can omit its end.
+sim::Trace make_fitting_trace(const CheckTarget& target, sim::Run run) {
+  while (!fits_scenario(target, run)) run.actions.resize(run.actions.size() * 15 / 16);
+  return make_trace(target, "replay", make_timeline(target.system, run));
+}
+
 }  // namespace
 
 SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result) {
@@ -99,14 +125,16 @@ SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& r
   if (!index) index = find_last_witness(result.search);
   if (!target.obstacle.empty())
     return {make_trace(target, "replay", make_timeline(target.system, sim::Run())), "no run"};
+  if (!index && result.documented) {
+    const auto& [property, run] = result.documented_run;
+    return {make_fitting_trace(find_run_target(target, result, property), run),
+            "a run with that damage"};
+  }
   if (!index) {
-    sim::Run plain;
-    Continuation(target).finish(/*is_fair_only=*/false,
-                                [&](sim::Action each) { plain.actions.push_back(each); });
-    while (!fits_scenario(target, plain))
-      plain.actions.resize(plain.actions.size() / 2);  // It may retry too often.
-    return {make_trace(target, "replay", make_timeline(target.system, plain)),
-            "the run without faults and delays"};
+    const sim::Run plain = make_run_with_faults(target);
+    return {make_fitting_trace(target, plain), count_faults(plain) > 0
+                                                   ? "a run with the fault, and no delay"
+                                                   : "the run without faults and delays"};
   }
   const sim::PropertyResult& property = result.search.properties[*index];
   const sim::Trace trace = make_trace(target, result, *index);
@@ -119,7 +147,7 @@ SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& r
 
 SelectedRun select_checked_run(const CheckResult& result) {
   SIM_ASSERT(result.target().scenario.has_value());
-  if (result.has_timed_damage() && !find_reported_property(*result.search))
+  if (result.verdict.seed && !find_reported_property(*result.search))
     return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
                              result.question.search.fail_on)};
   SelectedRun run = select_searched_run(result.target(), *result.search);
@@ -163,16 +191,13 @@ std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target
   return summarize_run(target, property, actions);
 }
 
-sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace, std::size_t events) {
-  if (events <= trace.events.size()) return trace;
+sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace) {
   const std::unique_ptr<sim::Space> full = target.full_space();
   const Classification continued =
       Classifier(target).evaluate(find_property_index(*full, trace.property, "property"),
                                   resolve_trace_actions(*full, trace, target.name));
-  const sim::Run run = make_prefix(continued.actions, events);
-  return fits_scenario(target, run)
-             ? make_trace(target, trace.driver, make_timeline(target.system, run))
-             : trace;
+  const sim::Trace longer = make_fitting_trace(target, {.actions = continued.actions});
+  return longer.events.size() > trace.events.size() ? longer : trace;
 }
 
 EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun& run) {

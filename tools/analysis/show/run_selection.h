@@ -24,12 +24,12 @@ struct SelectedRun {
   std::optional<sim::Verdict> verdict = {};  // of the check, or of a saved liveness violation
 };
 
-// Returns the counterexample or witness that `check` prints, or else the last witness, or else the
-// run without faults and delays. Only a counterexample has a verdict.
+// Returns the counterexample or witness that `check` prints, or else the last witness, or else a
+// run with the faults. Only a counterexample has a verdict.
 SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result);
 
 // Returns the run that `slotlab check` reports, which can be a timed run. If it reports none,
-// returns a witness of a `sometimes` property or else the run without faults; `origin` and
+// returns a witness of a `sometimes` property or else a run with the faults; `origin` and
 // `verdict` then have the result of the check. The trace has the run's own config epochs and node
 // IDs. REQUIRES: the question is about a scenario, and wants an example if it has timed runs.
 SelectedRun select_checked_run(const CheckResult& result);
@@ -44,9 +44,8 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
 std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target,
                                                        const SelectedRun& run);
 
-// Continues a counterexample as its summary does, up to that many events, if the scenario's bounds
-// allow that.
-sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace, std::size_t events);
+// Continues a counterexample to the state of its headline, if the scenario's bounds allow that.
+sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace);
 
 struct EvaluatedRun {
   Timeline timeline;

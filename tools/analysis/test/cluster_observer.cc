@@ -94,6 +94,9 @@ cluster::Task ClusterObserver::describe_task(bool must_finish) const {
   for (const auto& [property, violation] : violations_.active()) {
     if (violation.origin == TestViolation::Origin::initial_state)
       task.facts_by_property[property] = unfinished;
+    if (violation.origin == TestViolation::Origin::initial_state &&
+        property != properties::kNoOpenSlots)
+      task.facts_by_property[properties::kStateOk] = unfinished;
   }
   // The properties of clients hold here, because Traffic reports each wrong read itself.
   const cluster::History& history = monitor_.history();

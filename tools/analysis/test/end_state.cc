@@ -27,17 +27,6 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   return std::nullopt;
 }
 
-// Whether finishing an open migration can correct a final read. A missing key needs a copy on some
-// node, and a wrong value a copy on a second master.
-bool can_migration_correct(const Violation& read, const ClusterSnapshot& members) {
-  const protocol::Slot slot = protocol::key_slot(read.key);
-  const auto check = properties::evaluate_property(kNoOpenSlots, members, {{slot, slot}});
-  if (check.verdict != Verdict::violated) return false;  // The slot is not known to be open.
-  if (read.kind != Violation::Kind::wrong_read)
-    return cluster::has_copy(read.key, members).value_or(false);
-  return count_copies_on_masters(read.key, members) >= 2;
-}
-
 // Restates a read that has missed its key as a lost or an orphaned key. The observer has watched
 // these two properties during the run, and so knows the command that is to blame.
 Violation restate_missed_key(const Violation& read, const ClusterSnapshot& members) {
@@ -46,7 +35,8 @@ Violation restate_missed_key(const Violation& read, const ClusterSnapshot& membe
           .kind = is_orphaned ? Violation::Kind::unserved_copy : Violation::Kind::general,
           .key = read.key,
           .severity = read.severity,
-          .excuse = read.excuse};
+          .excuse = read.excuse,
+          .key_outcome = read.key_outcome};
 }
 
 const NodeSnapshot* find_claimant(const ClusterSnapshot& snapshot, protocol::Slot slot) {
@@ -104,11 +94,13 @@ void EndState::check_owners() const {
 }
 
 void EndState::add_violations(const cluster::FinalJudgement& judgement,
-                              const ClusterSnapshot& members, bool must_finish) const {
+                              const cluster::Evidence& end, bool must_finish) const {
+  const ClusterSnapshot& members = end.members;
   TestOutcome& outcome = run.outcome;
   for (Violation each : judgement.violations) {
     if (each.property == properties::kNoLostWrites) {  // A final read has failed.
-      if (each.excuse.empty() && can_migration_correct(each, members))
+      if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
+          is_resumable(end, protocol::key_slot(each.key)))
         each.set_rating(rate_unfinished_task(must_finish));
       if (each.kind != Violation::Kind::wrong_read) each = restate_missed_key(each, members);
     }
@@ -163,7 +155,7 @@ void EndState::check_all(bool must_finish) const {
   const cluster::Evidence end = observer.observe_end(must_finish);
   const cluster::FinalJudgement judgement = judge_end_state(end);
 
-  add_violations(judgement, end.members, must_finish);
+  add_violations(judgement, end, must_finish);
   if (unmet_goal) run.outcome.add({*unmet_goal});
   // While a node is stopped, a write may rightly fail, for example for lack of replicas.
   if (are_all_running(end.members)) observer.traffic().report_unwritable_slots();

@@ -32,7 +32,7 @@ struct EndState {
 
  private:
   TestViolation attribute_to_command(properties::Violation violation) const;
-  void add_violations(const cluster::FinalJudgement& judgement, const ClusterSnapshot& members,
+  void add_violations(const cluster::FinalJudgement& judgement, const cluster::Evidence& end,
                       bool must_finish) const;
   void check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const;
   void report_unchecked_keys() const;

@@ -13,8 +13,8 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/cause/chain.h"
-#include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/fuzz/script_generator.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/stages.h"
 #include "tools/analysis/search/trace_replay.h"
@@ -111,33 +111,37 @@ std::string save_finding(const std::string& directory, const std::string& scenar
 
 struct FoundFailure {
   properties::Violation violation;
+  OutcomeKind outcome;
+  std::string headline;
   std::string condition;          // " (no fault)" or ""
   std::uint64_t seed = 0;         // of its example
   std::set<std::uint64_t> seeds;  // of the scenarios that have it, as far as they are known
   std::size_t other_scenarios = 0;
-  Extent loss = {};
 };
 
 // `extent` is like "generated scenarios on Redis 8".
 std::string summarize_failures(const std::vector<FoundFailure>& failures, const Report& report,
                                const std::string& extent,
                                const std::function<std::string(std::uint64_t)>& make_command) {
-  std::map<std::tuple<sim::Severity, frequency::Damage, std::string>, FoundFailure, std::greater<>>
+  std::map<std::tuple<sim::Severity, OutcomeKind, std::string>, FoundFailure, std::greater<>>
       groups;
-  for (const auto& [violation, condition, seed, seeds, others, loss] : failures) {
-    FoundFailure& group = groups[{violation.severity, frequency::identify_damage(violation, loss),
-                                  frequency::describe_damage_kind(violation, loss) + condition}];
-    if (group.seeds.empty()) group.seed = seed;
-    group.seeds.insert(seeds.begin(), seeds.end());
-    group.other_scenarios += others;
+  for (const FoundFailure& each : failures) {
+    const std::string name = fmt::format("{}: {}{}", outcome_name(each.outcome),
+                                         each.violation.detected_by(), each.condition);
+    const auto [entry, is_new] =
+        groups.try_emplace({each.violation.severity, each.outcome, name}, each);
+    entry->second.seeds.insert(each.seeds.begin(), each.seeds.end());
+    if (!is_new) entry->second.other_scenarios += each.other_scenarios;
   }
   const auto kinds = map_to_vector(groups, [](const auto& each) {
     const auto& [key, group] = each;
     return FailureKind{std::get<2>(key), group.seeds.size() + group.other_scenarios,
                        fmt::format("--seed {}", group.seed)};
   });
-  const std::string headline = make_sentence(fmt::format("at worst, {}", kinds[0].damage));
-  return format_sample_banner(report.status, headline, {"Found in " + extent + "."}) +
+  const FoundFailure& worst = groups.begin()->second;
+  const std::string headline =
+      fmt::format("At worst, {}: {}.", outcome_name(worst.outcome), worst.headline);
+  return format_sample_banner(report.status, {}, {headline, "Found in " + extent + "."}) +
          format_failure_kinds(kinds, "scenarios") + "\nDetails    " +
          make_command(groups.begin()->second.seed) + "\n";
 }
@@ -175,11 +179,6 @@ std::string summarize_search_without_findings(const fuzz::FuzzResult& result) {
   }
   text += " in " + format_count(result.statistics.runs, "run");
   return text + format_early_stop(result.stopped_by);
-}
-
-std::string describe_documented_loss(const fuzz::FuzzResult& result) {
-  const auto* loss = find_first_if(result.tolerated, &properties::Violation::is_documented_loss);
-  return loss ? format_headline(*loss) : "";
 }
 
 std::string format_search_extent(const fuzz::FuzzResult& result) {
@@ -234,12 +233,13 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
     const std::size_t shown = *finding.result.selected_property;
     const bool has_fault = count_faults(*finding.result.search.properties[shown].run) > 0;
     const auto seeds = std::views::keys(finding.occurrences);
-    failures.push_back({finding.result.violations[shown]->violation,
+    const BriefAnswer brief = make_brief_answer(*finding.result.violations[shown]);
+    failures.push_back({*brief.violation,
+                        std::max(brief.kind(), OutcomeKind::unfinished),
+                        brief.headline,
                         has_fault ? "" : " (no fault)",
                         finding.seed,
-                        {seeds.begin(), seeds.end()},
-                        0,
-                        finding.result.violations[shown]->extent});
+                        {seeds.begin(), seeds.end()}});
   }
   if (!failures.empty() && options.count != 1) {
     report.text = summarize_failures(failures, report,
@@ -250,7 +250,8 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
   const std::string scope = format_search_extent(result);
   if (result.findings.empty()) {
     checks.push_back(result.title);
-    report.text = format_sample_banner(result.status, describe_documented_loss(result), {summary});
+    report.text =
+        format_sample_banner(result.status, find_documented_damage(result.tolerated), {summary});
     report.text += "\n" + format_answer_line("Setting", result.title);
   }
   report.text += scope;
@@ -287,11 +288,9 @@ Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& contex
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
   if (result.findings.size() < 2 || campaign.runs == 1) return report;
   const auto failures = map_to_vector(result.findings, [](const run::Finding& each) {
-    return FoundFailure{each.violation,
-                        "",
-                        each.occurrences.seed,
-                        {each.occurrences.seed},
-                        each.occurrences.runs - 1};
+    return FoundFailure{
+        each.violation,        each.violation.outcome(), format_violation(each.violation), "",
+        each.occurrences.seed, {each.occurrences.seed},  each.occurrences.runs - 1};
   });
   report.text = summarize_failures(failures, report, describe_campaign(result),
                                    std::bind_front(format_run_command, options, "fuzz"));

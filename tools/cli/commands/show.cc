@@ -72,7 +72,7 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
   if (const auto summary =
           target.scenario ? show::summarize_selected_run(target, run) : std::nullopt;
       summary && replayed.verdict == sim::Verdict::violated)
-    text = format_banner(red("FAIL"), describe_violation(target, *summary)) +
+    text = format_banner(red("FAIL"), describe_violation(target, make_brief_answer(*summary))) +
            format_causes(summary->list_causes()) + "\n";
   text += target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
   if (const std::string kept = describe_reductions(target); !kept.empty())
@@ -209,8 +209,9 @@ ExitStatus show_seed(const ShowOptions& options) {
 }
 
 show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& options) {
-  Question question{
-      .target = std::move(target), .property = options.property, .wants = {.example = true}};
+  Question question{.target = std::move(target),
+                    .property = options.property,
+                    .wants = {.frequency = true, .example = true}};
   question.search.threads = default_thread_count();
   question.search.budget.interrupt = &Interrupt::flag();
   return show::select_checked_run(

@@ -19,22 +19,23 @@
 #include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/verdict_text.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::cli {
 namespace {
 
 constexpr const char* kDocumentedRisk = "documented risk";
 
-enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violation, goal, pass };
+enum class Banner { documented, inconclusive, unexpected_verdicts, violation, goal, pass };
 
 // Returns the banners in the order in which they are printed.
 std::vector<Banner> choose_banners(const CheckTarget& target, const SearchResult& result,
                                    const AnswerParts& parts) {
   if (parts.is_confirmed_failure) return {Banner::violation};
   const bool is_uncertain = parts.is_inconclusive || result.status == Status::inconclusive;
-  if (result.answer == Answer::documented_loss) {  // The loss stands even if more is unknown.
-    if (is_uncertain) return {Banner::documented_loss, Banner::inconclusive};
-    return {Banner::documented_loss};
+  if (is_documented(result.answer)) {  // The damage stands even if more is unknown.
+    if (is_uncertain) return {Banner::documented, Banner::inconclusive};
+    return {Banner::documented};
   }
   std::vector<Banner> banners;
   if (is_uncertain) banners.push_back(Banner::inconclusive);
@@ -140,7 +141,8 @@ std::string describe_shown_violation(const CheckTarget& target, const SearchResu
   }
   const ViolationSummary& violation = *result.violations[index];
   std::string text = join_answer_parts(
-      {describe_violation(target, violation, result.scope),
+      {describe_violation(target,
+                          parts.verdict.violation ? parts.verdict : make_brief_answer(violation)),
        parts.comparison.shares_failure ? "The documented order has this failure too." : "",
        parts.comparison.effect});
   if (violation.mechanism.empty() && !violation.chain.empty())
@@ -176,6 +178,8 @@ std::string format_no_run(const SearchResult& result) {
 // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
 std::string format_procedure_notes(const SearchResult& result, const AnswerParts& parts) {
   std::vector<std::string> notes;
+  if (parts.verdict.runs.contains(OutcomeKind::unfinished) && !parts.verbose)
+    return parts.comparison.effect;  // The line "Outcomes" says how often it stops, and where.
   if (result.stop && result.stop->needs_fault &&
       !parts.verbose) {  // The error is no surprise then.
     const auto& slot = result.stop->open_slot;
@@ -190,31 +194,34 @@ std::string format_procedure_notes(const SearchResult& result, const AnswerParts
         fmt::format("After a fault, the procedure can end with {} unmoved, but no error.",
                     format_slots(unmoved)));
   }
+  if (!notes.empty() && parts.verdict.runs.size() == 1 && parts.verdict.kind() == OutcomeKind::done)
+    notes.back() += " No timed run does.";
   notes.push_back(parts.comparison.effect);
   return join_answer_parts(notes);
 }
 
-std::string describe_tolerated_loss(const CheckTarget& target, const SearchResult& result,
-                                    const AnswerParts& parts) {
-  const ViolationSummary& loss = result.documented_loss.value();
-  std::vector<std::string> lines = {describe_violation(target, loss, result.scope)};
-  if (loss.extent.includes(loss.violation))
-    lines.push_back(make_sentence(format_excuse(loss.violation.excuse)));
-  if (result.status != Status::inconclusive) {
-    lines.back() += " " + format_no_run(result) + " does worse.";
-    lines.push_back(format_procedure_notes(result, parts));
-  }
-  return join_answer_parts(lines);
+std::string describe_documented_damage(const CheckTarget& target, const SearchResult& result,
+                                       const AnswerParts& parts) {
+  const BriefAnswer brief = parts.verdict.violation ? parts.verdict : make_brief_answer(result);
+  const std::string text = describe_violation(target, brief);
+  if (result.status == Status::inconclusive) return text;
+  return join_answer_parts({text + " " + format_no_run(result) + " that was tried does worse.",
+                            format_procedure_notes(result, parts)});
 }
 
 std::string describe_default_pass(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
+  const BriefAnswer& verdict = parts.verdict;
   std::string text =
-      fmt::format("{} does permanent damage{}.", format_no_run(result), format_version(target));
-  if (contains(target.scenario->faults, sim::FaultKind::abort, &scenario::FaultSpec::kind) ||
-      std::ranges::any_of(target.scenario->operators, &scenario::OperatorSpec::may_abort)) {
-    text += "\nAn operator that stops can leave the slot open, which counts as no damage.";
-  }
+      fmt::format("{}{} ends in an outage or data loss{}.", format_no_run(result),
+                  result.answer == Answer::pass ? "" : " that was tried", format_version(target));
+  if (!verdict.runs.empty())
+    text.insert(0, make_sentence(fmt::format("{} in {} of runs", outcome_name(verdict.kind()),
+                                             verdict.format_share(verdict.kind()))) +
+                       " ");
+  else if (contains(run::list_fault_rules(*target.scenario), sim::FaultKind::abort,
+                    &scenario::FaultSpec::kind))
+    text += "\nAn operator that stops can leave the slot open, which is no failure.";
   return join_answer_parts({text, format_procedure_notes(result, parts)});
 }
 
@@ -238,9 +245,9 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
   std::string text;
   for (const Banner banner : choose_banners(target, result, parts)) {
     switch (banner) {
-      case Banner::documented_loss:
-        text += format_banner(yellow("DOCUMENTED LOSS"),
-                              describe_tolerated_loss(target, result, parts));
+      case Banner::documented:
+        text += format_banner(yellow(answer_name(result.answer)),
+                              describe_documented_damage(target, result, parts));
         break;
       case Banner::inconclusive:
         text += format_banner(yellow("INCONCLUSIVE"), describe_uncertainty(target, result, parts));
@@ -268,13 +275,17 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
   return text;
 }
 
-std::string describe_violation(const CheckTarget& target, const ViolationSummary& summary,
-                               const AnswerScope& scope) {
-  const sim::Severity severity = summary.violation.severity;
-  return make_sentence(
-      describe_added_conditions(scope) + summary.headline +
-      format_version(target, {severity == sim::Severity::documented ? kDocumentedRisk
-                                                                    : severity_name(severity)}));
+std::string describe_violation(const CheckTarget& target, const BriefAnswer& brief) {
+  const properties::Violation& violation = brief.violation.value();
+  std::vector<std::string> details;
+  if (!brief.names_outcome ||
+      (brief.answer == Answer::fail && violation.severity != sim::Severity::permanent))
+    details = {violation.excuse.empty() ? severity_name(violation.severity) : kDocumentedRisk};
+  std::string text = make_sentence(describe_added_conditions(brief.scope) +
+                                   describe_headline(brief) + format_version(target, details));
+  if (is_documented(brief.answer)) text += " " + make_sentence(format_excuse(violation.excuse));
+  for (const std::string& other : list_other_outcomes(brief)) text += " " + make_sentence(other);
+  return text;
 }
 
 bool shows_violation(const SearchResult& result) {
@@ -297,7 +308,7 @@ std::string list_unexpected_verdicts(const CheckTarget& target, const SearchResu
 }
 
 bool is_mentioned_in_banner(const SearchResult& result, const properties::Violation& tolerated) {
-  if (tolerated.is_documented_loss()) return true;
+  if (tolerated.is_documented_damage()) return true;
   // format_procedure_notes() names the unmoved slots, but an inconclusive check omits those notes.
   return leaves_slots_unmoved(tolerated) && result.status != Status::inconclusive;
 }

@@ -10,9 +10,8 @@ namespace slotlab::cli {
 std::string format_banners(const CheckTarget& target, const SearchResult& result,
                            const AnswerParts& parts);
 
-// Returns the headline as a sentence, with the severity and the server.
-std::string describe_violation(const CheckTarget& target, const ViolationSummary& summary,
-                               const AnswerScope& scope = {});
+// Returns the headline as a sentence with the server, and then the other outcomes.
+std::string describe_violation(const CheckTarget& target, const BriefAnswer& brief);
 
 bool shows_violation(const SearchResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.

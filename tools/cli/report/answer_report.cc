@@ -92,7 +92,7 @@ std::string format_run_section(const SearchResult& result) {
   const std::string delays = join(violation.delays, ";\n");
   return events + "\n" +
          format_labelled_paragraph(
-             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
+             "In the end:", fmt::format("{} ({})", violation.reason, severity_name(severity))) +
          format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tools/analysis/cause/variants.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/search/search.h"
 
 namespace slotlab::cli {
@@ -16,6 +17,7 @@ namespace slotlab::cli {
 // What the report needs besides the result of the check. Every part is optional.
 struct AnswerParts {
   ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
+  BriefAnswer verdict = {};             // Of all stages.
   std::string server = {};              // Lines on what a server binary has done.
   bool is_confirmed_failure = false;    // The binary fails in the run that is shown.
   bool is_inconclusive = false;         // The verdict is, even if that of the search is not.
@@ -26,7 +28,7 @@ struct AnswerParts {
   std::string check_command = {}, show_command = {};
 };
 
-// Returns the start of the report, which does not depend on the timed runs.
+// Returns the start of the report.
 // REQUIRES: explain_violations() has completed `result`.
 std::string format_answer(const CheckTarget& target, const SearchResult& result,
                           const AnswerParts& parts);

@@ -43,7 +43,7 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
   // Without a failure, anything unchecked gives the default answer, which is INCONCLUSIVE.
   if (worst.status != Status::failed && !report.unchecked.empty()) worst = BriefAnswer();
   std::string scope = format_count(answers.size(), noun);
-  if (worst.answer == Answer::fail || worst.answer == Answer::documented_loss) {
+  if (worst.answer == Answer::fail || is_documented(worst.answer)) {
     const auto count = std::ranges::count(answers, worst.answer, &BriefAnswer::answer);
     scope = fmt::format("{} of {}", count, scope);
   }
@@ -63,7 +63,7 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
 }
 
 Report make_dialects_report(std::span<const CaseReport> cases) {
-  Report report{.format = "slotlab-dialects/1"};
+  Report report{.format = "slotlab-dialects/2"};
   std::vector<BriefAnswer> answers;
   std::vector<TableRow> lines;
   for (const CaseReport& each : cases) {
@@ -76,7 +76,7 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
         each.result->details.value("alternatives", Json());
     merge_assumptions(each.result->assumptions, report.assumptions);
     std::string text = describe_answer(brief);
-    if (brief.answer == Answer::fail && brief.violation)
+    if (brief.answer == Answer::fail && brief.violation && !brief.names_outcome)
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
     if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;

@@ -57,7 +57,7 @@ std::string indent_details(const std::string& text) {
 
 void summarize_failing_property(const SearchResult& check, std::size_t index, CaseReport& report) {
   if (const auto& violation = check.violations[index]) {
-    report.summary = make_sentence(violation->headline);
+    report.summary = make_sentence(describe_headline(make_brief_answer(*violation)));
     for (const std::string& cause : violation->list_causes()) report.summary += " " + cause;
     report.line = violation->line;
   }
@@ -149,31 +149,30 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   std::string banner = format_banner(yellow("INCONCLUSIVE"), make_sentence(verdict.unchecked));
   if (verdict.answer != Answer::inconclusive) {
     report.summary = describe_headline(verdict);
-    std::string text = describe_violation(
-        check.target(), {.headline = report.summary, .violation = *verdict.violation});
-    if (check.has_timed_damage())
-      text += fmt::format("\nThis is the worst timed run (--seed {}). The search has missed this.",
-                          check.estimate->worst().seed);
-    if (const auto& faults = check.estimate->worst().faults;
-        check.has_timed_damage() && !faults.empty())
-      text += " The run has the " + join(faults, ", and the ") + ".";
+    std::string text = describe_violation(check.target(), verdict);
+    if (verdict.seed) {
+      const auto faults = check.example ? check.example->faults : std::vector<std::string>();
+      text += fmt::format("\nThe example is the timed run with --seed {}{}.", *verdict.seed,
+                          faults.empty() ? "" : ", which has the " + join(faults, ", and the "));
+    }
     banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
              (verdict.unchecked.empty() ? "" : banner);
   }
-  if (check.has_timed_damage() && check.example) banner += format_causes(check.example->causes);
-  result.text =
-      banner + "\n" +
-      format_answer_line("Searched", make_sentence(describe_answer(check.untimed_verdict)));
+  if (verdict.seed && check.example) banner += format_causes(check.example->causes);
+  result.text = banner + "\n";
+  if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server)
+    result.text +=
+        format_answer_line("Searched", make_sentence(describe_answer(check.untimed_verdict)));
   report.text = verdict.status == Status::passed ? earlier.text : result.text;
   if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
   if (verdict.status == Status::failed) {
     report.severity = verdict.violation->severity;
-    result.findings.push_back({.property = verdict.violation->property,
-                               .severity = report.severity,
-                               .outcome = report.summary,
-                               .seed = check.estimate->worst().seed});
+    result.findings.insert(result.findings.begin(), {.property = verdict.violation->property,
+                                                     .severity = report.severity,
+                                                     .outcome = report.summary,
+                                                     .seed = verdict.seed});
   }
-  report.trace = check.has_timed_damage() && check.example && !check.example->events.empty()
+  report.trace = verdict.seed && check.example && !check.example->events.empty()
                      ? make_timed_trace(check.target(), *check.example, check.estimate->server,
                                         check.question.search.fail_on)
                      : earlier.trace;
@@ -192,6 +191,7 @@ std::string announce_divergence(std::string report, const CheckResult& check) {
 
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   parts.comparison = check.comparison;
+  parts.verdict = check.verdict;
   parts.is_inconclusive = !check.server && check.untimed_verdict.status == Status::inconclusive;
   const CaseReport untimed =
       check.server ? make_server_report(check, parts) : make_search_report(check, parts);
@@ -205,16 +205,11 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   report.result->details["answer"] = answer_name(check.verdict.answer);
   report.result->details["headline"] =
       check.verdict.violation ? Json(describe_headline(check.verdict)) : Json();
-  if (!check.estimate) return report;
-  report.result->details["timed_runs"] = estimate_to_json(*check.estimate);
-  report.frequency = describe_frequency(check);
+  report.result->details.update(outcomes_to_json(check));
+  if (check.estimate) report.frequency = make_sentence(describe_outcomes(*check.estimate));
   for (const Alternative& each : check.alternatives) {
-    report.result->details["alternatives"].push_back(
-        {{"option", each.option},
-         {"safer", each.is_safer},
-         {"runs", each.estimate.runs},
-         {"damaged_runs", each.estimate.count_damaged()}});
-    if (each.estimate.runs > 0) report.frequency += "\nWith " + describe_alternative(each) + ".";
+    if (!each.estimate.runs.empty())
+      report.frequency += "\nWith " + describe_alternative(each) + ".";
   }
   return report;
 }

@@ -21,12 +21,12 @@ struct CaseReport : TestReportCase {
   std::string statistics = {};                   // State count and time; empty if no search ran.
   std::optional<Report> result = {};             // Unset if the case has no answer.
   BriefAnswer brief = {};                        // For a list of dialects.
-  std::string frequency = {};                    // Likewise; empty without timed runs.
+  std::string frequency = {};                    // Likewise: the outcomes of the timed runs.
   std::optional<sim::Trace> trace = {};          // Of the run that is shown.
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-// The text lacks the lines of list_closing_lines(), so that a failure can be printed before them.
+// The text lacks the lines of list_closing_lines().
 // REQUIRES: the question has asked for the causes that the text has.
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts);
 // Its part for a check with binaries, which is defined in ../commands/report.

@@ -19,169 +19,188 @@
 #include "tools/analysis/search/violation.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
+#include "tools/cli/report/verdicts.h"
 #include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::cli {
 namespace {
 
-using frequency::Damage;
-using frequency::Estimate;
-using frequency::format_percentage;
-using frequency::Rounding;
+using frequency::Estimate, frequency::Measure, frequency::OrdinaryRun;
 
-using frequency::Measure;
-
-// Returns "116 of 200 RUNS (51 to 65 %)", or "none of 200 RUNS (less than 1.9 %)".
-std::string format_damaged_share(const Estimate& estimate, const std::string& runs) {
-  const std::uint64_t count = estimate.count_damaged();
-  const auto [low, high] = frequency::compute_interval(count, estimate.runs);
-  std::string from = format_percentage(low, Rounding::down);
-  from.replace(from.size() - 1, 1, "to");
-  return fmt::format("{} of {} {} ({} {})", count == 0 ? "none" : format_number(count),
-                     format_number(estimate.runs), runs, count == 0 ? "less than" : from,
-                     format_percentage(high, Rounding::up));
-}
-
-// Names the faults of the timed runs, unless they are specific ones that the run shown has too.
-std::string describe_given_faults(const CheckResult& check) {
-  const std::vector<scenario::FaultSpec> rules = run::list_fault_rules(check.estimate->scenario);
-  if (rules.empty()) return "without a fault";
-  const std::optional<std::size_t> shown = find_reported_property(*check.search);
-  const auto has_choice = [](const scenario::FaultSpec& rule) {
-    return rule.any || (rule.actors.size() > 1 && rule.kind != sim::FaultKind::partition);
+// Returns "up to 3 keys lost, 1 slot down" for the runs with an outcome.
+std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind) {
+  std::vector<std::string> parts;
+  const auto add = [&](Measure measure, const char* noun, const char* state) {
+    if (const std::uint64_t count = estimate.max(measure, kind))
+      parts.push_back(format_count(count, noun) + state);
   };
-  const bool is_named =
-      std::ranges::none_of(rules, has_choice) &&
-      (!shown || count_faults(*check.search->search.properties[*shown].run) == rules.size());
-  if (is_named) return rules.size() == 1 ? "with this fault" : "with these faults";
-  return "with the " + join_with_and(map_to_vector(rules, scenario::format_fault_name));
+  add(Measure::lost_keys, "key", " lost");
+  add(Measure::lost_writes, "write", " lost");
+  add(Measure::down_slots, "slot", " down");
+  add(Measure::unowned_slots, "slot", " without an owner");
+  if (kind == OutcomeKind::outage) add(Measure::unreadable_keys, "key", " unreadable");
+  return "up to " + join(parts, ", ");
 }
 
-// Says how many runs have damage, and which, unless that is always the damage of the headline.
-std::string describe_damaged_runs(const CheckResult& check) {
+std::string describe_stops(const Estimate& estimate, std::uint64_t unfinished) {
+  std::map<std::string, std::uint64_t> stops;
+  for (const OrdinaryRun& run : estimate.runs) {
+    if (run.outcome.kind() == OutcomeKind::unfinished) ++stops[run.stop];
+  }
+  const auto [stop, count] =
+      *std::ranges::max_element(stops, {}, [](auto& each) { return each.second; });
+  return (count == unfinished      ? ""
+          : 2 * count > unfinished ? "mostly "
+                                   : "some ") +
+         (stop.empty() ? "without a failed step" : "stopped " + stop);
+}
+
+std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   const Estimate& estimate = *check.estimate;
   const BriefAnswer& verdict = check.verdict;
-  const std::uint64_t total = estimate.count_damaged();
-  const std::string runs =
-      estimate.server.empty() ? "simulated runs " : "runs of " + estimate.server + " ";
-  const std::string share = format_damaged_share(estimate, runs + describe_given_faults(check));
-  const Damage headline = verdict.violation
-                              ? frequency::identify_damage(*verdict.violation, verdict.extent)
-                              : Damage::none;
-  const auto& as_severe =
-      verdict.answer == Answer::fail ? estimate.counts : estimate.documented_counts;
-  const bool is_transient =
-      verdict.violation && verdict.violation->severity == sim::Severity::transient;
-  if (find_or_default(as_severe, headline) == total && verdict.violation && !is_transient)
-    return "In " + share + ".";
-  std::multimap<std::uint64_t, std::string, std::greater<>> kinds;
-  const auto add = [&](Damage damage, std::uint64_t count, const char* rating) {
-    const frequency::OrdinaryRun* example =
-        damage == Damage::other ? find_or_null(estimate.worst_runs, damage) : nullptr;
-    kinds.emplace(count,
-                  (count == total ? "" : "in " + format_number(count) + ", ") +
-                      (example ? "damage such as that " + format_headline(*example->violation)
-                               : describe_damage(damage).clause) +
-                      rating);
-  };
-  for (const auto& [damage, count] : estimate.counts) {
-    if (damage >= Damage::unavailable) add(damage, count, "");
+  const std::uint64_t runs = find_or_default(verdict.runs, kind);
+  const std::uint64_t failed = estimate.count([&](const OrdinaryRun& run) {
+    return run.outcome.kind() == kind && run.outcome.permanent == kind;
+  });
+  std::vector<std::string> parts;
+  if (runs > 0 && kind >= OutcomeKind::outage) {
+    parts = {describe_greatest_extent(estimate, kind)};
+    if (failed < runs && verdict.names_outcome)
+      parts.push_back(failed == 0 ? "documented" : format_number(runs - failed) + " documented");
+  } else if (runs > 0 && kind == OutcomeKind::unfinished) {
+    parts = {describe_stops(estimate, runs)};
+    if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " with a defect");
+  } else if (runs > 0 && !estimate.scenario.operators.empty()) {
+    parts = {"in " + format_time({estimate.median(Measure::duration, kind)})};
   }
-  for (const auto& [damage, count] : estimate.documented_counts)
-    add(damage, count, " (documented)");
-  const bool is_other = total > 0 && !estimate.counts.contains(headline) &&
-                        !estimate.documented_counts.contains(headline) &&
-                        estimate.count(Damage::unavailable) == 0;
-  const char* subject = is_other ? "Other damage" : "Damage";
-  if (!has_default_checks(estimate.scenario) || is_transient) subject = "A lasting violation";
-  return fmt::format("{} in {}{}{}.", subject, share, kinds.empty() ? "" : ": ",
-                     fmt::join(kinds | std::views::values, "; "));
+  const std::uint64_t above = estimate.count(
+      [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });
+  if (above > 0 && kind != OutcomeKind::done)
+    parts.push_back("also in " + format_number(above) + " of the runs above");
+  const BriefAnswer* const found = find_or_null(check.counterexamples, kind);
+  if (verdict.violation && verdict.names_outcome && kind != OutcomeKind::done && !verdict.seed &&
+      kind == verdict.kind() && runs == 0 && !verdict.failed_runs.contains(kind)) {
+    parts.emplace_back("only in the search, as above");
+  } else if (found && kind != verdict.kind() && !verdict.failed_runs.contains(kind)) {
+    parts.push_back((check.server ? "only in the model: " : "only in the search: ") +
+                    found->headline);
+  }
+  if (runs == 0 && kind == OutcomeKind::data_loss)
+    parts.insert(
+        parts.begin(),
+        "under " + format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
+                                     Rounding::up));
+  return join(parts, "; ");
 }
 
-// The names of errors matter only if no outage explains them.
+// Says what the counts of the timed runs do not show.
+std::string describe_timed_runs(const CheckResult& check) {
+  const Estimate& estimate = *check.estimate;
+  const BriefAnswer& verdict = check.verdict;
+  const std::optional<std::size_t> shown =
+      verdict.seed ? std::nullopt : find_reported_property(*check.search);
+  std::vector<std::string> notes;
+  if (!verdict.names_outcome && !estimate.runs.empty())
+    notes.push_back(
+        fmt::format("in {} of them, a checked property stays violated",
+                    estimate.count([](auto& run) { return run.violation.has_value(); })));
+  if (verdict.scope.needs_refusal) {
+    notes.emplace_back("they have no refusal; list the fault 'out-of-memory' to measure it");
+  } else if (!verdict.is_measurable) {
+    notes.emplace_back("they have no client, which the failure needs; see --traffic");
+  } else if (shown && count_faults(*check.search->search.properties[*shown].run) == 0 &&
+             estimate.window().us > 0) {
+    notes.emplace_back("the run above needs no fault, but these have one; --crash none omits it");
+  }
+  if (const std::string stop = estimate.describe_usual_stop();
+      !stop.empty() && stop != verdict.unchecked)
+    notes.push_back(stop);
+  const auto without_fault = std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked);
+  if (without_fault > 0)
+    notes.push_back(fmt::format("in {} more, a fault could not occur", without_fault));
+  if (const auto unknown = std::ssize(estimate.other_runs) - without_fault)
+    notes.push_back(fmt::format("{} more have no outcome", unknown));
+  if (!estimate.unchecked.empty()) notes.push_back("incomplete: " + estimate.unchecked);
+  return join_with_spaces(map_to_vector(notes, make_sentence));
+}
+
+std::uint64_t count_failed_commands(const OrdinaryRun& run) {
+  return std::accumulate(run.extent.begin() + static_cast<int>(Measure::failed_commands),
+                         run.extent.end(), std::uint64_t{0});
+}
+
+constexpr std::uint64_t kFewCommands = 20;  // Fewer are given as a number, and not as a share.
+
+std::string describe_errors(const OrdinaryRun& run) {
+  const std::uint64_t failed = count_failed_commands(run),
+                      total = run.get(Measure::error_time_commands);
+  const std::uint64_t time = run.get(Measure::error_time), wait = run.get(Measure::longest_wait);
+  const std::uint64_t down = run.get(Measure::down_slots),
+                      redirected = run.get(Measure::redirected_commands);
+  const std::string some = failed < kFewCommands ? "some commands"
+                           : 100 * failed > 99 * total
+                               ? "all commands"
+                               : format_percentage(failed, total) + " of the commands";
+  if (wait == frequency::kForever) return some + " fail until someone acts";
+  if (time == frequency::kForever) return some + " fail, and the lost keys stay missing";
+  std::string text = fmt::format("{} fail for {}, which ends by itself", some, format_time({time}));
+  if (failed < kFewCommands)
+    text = failed == 0 ? "no command fails"
+                       : format_count(failed, "command") + (failed == 1 ? " fails" : " fail");
+  const bool is_long = wait >= sim::milliseconds(100).us;
+  if (!is_long && redirected >= kFewCommands)
+    text +=
+        ", and " + format_percentage(redirected, run.get(Measure::commands)) + " are redirected";
+  if (is_long && wait / 2 > time) text += ", and a key is unavailable for " + format_time({wait});
+  return down == 0 ? text : text + ", but other slots stay down until someone acts";
+}
+
+// Describes the median run, and the worst if that differs much.
 std::string describe_clients(const Estimate& estimate) {
-  static constexpr std::array<const char*, run::kClientErrorCount> kErrors = {
-      "no connection",         "timeout",     "CLUSTERDOWN", "TRYAGAIN",
-      "too many redirections", "wrong value", "other error"};
-  const auto format = [](std::uint64_t us) {
-    return us == frequency::kForever ? "until a repair" : "for " + format_time({us});
+  if (estimate.max(Measure::commands) == 0) return {};
+  auto runs = map_to_vector(estimate.runs, [](const OrdinaryRun& run) { return &run; });
+  const auto is_lasting = [](auto* run) {
+    return run->get(Measure::down_slots) + run->get(Measure::lost_keys) > 0;
   };
-  std::vector<std::string> sentences, losses, errors;
-  const frequency::Distribution& wait = estimate.get(Measure::longest_wait);
-  const auto is_outage = [](std::uint64_t us) { return us >= sim::milliseconds(100).us; };
-  const std::string typical = format(wait.median()), worst_wait = format(wait.worst());
-  const std::string slot =
-      estimate.size.slots > 0 ? "moving slot" : "slot with keys";  // has traffic
-  if (is_outage(wait.median())) {
-    sentences = {"A " + slot + " is typically down " + typical +
-                 (typical == worst_wait ? "" : ", at worst " + worst_wait) + "."};
-  } else if (is_outage(wait.worst())) {
-    const std::uint64_t runs = find_or_default(wait.runs_by_value, frequency::kForever);
-    sentences = {fmt::format("A {} typically stays up, and {} is down {}.", slot,
-                             runs > 0 ? "in " + format_count(runs, "run") : "at worst",
-                             worst_wait)};
-  } else {
-    sentences = {"No " + slot + " is down for more than " + format_time({wait.worst()}) + "."};
-  }
-  if (estimate.size.traffic == 0) sentences.clear();
-  const auto add = [&](std::uint64_t count, const char* noun) {
-    if (count > 0) losses.push_back(format_count(count, noun));
-  };
-  add(estimate.get(Measure::unowned_slots).worst(), "slot");
-  add(std::max(estimate.get(Measure::lost_keys).worst(),
-               estimate.get(Measure::unreadable_keys).worst()),
-      "key");
-  add(estimate.get(Measure::lost_writes).worst(), "acknowledged write");
-  if (const auto runs = estimate.get(Measure::lost_writes).count_above_zero())
-    losses.back() +=
-        (losses.size() > 1 ? " (writes in " : " (in ") + format_count(runs, "run") + ")";
-  if (!losses.empty()) {
-    const bool is_lag = estimate.count_damaged() == 0 && has_default_checks(estimate.scenario);
-    sentences.push_back((is_lag ? "The failover loses up to " : "Lost or unreadable: up to ") +
-                        join_with_and(losses) + ".");
-  }
-  for (std::size_t i = 0; i < kErrors.size() && !is_outage(wait.worst()); ++i) {
-    if (estimate.extent[static_cast<std::size_t>(Measure::failed_commands) + i].worst() > 0)
-      errors.push_back(kErrors[i]);
-  }
-  if (!errors.empty() && losses.empty()) sentences.push_back("Errors: " + join(errors, ", ") + ".");
-  return join_with_spaces(sentences);
+  std::ranges::stable_sort(
+      runs, {}, [&](auto* run) { return std::pair(is_lasting(run), count_failed_commands(*run)); });
+  const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
+  std::string text = (estimate.size.slots > 0 ? "In the moving slots, typically " : "Typically, ") +
+                     describe_errors(*median);
+  if (!is_lasting(median) &&
+      (is_lasting(worst) ||
+       count_failed_commands(*worst) > 3 * count_failed_commands(*median) + kFewCommands))
+    text += ". In the worst run, " + describe_errors(*worst);
+  if (const std::uint64_t writes = estimate.max(Measure::unreplicated_writes))
+    text += fmt::format(". Not counted above: a failover drops up to {}",
+                        format_count(writes, "unreplicated write"));
+  return text + ".";
 }
 
 std::string describe_safer_choice(const CheckResult& check) {
-  std::vector<std::string> lines, tried;
-  const auto shown =
-      check.has_timed_damage() ? std::nullopt : find_reported_property(*check.search);
-  if (const auto finding = shown && check.search->violations[*shown]
-                               ? check.search->violations[*shown]->finding
-                               : std::nullopt)
-    lines.push_back(cause::describe_workaround(*finding));
+  std::vector<std::string> lines;
+  const auto shown = check.verdict.seed ? std::nullopt : find_reported_property(*check.search);
+  if (shown && check.search->violations[*shown] && check.search->violations[*shown]->finding)
+    lines.push_back(cause::describe_workaround(*check.search->violations[*shown]->finding));
   const Alternative* best = nullptr;
   for (const Alternative& each : check.alternatives) {
-    if (each.estimate.runs > 0 && each.estimate.unchecked.empty()) tried.push_back(each.name);
     if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
       best = &each;
   }
-  if (best) lines.push_back("Use " + describe_alternative(*best) + ". That is safer, not safe.");
-  if (!lines.empty() || !check.fixes.empty()) return join(lines, "\n");
-  if (!tried.empty()) return "Tried, but not clearly safer: " + join_with_and(tried) + ".";
-  for (const Alternative& each : check.alternatives) {
-    for (const std::string& reason : {check.estimate->unchecked, each.estimate.unchecked})
-      if (!reason.empty()) return "Not compared: " + reason + ".";
-  }
-  if (!check.alternatives.empty()) return "Not tried: too few runs for a comparison; raise --runs.";
-  if (check.server && check.estimate && check.estimate->count_damaged() > 0)
-    return "Not tried with --server.";
-  if (check.verdict.answer != Answer::fail) return {};
-  const bool fault_interrupts_six_steps =
-      shown && count_faults(*check.search->search.properties[*shown].run) > 0 && check.estimate &&
-      check.estimate->unfinished_runs > 0 && check.estimate->size.slots > 0 &&
-      !scenario::starts_atomic_migration(check.estimate->scenario);
-  if (!fault_interrupts_six_steps) return "No alternative was tried.";
-  return contains(check.estimate->scenario.faults, sim::FaultKind::failover,
-                  &scenario::FaultSpec::kind)
-             ? "Plan no failover meanwhile. If it stops, do not run --cluster fix."
-             : "If it stops, do not run --cluster fix, which can delete keys.";
+  const auto has_stopped = [](const OrdinaryRun& run) { return !run.stop.empty(); };
+  if (!best && lines.empty() && check.fixes.empty() && check.verdict.answer == Answer::fail &&
+      check.estimate && check.estimate->count(has_stopped) > 0 && check.estimate->size.slots > 0 &&
+      !scenario::starts_atomic_migration(check.estimate->scenario))
+    return "If it stops, do not run --cluster fix, which can delete keys.";
+  if (!best) return join(lines, "\n");
+  std::string price = "That is safer, not safe.";
+  if (best->estimate.max(Measure::lost_keys) > check.estimate->max(Measure::lost_keys))
+    price = "But it has " + describe_greatest_extent(best->estimate, OutcomeKind::data_loss) + ".";
+  if (best->can_hit_all_slots)
+    price = fmt::format("Its damage is rarer, but can hit all {} at once.",
+                        format_count(best->estimate.size.slots, "slot"));
+  lines.push_back("Use " + describe_alternative(*best) + ". " + price);
+  return join(lines, "\n");
 }
 
 // Returns "100 slots move from A to B", or "" if the operator is not meant to move any.
@@ -222,10 +241,14 @@ constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"duration_us", "duration of the procedure"},
     {"slots_moved", "slots moved"},
     {"slots_without_owner", "slots without an owner"},
+    {"slots_down", "slots with an outage"},
     {"keys_lost", "initial keys lost"},
     {"keys_unreadable", "keys that exist, but are unreadable"},
     {"writes_lost", "acknowledged writes lost"},
+    {"writes_unreplicated", "unreplicated writes dropped"},
     {"unavailable_us", "longest wait for a key"},
+    {"error_time_us", "time from the first error to the last"},
+    {"error_time_commands", "commands in that time"},
     {"commands", "commands until the cluster is stable"},
     {"redirected", "  served after MOVED or ASK"},
     {"failed_connection", "  failed: no connection"},
@@ -237,37 +260,25 @@ constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"failed_other", "  failed: another error"},
 }};
 
-// Leaves out what no run has had, and says so for what a user would look for.
+// Leaves out what no run has had.
 std::string format_extent(const Estimate& estimate) {
   std::vector<TableRow> rows = {{"", "median", "worst", "in runs"}};
-  std::vector<std::string> absent;
-  bool has_failed_command = false;
   for (std::size_t i = 0; i < kMeasureTexts.size(); ++i) {
     const auto measure = static_cast<Measure>(i);
-    const frequency::Distribution& values = estimate.extent[i];
-    const bool is_time = measure == Measure::duration || measure == Measure::longest_wait;
     const auto format = [&](std::uint64_t value) {
-      if (!is_time) return format_number(value);
+      if (!std::string_view(kMeasureTexts[i].json_name).ends_with("_us"))
+        return format_number(value);
       return value == frequency::kForever ? "forever" : format_time({value});
     };
-    if (values.worst() == 0 && (measure == Measure::lost_keys || measure == Measure::lost_writes))
-      absent.emplace_back(kMeasureTexts[i].label);
-    if (values.worst() == 0 || (measure == Measure::longest_wait && estimate.size.traffic == 0))
-      continue;
-    rows.push_back({kMeasureTexts[i].label, format(values.median()), format(values.worst())});
-    if (!is_time && measure != Measure::commands)
-      rows.back().push_back(format_number(values.count_above_zero()));
-    has_failed_command = measure >= Measure::failed_commands;
+    if (const std::uint64_t runs = estimate.count([&](auto& run) { return run.extent[i] > 0; }))
+      rows.push_back({kMeasureTexts[i].label, format(estimate.median(measure)),
+                      format(estimate.max(measure)), format_number(runs)});
   }
-  if (!has_failed_command) absent.emplace_back("commands failed");
-  const bool has_commands = estimate.get(Measure::commands).worst() > 0;
-  if (!has_commands) absent.resize(estimate.get(Measure::lost_keys).worst() == 0);
-  if (!absent.empty()) rows.push_back({"in no run: " + join(absent, ", ")});
   return format_table(rows, /*indent=*/11).replace(0, 6, "Extent");
 }
 
 std::string describe_fault_window(const Estimate& estimate) {
-  if (estimate.window.us == 0) return {};
+  if (estimate.window().us == 0) return {};
   std::vector<std::string> faults;
   for (scenario::FaultSpec rule : run::list_fault_rules(estimate.scenario)) {
     rule.window.reset();
@@ -276,13 +287,15 @@ std::string describe_fault_window(const Estimate& estimate) {
   const bool is_single = faults.size() == 1;
   std::string text = fmt::format("each run has {} at a random instant within {}{}",
                                  is_single ? "the " + faults[0] : "each fault",
-                                 is_single ? "" : "at most ", format_time(estimate.window));
+                                 is_single ? "" : "at most ", format_time(estimate.window()));
   if (estimate.size.slots_in_a_row > 1)
     text += ", over " + format_count(estimate.size.slots_in_a_row, "slot");
-  if (const std::uint64_t count = estimate.count_permanent(); count > 0 && is_single) {
-    text += fmt::format("; it does permanent damage during {}{}",
-                        format_time(estimate.scale_window(estimate.share(count))),
-                        estimate.size.slots_in_a_row > 1 ? " per slot" : " of that");
+  if (const std::uint64_t count = estimate.count_damaged(); count > 0 && is_single) {
+    text +=
+        fmt::format("; it leads to an outage or data loss during {}{}",
+                    format_time(estimate.scale_window(static_cast<double>(count) /
+                                                      static_cast<double>(estimate.runs.size()))),
+                    estimate.size.slots_in_a_row > 1 ? " per slot" : " of that");
   }
   return text;
 }
@@ -316,7 +329,11 @@ std::string describe_setting(const CheckTarget& target, const std::optional<Esti
                               format_count(masters, "master"),
                               format_count(whole.nodes.size() - masters, "replica")));
   std::string text = join(parts, ", ") + "; " + format_count(count_all_keys(whole), "key");
-  if (estimate) text += fmt::format(", {} commands/s", format_number(estimate->size.traffic));
+  if (estimate && estimate->size.traffic > 0)
+    text += fmt::format(", {} commands/s", format_number(estimate->size.traffic));
+  if (const auto faults = run::list_fault_rules(whole); estimate && !faults.empty())
+    text += "; " + join_with_and(map_to_vector(faults, scenario::format_fault_name));
+  if (estimate && !estimate->server.empty()) text += "; timed on " + estimate->server;
   const std::string reductions = describe_reductions(target);
   return make_sentence(text) + (reductions.empty() ? "" : " " + reductions);
 }
@@ -372,49 +389,36 @@ std::string describe_conditions(const Estimate& estimate) {
          "; while no step is taken, the counts are from a sample of the traffic";
 }
 
-std::string describe_frequency(const CheckResult& check) {
-  const Estimate& estimate = check.estimate.value();
-  if (estimate.runs == 0) return "Unknown: " + estimate.unchecked + ".";
-  std::string text = describe_damaged_runs(check);
-  const std::optional<std::size_t> shown = find_reported_property(*check.search);
-  if (check.untimed_verdict.scope.needs_refusal) {
-    text = "Unknown; list the fault 'out-of-memory' to measure it. Without a refusal: " + text;
-  } else if (estimate.lacks_client_of(check.untimed_verdict)) {
-    text = "Unknown, since the failure needs a client; see --traffic. Without one: " + text;
-  } else if (shown && count_faults(*check.search->search.properties[*shown].run) == 0 &&
-             estimate.window.us > 0) {
-    text = "This needs no fault; --crash none measures that. " + text;
-  } else if (estimate.count_damaged() == 0 && check.verdict.answer == Answer::fail &&
-             check.verdict.delays > 0u) {
-    text += " Unlike these, the run above has a delayed link or timer.";
-  }
-  // A procedure may have done no damage only because it has stopped early.
-  if (const std::string stop = estimate.describe_usual_stop(); !stop.empty()) {
-    if (stop != check.verdict.unchecked) text += " " + make_sentence(stop);
-  } else if (estimate.unfinished_runs > 2 * estimate.count_damaged()) {
-    text += fmt::format(" The procedure stops early in {} of the {}.",
-                        format_number(estimate.unfinished_runs), format_number(estimate.runs));
-  }
-  if (estimate.runs_without_fault > 0)
-    text += fmt::format(" In {} more, a fault could not occur.",
-                        format_number(estimate.runs_without_fault));
-  return estimate.unchecked.empty() ? text : text + " Incomplete: " + estimate.unchecked + ".";
+std::string describe_outcomes(const Estimate& estimate) {
+  if (estimate.runs.empty()) return estimate.unchecked;
+  std::vector<std::string> parts;
+  for (const auto& [kind, count] : estimate.count_outcomes())
+    parts.insert(parts.begin(), fmt::format("{} in {}", outcome_name(kind), format_number(count)));
+  return join_with_and(parts) + " of " + format_count(estimate.runs.size(), "run");
 }
 
 std::string describe_alternative(const Alternative& alternative) {
-  return fmt::format("{} ({}): damage in {}", alternative.name, alternative.option,
-                     format_damaged_share(alternative.estimate, "runs"));
+  return fmt::format("{} ({}): {}", alternative.name, alternative.option,
+                     describe_outcomes(alternative.estimate));
+}
+
+std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
+  if (check.verdict.runs.empty()) return {};
+  const std::string total = format_number(check.verdict.count_runs());
+  return map_to_vector(properties::kOutcomesWorstFirst, [&](OutcomeKind kind) {
+    return TableRow{
+        outcome_name(kind),
+        fmt::format("{:>{}}{}", format_number(find_or_default(check.verdict.runs, kind)),
+                    total.size(), kind == OutcomeKind::data_loss ? " of " + total : ""),
+        describe_outcome(check, kind)};
+  });
 }
 
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {
   if (check.target().is_textbook()) return {{"Model", check.target().title}};
-  return {{"How often", check.estimate ? describe_frequency(check) : ""},
-          {"Worst run",
-           check.has_worse_timed_run() && check.worst_run && !check.worst_run->causes.empty()
-               ? describe_timed_damage(*check.worst_run) + ": " + check.worst_run->causes.back()
-               : ""},
-          {"Clients",
-           check.estimate && check.estimate->runs > 0 ? describe_clients(*check.estimate) : ""},
+  return {{"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
+          {"Unchecked", check.unsearched.empty() ? "" : make_sentence(check.unsearched)},
+          {"Clients", check.estimate ? describe_clients(*check.estimate) : ""},
           {"Fix", join(check.fixes, "\n")},
           {"Safer", describe_safer_choice(check)},
           {"Setting", describe_setting(check.target(), check.estimate)}};
@@ -423,11 +427,12 @@ std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckR
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {
   const Estimate& estimate = check.estimate.value();
   std::string text = format_extent(estimate);
-  if (const auto& run = check.example) {
+  if (const auto& run = check.example; run && run->violation) {
     text += format_answer_line(
-        "Example", fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
-                               run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
-                               describe_timed_damage(*run), join_with_spaces(run->causes)));
+        "Example",
+        fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
+                    run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
+                    describe_end(run->outcome, *run->violation), join_with_spaces(run->causes)));
     text += fmt::format("{:11}{} --seed {}\n", "", show_command, run->seed);
   }
   return text + format_answer_line("Window", describe_fault_window(estimate)) +
@@ -435,40 +440,73 @@ std::string format_estimate_details(const CheckResult& check, const std::string&
 }
 
 Json estimate_to_json(const Estimate& estimate) {
-  Json json = {{"server", text_or_null(estimate.server)},
-               {"runs", estimate.runs},
-               {"unfinished_runs", estimate.unfinished_runs},
-               {"runs_without_fault", estimate.runs_without_fault},
-               {"unchecked", text_or_null(estimate.unchecked)},
-               {"window_us", estimate.window.us},
-               {"slots_in_a_row", estimate.size.slots_in_a_row},
-               {"slots", estimate.size.slots},
-               {"keys", estimate.size.keys},
-               {"keys_per_slot", estimate.size.keys_per_slot},
-               {"traffic", estimate.size.traffic},
-               {"stop", text_or_null(estimate.describe_usual_stop())},
-               {"conditions", describe_conditions(estimate)},
-               {"damage", Json::object()}};
-  const auto add = [&](const std::string& name, std::uint64_t count) {
-    const auto [low, high] = frequency::compute_interval(count, estimate.runs);
+  Json json = {
+      {"server", text_or_null(estimate.server)},
+      {"runs", estimate.runs.size()},
+      {"stopped_runs", estimate.count([](auto& run) { return !run.stop.empty(); })},
+      {"runs_without_fault", std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked)},
+      {"unchecked", text_or_null(estimate.unchecked)},
+      {"window_us", estimate.window().us},
+      {"slots_in_a_row", estimate.size.slots_in_a_row},
+      {"slots", estimate.size.slots},
+      {"keys", estimate.size.keys},
+      {"keys_per_slot", estimate.size.keys_per_slot},
+      {"traffic", estimate.size.traffic},
+      {"stop", text_or_null(estimate.describe_usual_stop())},
+      {"conditions", describe_conditions(estimate)}};
+  if (estimate.runs.empty()) return json;
+  const auto count_runs = [&](const auto& matches) {
+    const std::uint64_t count = estimate.count(matches);
+    const auto [low, high] = frequency::compute_interval(count, estimate.runs.size());
     const auto round = [](double probability) { return std::round(probability * 1e4) / 1e4; };
-    json["damage"][name] = {{"runs", count}, {"low", round(low)}, {"high", round(high)}};
+    return Json{{"runs", count}, {"low", round(low)}, {"high", round(high)}};
   };
-  if (estimate.runs > 0) add("permanent", estimate.count_permanent());
-  for (const auto& [damage, count] : estimate.counts) {
-    if (damage != Damage::none) add(describe_damage(damage).word, count);
+  json["failed"] = count_runs([](auto& run) { return run.failure != OutcomeKind::done; });
+  for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
+    Json& outcome = json["outcomes"][outcome_name(kind)] =
+        count_runs([&](auto& run) { return run.outcome.kind() == kind; });
+    outcome["failed"] =
+        estimate.count([&](auto& run) { return run.failure == kind && kind != OutcomeKind::done; });
   }
   const auto to_json = [](std::uint64_t n) {
     return n == frequency::kForever ? Json("forever") : Json(n);
   };
-  for (std::size_t i = 0; i < kMeasureTexts.size() && estimate.runs > 0; ++i) {
-    const frequency::Distribution& values = estimate.extent[i];
-    json["extent"][kMeasureTexts[i].json_name] = {{"median", to_json(values.median())},
-                                                  {"worst", to_json(values.worst())},
-                                                  {"runs", values.count_above_zero()}};
-    json["worst_run"]["seed"] = estimate.worst().seed;
-    json["worst_run"][kMeasureTexts[i].json_name] = to_json(estimate.worst().extent[i]);
+  std::map<std::string, std::uint64_t> violations;
+  for (const OrdinaryRun& run : estimate.runs) {
+    if (run.violation) ++violations[run.violation->detected_by()];
   }
+  json["violations"] = violations;
+  const OrdinaryRun& worst = *estimate.find_worst();
+  json["worst_run"] = {{"seed", worst.seed}, {"outcome", outcome_name(worst.outcome.kind())}};
+  for (std::size_t i = 0; i < kMeasureTexts.size(); ++i) {
+    json["extent"][kMeasureTexts[i].json_name] = {
+        {"median", to_json(estimate.median(Measure(i)))},
+        {"worst", to_json(estimate.max(Measure(i)))},
+        {"runs", estimate.count([&](auto& run) { return run.extent[i] > 0; })}};
+    json["worst_run"][kMeasureTexts[i].json_name] = to_json(worst.extent[i]);
+  }
+  return json;
+}
+
+Json outcomes_to_json(const CheckResult& check) {
+  const BriefAnswer& verdict = check.verdict;
+  const bool has_run = verdict.outcome.kind() != OutcomeKind::done;
+  Json json = {{"outcome", has_run || (verdict.status == Status::passed && !verdict.violation &&
+                                       !verdict.runs.empty())
+                               ? Json(outcome_name(verdict.kind()))
+                               : Json()},
+               {"extent", has_run ? extent_to_json(verdict.outcome) : Json()},
+               {"counterexamples", Json::object()},
+               {"unsearched", text_or_null(check.unsearched)}};
+  for (const auto& [kind, found] : check.counterexamples)
+    json["counterexamples"][outcome_name(kind)] = extent_to_json(found.outcome);
+  if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);
+  for (const Alternative& each : check.alternatives)
+    json["alternatives"].push_back(
+        {{"option", each.option},
+         {"safer", each.is_safer},
+         {"runs", each.estimate.runs.size()},
+         {"outcomes", estimate_to_json(each.estimate).value("outcomes", Json())}});
   return json;
 }
 

@@ -1,4 +1,4 @@
-// The part of a report that says how often damage occurs, and what helps.
+// The part of a report that says how often each outcome occurs, and what helps.
 #pragma once
 
 #include <string>
@@ -6,6 +6,7 @@
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/frequency/estimate.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/cli/report/layout.h"
 
 namespace slotlab::cli {
 
@@ -14,12 +15,15 @@ namespace slotlab::cli {
 std::string describe_setting(const CheckTarget& target,
                              const std::optional<frequency::Estimate>& estimate = {});
 
-// Returns the labels and texts of the lines from "How often" to "Setting". A line that
-// does not apply has no text. REQUIRES: the question has a target.
+// Returns the rows of "Outcomes": the word, the number of runs and a remark. None without such
+// runs.
+std::vector<TableRow> list_outcome_rows(const CheckResult& check);
+// Returns the labels and texts of the lines that follow them, up to "Setting". A line that does not
+// apply has no text. REQUIRES: the question has a target.
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check);
 
-// These REQUIRE an estimate with runs, except the first, which is the text of "How often".
-std::string describe_frequency(const CheckResult& check);
+std::string describe_outcomes(
+    const frequency::Estimate& estimate);  // "of 9 runs: 2 outage, 7 done"
 std::string describe_alternative(const Alternative& alternative);
 // Returns what --verbose adds: the lines "Extent", "Example", "Window" and "Timing".
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command);
@@ -29,5 +33,7 @@ std::string describe_conditions(const frequency::Estimate& estimate);  // as one
 std::string describe_size(const frequency::OperationSize& size);
 std::string format_time(sim::Duration time);  // "0.4 ms", "13 ms", "3.1 s"
 Json estimate_to_json(const frequency::Estimate& estimate);
+
+Json outcomes_to_json(const CheckResult& check);  // the keys that its report has about them
 
 }  // namespace slotlab::cli

@@ -41,7 +41,7 @@ std::string fill_lines(const std::string& prefix, const auto& parts, const char*
   return text + finish_line(line);
 }
 
-constexpr std::size_t kMinWrappedColumns = 24;
+constexpr std::size_t kMinWrappedColumns = 28;
 
 // Wraps a cell that starts at `column`. Returns it without its first indent and its final newline.
 std::string wrap_last_cell(std::size_t column, const std::string& cell) {

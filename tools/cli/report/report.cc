@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "sim/base/text.h"
+#include "tools/analysis/search/search.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
@@ -47,23 +48,24 @@ Json tolerated_to_json(const properties::Violation& violation) {
   return {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}};
 }
 
-std::string format_sample_banner(Status status, const std::string& damage,
-                                 const std::vector<std::string>& clauses) {
-  if (status == Status::inconclusive && !damage.empty()) {  // The loss stands, as in `check`.
-    return format_banner(yellow("DOCUMENTED LOSS"), damage) +
-           format_banner(yellow("INCONCLUSIVE"), join(clauses, "\n"));
+std::string format_sample_banner(Status status, const std::optional<properties::Violation>& damage,
+                                 std::vector<std::string> clauses, const std::string& wording) {
+  const std::string unknown = format_banner(yellow("INCONCLUSIVE"), join(clauses, "\n"));
+  std::string word = green("NO FAILURE FOUND");
+  if (damage) {
+    word = yellow(answer_name(make_documented_answer(damage->outcome())));
+    clauses.insert(clauses.begin(), make_sentence(fmt::format(
+                                        "{}: {}", outcome_name(damage->outcome()),
+                                        wording.empty() ? format_with_excuse(*damage) : wording)));
   }
-  std::string text = damage;
-  for (const std::string& clause : clauses) text += (text.empty() ? "" : "\n") + clause;
-  if (status == Status::failed) return format_banner(red("FAIL"), text);
-  if (!damage.empty()) return format_banner(yellow("DOCUMENTED LOSS"), text);
-  if (status == Status::passed) return format_banner(green("NO FAILURE FOUND"), text);
-  return format_banner(yellow("INCONCLUSIVE"), text);
+  if (status == Status::inconclusive)  // The damage stands, as in `check`.
+    return (damage ? format_banner(word, clauses.front()) : "") + unknown;
+  return format_banner(status == Status::failed ? red("FAIL") : word, join(clauses, "\n"));
 }
 
 std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases) {
   constexpr std::size_t kMaxKinds = 12, kMaxAlignedWidth = 48;
-  std::vector<TableRow> rows = {{cases, "damage, worst first", "example"}};
+  std::vector<TableRow> rows = {{cases, "outcome and violated property", "example"}};
   for (const auto& [damage, count, example] : kinds | std::views::take(kMaxKinds)) {
     rows.push_back({fmt::format("{:>{}}", count, rows[0][0].size()), damage});
     if (damage.size() > kMaxAlignedWidth) rows.push_back({"", ""});

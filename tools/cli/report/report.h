@@ -63,10 +63,12 @@ Json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions);
 Json tolerated_to_json(const properties::Violation& violation);
 
 // Returns the first lines of `fuzz` and `test`, which try only some runs and so never say PASS:
-//   FAIL  Slot 7 has no owner.    <- `damage`: the failure, or else a documented loss, or ""
-//         Tested 20 runs.         <- one line for each of `clauses`
-std::string format_sample_banner(Status status, const std::string& damage,
-                                 const std::vector<std::string>& clauses);
+//   FAIL  Outage: slot 7 has no owner.   <- the failure, or else documented damage, if any
+//         Tested 20 runs.                <- one line for each of `clauses`
+// `wording` replaces the usual text of the violation.
+std::string format_sample_banner(Status status, const std::optional<properties::Violation>& damage,
+                                 std::vector<std::string> clauses, const std::string& wording = {});
+
 // A line of the summary of `fuzz` and `test`.
 struct FailureKind {
   std::string damage;   // It is true of each of its cases.

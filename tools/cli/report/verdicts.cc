@@ -57,13 +57,6 @@ Json bounded_search_to_json(const SearchResult& result) {
           {"walks", result.bounded->walks}};
 }
 
-Json extent_to_json(const Extent& extent) {
-  return {{"slots_without_owner", map_to_vector(extent.unowned_slots, protocol::format_slot_range)},
-          {"keys_lost", extent.lost_keys},
-          {"keys_unreadable", extent.unreadable_keys},
-          {"writes_lost", extent.lost_writes}};
-}
-
 Json property_result_to_json(const CheckTarget& target, const SearchResult& result,
                              std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
@@ -86,10 +79,10 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
   const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
   json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
-  json["outcome"] = violation ? Json(violation->outcome) : Json();
+  json["outcome"] = violation ? Json(violation->reason) : Json();
   json["cause"] = violation ? text_or_null(join_with_spaces(violation->list_causes())) : Json();
   json["headline"] = violation ? Json(violation->headline) : Json();
-  json["extent"] = violation ? extent_to_json(violation->extent) : Json();
+  json["extent"] = violation ? extent_to_json(violation->outcome) : Json();
   json["chain"] = violation ? Json::array() : Json();
   for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
     const auto& [event, row, node, kind, text] = violation->chain[i];
@@ -197,6 +190,16 @@ std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
     rows.push_back({verdict.name, text});
   }
   return format_table(rows);
+}
+
+Json extent_to_json(const Outcome& outcome) {
+  using properties::SlotKeys;
+  return {{"outcome", outcome_name(outcome.kind())},
+          {"slots_without_owner", count_slots(outcome.unowned_slots)},
+          {"slots_down", count_slots(outcome.list_down_slots())},
+          {"keys_lost", outcome.count(&SlotKeys::lost)},
+          {"keys_unreadable", outcome.count_unreadable_keys()},
+          {"writes_lost", outcome.count(&SlotKeys::lost_writes)}};
 }
 
 Json sizes_to_json(const AnswerScope& scope) {

@@ -24,7 +24,7 @@ Json run_verdict_to_json(const RunVerdict& verdict);
 
 // The result of `slotlab check` on one target, in the form that all commands share.
 
-inline constexpr const char* kCheckFormat = "slotlab-check/4";
+inline constexpr const char* kCheckFormat = "slotlab-check/5";
 
 // Returns a report without text. It has a finding for each property that is
 // violated or contradicts its expectation.
@@ -32,5 +32,7 @@ Report summarize_check(const CheckTarget& target, const SearchResult& result);
 
 // Returns the numbers of masters that were searched. That of the reported runs comes first.
 Json sizes_to_json(const AnswerScope& scope);
+
+Json extent_to_json(const Outcome& outcome);
 
 }  // namespace slotlab::cli

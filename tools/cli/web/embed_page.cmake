@@ -6,8 +6,8 @@ set(styles base task stage crashes dialogs plot)
 # removed, so top-level names must be unique across files.
 set(scripts dom engine state slots replies narration  # the state, and functions of it
             actions links procedure                   # actions, which change it
-            sequence routes buttons log console dialogs stage crashes feedback task controls
-            plot main)
+            sequence routes buttons log console dialogs stage crashes feedback plot task
+            controls main)
 
 file(READ "${WEB}/assets/page.html" page)
 set(style "")

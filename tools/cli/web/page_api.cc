@@ -94,6 +94,7 @@ Json answer_procedure(const Json& request) {
       learn::check_procedure(read_page_level(request), request.value("text", ""));
   return {{"status", result_status_name(result.status)},
           {"reason", result.reason},
+          {"causes", result.causes},
           {"extent", result.extent},
           {"scenario", result.trace.scenario_text},
           {"lines", learn::list_trace_lines(result.trace)}};
@@ -133,16 +134,14 @@ Json answer_crashes(const Json& request) {
   const std::optional<std::size_t> violated = find_reported_property(*result.search);
   const sim::Trace trace =
       violated ? make_trace(result.target(), *result.search, *violated) : sim::Trace{};
-  const crash_points::Cell answer = crash_points::make_cell(result);
-  const BriefAnswer& brief = answer.answer;
-  const std::vector<crash_points::CellLabel> labels = crash_points::label_cell(answer);
+  const BriefAnswer& brief = result.verdict;
   return {{"kind", crash_kind_name(kind)},
           {"last", !is_on_map(cell + 1)},
           {"answer", answer_name(brief.answer)},
-          {"label", join(map_to_vector(labels, &crash_points::CellLabel::text), ", ")},
-          {"meaning", labels.front().meaning},
-          {"share", value_or_null(labels.front().share)},
-          {"runs", answer.estimate.runs},
+          {"label", crash_points::label_answer(brief)},
+          {"meaning", brief.violation                  ? describe_headline(brief)
+                      : brief.status == Status::passed ? "no outage or data loss was found"
+                                                       : describe_answer(brief)},
           {"delays", value_or_null(brief.delays)},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};
@@ -248,6 +247,11 @@ class PageApi::Attempt {
     json["dialect"] = session_.driver().model().dialect;
     json["base_dialect"] = protocol::strip_switches(session_.driver().model().dialect);
     json["allows_all_faults"] = session_.setup().allows_all_faults;
+    json["omitted_slots"] = Json::array();
+    for (const scenario::NodeSpec& node : session_.scenario().nodes) {
+      for (const auto& [first, last] : node.omitted_slots)
+        json["omitted_slots"].push_back({first, last});
+    }
     json["setup_commands"] = setup_commands_;
     json["level"] = level_ ? level_to_page_json(*level_) : Json();
     return json;
@@ -372,13 +376,11 @@ Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRu
   json["causes"] = Json::array();
   const std::optional<ViolationSummary> summary = show::summarize_selected_run(target, run);
   if (!summary) return json;
-  json["violation"] = summary->headline;
-  json["severity"] = severity_name(summary->violation.severity);
+  json["violation"] = describe_headline(make_brief_answer(*summary));
+  if (!summary->names_outcome) json["severity"] = severity_name(summary->violation.severity);
   for (const ViolationSummary::Link& link : summary->chain)
     json["causes"].push_back({{"event", link.event}, {"text", link.text}});
-  if (!summary->chain.empty())
-    json["lines"] =
-        learn::list_trace_lines(show::extend_trace(target, run.trace, summary->chain.back().event));
+  json["lines"] = learn::list_trace_lines(show::extend_trace(target, run.trace));
   return json;
 }
 

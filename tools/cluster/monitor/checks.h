@@ -37,6 +37,12 @@ std::optional<bool> lists_key(const NodeSnapshot& node, protocol::Slot slot,
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.
 std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members);
+// Whether a master, or a replica whose master is gone, stores a key with one of these contents.
+bool is_kept(const Evidence& evidence, KnownKey key, const KeyContents& contents);
+// Returns the excuse, if any, for the fact that none of them is kept.
+properties::Excuse excuse_loss(const Evidence& evidence, KnownKey key, const KeyContents& contents);
+// Returns Violation::key_outcome. REQUIRES: Monitor::read_keys() has been called.
+properties::OutcomeKind find_key_outcome(const Evidence& evidence, const Violation& violation);
 // Checks the reply to a successful GET. REQUIRES: History::record_read() has had it.
 std::optional<Violation> check_read(const History& history, const std::string& key,
                                     const protocol::Reply& reply,
@@ -67,5 +73,10 @@ bool needs_final_values(const Evidence& evidence);  // whether judge_end_state()
 FinalJudgement judge_end_state(const Evidence& evidence);
 // Returns the severity and the excuse of a property that is violated in the final state.
 Rating rate_violation(const Evidence& evidence, const std::string& property);
+
+Rating rate_unserved_slot(const Evidence& evidence, const Violation& violation);  // likewise
+// Whether the remaining steps of an interrupted migration would find its source and its destination
+// as the earlier steps have left them. Only then can they end an outage.
+bool is_resumable(const Evidence& evidence, protocol::Slot slot);
 
 }  // namespace slotlab::cluster

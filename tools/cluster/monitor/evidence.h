@@ -55,13 +55,6 @@ struct ServerReplies {
 
 using RepliesByKey = std::map<std::string, std::optional<protocol::Reply>>;  // unset: unreadable
 
-// The keys that a client does not read correctly in the end, whatever the reason.
-struct DataLoss {
-  std::uint64_t lost_keys = 0;                // initial keys that read as nil, or have no copy
-  std::uint64_t unreadable_keys = 0;          // other initial keys that no node serves
-  std::vector<std::string> lost_writes = {};  // the keys that lack their last acknowledged write
-};
-
 struct Evidence {
   const History& history;
   ClusterSnapshot members = {};           // the nodes of the checked cluster; no other is judged
@@ -76,8 +69,12 @@ struct Evidence {
   std::set<std::string> foreign_nodes = {};  // that are no members, but own slots
 
   // Set by Monitor::read_keys().
-  RepliesByKey values = {}, ttls = {};  // to GET and PTTL
-  DataLoss loss = {};                   // only with FinalReads::examples
+  RepliesByKey values = {}, ttls = {};         // to GET and PTTL
+  std::vector<Violation> unserved_slots = {};  // the violations of slots-served, without ratings
+  // Only with FinalReads::examples. Outcome::permanent covers only the loss of data.
+  properties::Outcome outcome = {};
+  std::vector<std::string> lost_writes = {};  // the keys that lack their last acknowledged write
+  std::uint64_t unreplicated_writes = 0;      // of the traffic, which `outcome` does not count
 };
 
 }  // namespace slotlab::cluster

@@ -141,6 +141,11 @@ bool is_check_of_values(const scenario::CheckSpec& check) {
 
 Judgement check_property(const Evidence& evidence, const scenario::CheckSpec& check) {
   if (is_check_of_values(check)) return check_final_values(evidence);
+  if (check.name() == properties::kSlotsServed && check.modality != sim::Modality::sometimes) {
+    Judgement result{evidence.unserved_slots};
+    for (Violation& each : result.violations) each.set_rating(rate_unserved_slot(evidence, each));
+    return result;
+  }
   auto [verdict, violation, reason] = evaluate_check(evidence, check);
   if (verdict == sim::Verdict::inconclusive)
     return {.unchecked = {Unchecked{check.name(), reason}}};
@@ -234,6 +239,7 @@ FinalJudgement judge_end_state(const Evidence& evidence) {
   result.add(find_needless_outage(evidence));
   result.merge(check_replicas(evidence));
   if (history.is_checked(properties::kNoLostWrites)) result.merge(history.values.before_writes);
+  for (Violation& each : result.violations) each.key_outcome = find_key_outcome(evidence, each);
   const Judgement topology = remove_skipped(check_topology(evidence), history.scenario);
   result.merge({.unchecked = topology.unchecked});
   result.merge({.unchecked = evidence.task.unchecked});

@@ -67,6 +67,10 @@ void History::observe_all() {
   }
 }
 
+void History::observe_keys(const KnownKeys& keys) {
+  for (const auto& [name, node] : observer_.nodes()) observer_.refresh_keys(name, keys);
+}
+
 // Precedes each command and fault, so that a risk that has passed cannot excuse what they destroy.
 void History::recheck_risks(const KnownKeys& keys) {
   if (!risks_.was_any_added()) return;
@@ -86,6 +90,7 @@ void History::on_fault(const sim::Fault& fault) {
   for (const auto& [name, peer] : observer_.nodes())
     if (!peer.is_master) observer_.refresh(name, all_keys());  // to know what has been replicated
   if (!is_process_fault(fault.kind)) return;
+  if (fault.kind == sim::FaultKind::crash) reset_.insert(node);
 
   // The node is about to crash or pause, so this is the last chance to read its keys and settings.
   update_from(node, all_keys());
@@ -121,10 +126,12 @@ void History::on_event(const NodeEvent& event) {
       return risks_.dismiss_survivors(node, all_keys());
     case NodeEvent::Kind::follow:
       if (!observer_.node(node).is_master) return;  // a replica has merely reconnected
+      reset_.insert(node);
       update_from(node, all_keys());
       persistence_.at(node).rdb = {};  // a full sync replaces the file
       return failovers_.record_demotion(node);
     case NodeEvent::Kind::promotion:
+      reset_.insert(node);
       return on_promotion(node);
     default:
       return elections_.record(event, cluster_);

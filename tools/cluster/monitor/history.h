@@ -53,6 +53,8 @@ class History final : private ClusterListener {
   void record_deletion(const std::string& node);
   // Reads the keys of all nodes. Call before sending commands that bypass record_command().
   void observe_all();
+  void observe_keys(const KnownKeys& keys);  // Likewise, but it leaves the risks alone.
+  const ObservedNode& node(const std::string& name) const { return observer_.node(name); }
 
   // Call after record_reply() for a successful GET that is to be checked. If the value is wrong,
   // these read the key on all nodes, to learn whether it is lost or the read was only stale.
@@ -72,6 +74,8 @@ class History final : private ClusterListener {
   bool is_checked(const std::string& name) const;
   // Nodes that are down at the end of a random run stay down. In `test`, they may still return.
   bool is_tool_test() const { return subcommand == properties::kToolTest; }
+  // Whether the node has crashed or changed its role.
+  bool was_reset(const std::string& node) const { return reset_.contains(node); }
   bool was_down_at_repair(const std::string& node) const { return down_at_repair_.contains(node); }
   const std::vector<std::string>& keys() const {
     return values.keys.names();
@@ -124,6 +128,7 @@ class History final : private ClusterListener {
   KnownKeys last_affected_;                         // by the last command
   std::set<std::string> shut_down_;                 // and not started since
   std::set<std::string> down_at_repair_;            // when ADDSLOTS or DELSLOTS was sent
+  std::set<std::string> reset_;
   bool was_disrupted_ = false;
 };
 

@@ -89,6 +89,56 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
   return is_known ? std::optional(false) : std::nullopt;
 }
 
+bool is_kept(const Evidence& evidence, KnownKey key, const KeyContents& contents) {
+  const auto& nodes = evidence.members.nodes;
+  const auto is_present = [](auto& node) {
+    return node.view && node.status != sim::Status::permanently_down;
+  };
+  return std::ranges::any_of(nodes, [&](const NodeSnapshot& node) {
+    const auto is_its_master = [&](const NodeSnapshot& peer) {
+      return is_present(peer) && peer.view->myself().id == node.view->myself().master_id;
+    };
+    if (!is_present(node)) return false;
+    const ObservedNode& seen = evidence.history.node(node.name);
+    const auto may_hold = [&](const KeyContent& each) {
+      return each != kKeyAbsent && (seen.holds(key, each) || seen.unreadable.contains(key));
+    };
+    return std::ranges::any_of(contents, may_hold) && std::ranges::none_of(nodes, is_its_master);
+  });
+}
+
+properties::Excuse excuse_loss(const Evidence& evidence, KnownKey key,
+                               const KeyContents& contents) {
+  SIM_ASSERT(!is_kept(evidence, key, contents));
+  const KeyContents existence = {kKeyExists};
+  const History& history = evidence.history;
+  for (const KeyContent& each : is_kept(evidence, key, existence) ? contents : existence) {
+    const Rating rating =
+        history.rate_loss(history.values.keys.name(key), each, evidence.lost_nodes);
+    if (!rating.excuse.empty()) return rating.excuse;
+  }
+  return {};
+}
+
+properties::OutcomeKind find_key_outcome(const Evidence& evidence, const Violation& violation) {
+  using enum properties::OutcomeKind;
+  using enum Violation::Kind;
+  const Values& values = evidence.history.values;
+  const std::optional<KnownKey> key = values.keys.find(violation.key);
+  constexpr std::array kFailedReads = {lost_key, unlisted_key, unreadable_key,
+                                       nil_read, wrong_read,   lost_element};
+  if (!key || !contains(kFailedReads, violation.kind)) return unfinished;
+  KeyContents valid = {violation.kind == lost_element ? violation.values[0] : kKeyExists};
+  if (const client::Register* const known = values.find_register(*key))
+    valid = known->possible_values();
+  if (is_kept(evidence, *key, valid) ||
+      (violation.kind == unreadable_key && valid.contains(kKeyAbsent)))
+    return outage;
+  // If only the loss has an excuse, the violation is that an older value cannot be read.
+  return violation.excuse.empty() && !excuse_loss(evidence, *key, valid).empty() ? outage
+                                                                                 : data_loss;
+}
+
 std::optional<Violation> check_read(const History& history, const std::string& key,
                                     const protocol::Reply& reply,
                                     const std::set<std::string>& lost_nodes) {

@@ -1,6 +1,7 @@
 #include "tools/cluster/monitor/monitor.h"
 
 #include "models/client/program.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 
@@ -30,28 +31,26 @@ bool is_unacknowledged_traffic(const Values& values, KnownKey key) {
          values.find_register(key)->possible_values().contains(kKeyAbsent);
 }
 
-// Splits the checked keys into batches that are in one slot and on the same nodes. A command for
-// several of them is therefore routed like one for each.
-std::vector<KnownKeys> list_batches(const Evidence& end) {
+// Splits the checked keys of a slot into batches that are on the same nodes. A command for several
+// of them is therefore routed like one for each.
+std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys) {
   constexpr std::size_t kMaxBatch = 200;
   const Values& values = end.history.values;
   std::vector<KnownKeys> batches;
-  for (const auto& [slot, keys] : values.keys.by_slot()) {
-    std::map<std::vector<bool>, KnownKeys> by_holders;
-    std::vector<bool> holders;
-    for (const KnownKey key : keys) {
-      const std::string& name = values.keys.name(key);
-      if (!values.find_register(key) || values.is_unchecked(name)) continue;
-      if (is_unacknowledged_traffic(values, key)) continue;
-      holders.clear();
-      for (const NodeSnapshot& node : end.members.nodes)
-        holders.push_back(node.in_sync != true && lists_key(node, slot, name) == true);
-      KnownKeys& batch = by_holders[holders];
-      if (batch.size() == kMaxBatch) batches.push_back(std::exchange(batch, {}));
-      batch.push_back(key);
-    }
-    for (auto& [nodes, batch] : by_holders) batches.push_back(std::move(batch));
+  std::map<std::vector<bool>, KnownKeys> by_holders;
+  std::vector<bool> holders;
+  for (const KnownKey key : keys) {
+    const std::string& name = values.keys.name(key);
+    if (!values.find_register(key) || values.is_unchecked(name)) continue;
+    if (is_unacknowledged_traffic(values, key)) continue;
+    holders.clear();
+    for (const NodeSnapshot& node : end.members.nodes)
+      holders.push_back(node.in_sync != true && lists_key(node, key.slot, name) == true);
+    KnownKeys& batch = by_holders[holders];
+    if (batch.size() == kMaxBatch) batches.push_back(std::exchange(batch, {}));
+    batch.push_back(key);
   }
+  for (auto& [nodes, batch] : by_holders) batches.push_back(std::move(batch));
   return batches;
 }
 
@@ -69,19 +68,70 @@ std::vector<std::optional<protocol::Reply>> read_values(const KeyTable& table,
   return replies;
 }
 
-void count_loss(KnownKey key, const std::optional<protocol::Reply>& reply, Evidence& end) {
+bool is_user_key(const Values& values, KnownKey key) {
+  return values.keys.is_initial(key) && !values.is_traffic_key(values.keys.name(key));
+}
+
+// Counts a key that reads wrongly or not at all. Returns whether it is lost without an excuse.
+bool count_damaged_key(KnownKey key, const KeyContents& valid, properties::SlotKeys& counts,
+                       Evidence& end) {
   const Values& values = end.history.values;
   const std::string& name = values.keys.name(key);
-  const KeyContents valid = values.find_register(key)->possible_values();
-  const bool is_missing = reply
-                              ? reply->type == protocol::Reply::Type::nil
-                              : !valid.contains(kKeyAbsent) && has_copy(name, end.members) == false;
-  if (values.keys.is_initial(key) && !values.is_traffic_key(name)) {
-    if (is_missing) ++end.loss.lost_keys;
-    if (!is_missing && !reply) ++end.loss.unreadable_keys;
+  const std::uint64_t writes = find_or_default(values.weights, name, std::uint64_t{1});
+  if (is_kept(end, key, valid)) {
+    (is_user_key(values, key) ? counts.unreadable : counts.unreadable_writes) += writes;
+    return false;
   }
-  const KeyContent initial = values.keys.is_initial(key) ? client::kInitialValue : kKeyAbsent;
-  if ((reply || is_missing) && !valid.contains(initial)) end.loss.lost_writes.push_back(name);
+  const properties::Excuse excuse = excuse_loss(end, key, valid);
+  if (is_user_key(values, key) && !is_kept(end, key, {kKeyExists})) {
+    ++counts.lost;
+  } else {
+    end.lost_writes.push_back(name);
+    const bool is_lag =
+        values.is_traffic_key(name) && excuse.kind == properties::Excuse::Kind::unreplicated_write;
+    (is_lag ? end.unreplicated_writes : counts.lost_writes) += writes;
+  }
+  return excuse.empty();
+}
+
+// Finds the slots in which a client cannot create a key. A GET is routed like that SET.
+void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
+  using enum Violation::Kind;
+  properties::Outcome& outcome = end.outcome;
+  SlotRanges claimed, accepted;
+  for (const NodeSnapshot& node : end.members.nodes) {
+    if (!node.view || is_down(node)) continue;
+    append_range(claimed, node.view->myself().slots);
+    if (node.view->state_ok) append_range(accepted, node.view->myself().slots);
+  }
+  const SlotRanges required = intersect_ranges(protocol::kEverySlot, end.task.slots);
+  if (is_violated(check_views(end, properties::kSlotHasOwner, required)))
+    outcome.unowned_slots = subtract_ranges(required, claimed);
+  for (const NodeSnapshot& node : end.members.nodes) {
+    if (!node.view || is_down(node)) continue;
+    const protocol::NodeLine& owner = node.view->myself();
+    if (const SlotRanges refused = subtract_ranges(owner.slots, accepted); !refused.empty()) {
+      append_range(outcome.refused_slots, refused);
+      outcome.refusing_masters.push_back(node.name);
+      // The cause is a slot that lacks a running owner in its view.
+      const SnapshotResult views = check_views(end, properties::kViewsAgree, required);
+      end.unserved_slots.push_back(
+          {properties::kSlotsServed, refusing_owner, views.violation.slots, {}, {node.name}});
+    }
+    for (const auto& [slot, id] : owner.migrating) {
+      if (!node.view->state_ok || !node.view->claims(slot)) continue;
+      const std::string key = "slotlab-absent{" + protocol::find_hash_tag({slot, slot}) + "}";
+      if (reader.read({"GET", key}) || end.history.values.has_denied_access()) continue;
+      const protocol::NodeLine* const peer = node.view->find_node(id);
+      outcome.unwritable_slots.push_back({slot, slot});
+      end.unserved_slots.push_back(
+          {properties::kSlotsServed,
+           unwritable_slot,
+           {{slot, slot}},
+           {},
+           {node.name, peer && !peer->no_addr ? cluster.find_name(peer->address()) : id}});
+    }
+  }
 }
 
 }  // namespace
@@ -192,34 +242,54 @@ Evidence Monitor::observe_end() {
   return end;
 }
 
-// Rating a wrong value takes queries, so the first permanent loss ends that for the batch.
-void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader, Evidence& end) {
+// Rating a wrong value takes queries, so the first permanent violation ends that for the batch.
+void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader,
+                            properties::SlotKeys& counts, Evidence& end) {
   const Values& values = history_.values;
   const auto replies = read_values(values.keys, batch, reader);
+  const bool is_refused =
+      !end.unserved_slots.empty() && !reader.read({"GET", values.keys.name(batch.front())});
   std::set<std::pair<std::optional<properties::Excuse::Kind>, bool>> kinds;  // that have examples
-  bool has_permanent_loss = false;
+  bool has_permanent_violation = false, is_observed = false;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const std::string& key = values.keys.name(batch[i]);
     const std::optional<protocol::Reply>& reply = replies[i];
+    if (is_user_key(values, batch[i])) ++counts.total;
     if (values.wrong_reads.contains(key) || !values.find_register(batch[i])->is_exact())
       end.values[key] = reply;
-    if (reply && values.accepts(key, *reply)) continue;
-    count_loss(batch[i], reply, end);
-    if (has_permanent_loss) continue;
+    if (reply && values.accepts(key, *reply)) {
+      if (is_refused && is_user_key(values, batch[i])) ++counts.refused;
+      continue;
+    }
+    if (!std::exchange(is_observed, true)) history_.observe_keys(batch);
+    const KeyContents valid = values.find_register(batch[i])->possible_values();
+    if ((reply || !valid.contains(kKeyAbsent)) && count_damaged_key(batch[i], valid, counts, end) &&
+        std::exchange(end.outcome.permanent, properties::OutcomeKind::data_loss) ==
+            properties::OutcomeKind::done)
+      end.values[key] = reply;
+    if (has_permanent_violation) continue;
     if (reply) history_.record_read(key, *reply);
     const auto loss =
         reply ? check_read(history_, key, *reply, end.lost_nodes) : check_stored(end, key);
     const auto excuse = loss ? std::optional(loss->excuse.kind) : std::nullopt;
     if (kinds.emplace(excuse, values.is_traffic_key(key)).second) end.values[key] = reply;
-    has_permanent_loss = loss && loss->excuse.empty();
+    has_permanent_violation = loss && loss->excuse.empty();
   }
 }
 
 Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, FinalReads reads) {
   const Values& values = history_.values;
+  probe_slots(cluster_, reader, end);
   const bool needs_values = needs_final_values(end);
+  if (reads == FinalReads::all) history_.observe_keys(values.keys.all());
   if (reads == FinalReads::examples) {
-    for (const KnownKeys& batch : list_batches(end)) read_examples(batch, reader, end);
+    for (const auto& [slot, keys] : values.keys.by_slot()) {
+      properties::SlotKeys counts{.slot = slot};
+      for (const KnownKeys& batch : list_batches(end, keys))
+        read_examples(batch, reader, counts, end);
+      end.outcome.add_keys(counts);
+    }
+    SIM_ASSERT(end.outcome.permanent <= end.outcome.kind());
   } else if (needs_values) {
     for (const KnownKey known : values.list_keys()) {
       const std::string key = values.keys.name(known);

@@ -18,7 +18,7 @@ inline std::string name_old_identity(const std::string& node) { return node + ".
 
 enum class FinalReads : std::uint8_t {
   all,       // Evidence::values has each key.
-  examples,  // It has one for each kind of damage in a slot, and Evidence::loss counts them all.
+  examples,  // It has one for each kind of damage in a slot, and Evidence::outcome counts them.
 };
 
 class Monitor {
@@ -58,7 +58,8 @@ class Monitor {
 
  private:
   std::set<std::string> list_lost_nodes() const;
-  void read_examples(const KnownKeys& keys, RoutingClient& reader, Evidence& end);
+  void read_examples(const KnownKeys& keys, RoutingClient& reader, properties::SlotKeys& counts,
+                     Evidence& end);
 
   Cluster& cluster_;
   Membership membership_;

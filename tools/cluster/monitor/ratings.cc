@@ -143,4 +143,36 @@ Rating rate_violation(const Evidence& evidence, const std::string& property) {
   return properties::classify(task);
 }
 
+bool is_resumable(const Evidence& evidence, protocol::Slot slot) {
+  std::set<std::string> ids;
+  for (const NodeSnapshot& node : evidence.members.nodes) {
+    if (!node.view || !node.view->myself().master) continue;
+    for (const auto& open : node.view->myself().open_slots()) {
+      if (open.slot == slot) ids.insert({open.id, node.view->myself().id});
+    }
+  }
+  const auto is_unchanged = [&](const NodeSnapshot& node) {
+    return node.view && ids.contains(node.view->myself().id) && !is_down(node) &&
+           !evidence.history.was_reset(node.name);
+  };
+  return !ids.empty() &&
+         std::ranges::count_if(evidence.members.nodes, is_unchanged) == std::ssize(ids);
+}
+
+Rating rate_unserved_slot(const Evidence& evidence, const Violation& violation) {
+  const auto is_refusing = [&](const NodeSnapshot& node) {
+    return contains(violation.nodes, node.name) && !is_down(node) && node.view &&
+           !node.view->state_ok;
+  };
+  const Rating down = rate_violation(evidence, properties::kStateOk);
+  if (std::ranges::any_of(evidence.members.nodes, is_refusing) ||
+      contains(violation.nodes, down.excuse.holder))
+    return down;
+  const protocol::Slot slot = violation.slots.value().first;
+  return properties::classify(
+      {.is_unfinished = is_resumable(evidence, slot),
+       .was_interrupted = evidence.task.facts.was_interrupted ||
+                          contains_slot(evidence.task.interrupted_slots, slot)});
+}
+
 }  // namespace slotlab::cluster

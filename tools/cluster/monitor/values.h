@@ -74,6 +74,7 @@ class Values {
 
   KeyTable keys;               // also those of a Workload, which have no register
   std::string traffic_prefix;  // of the keys that the traffic of a timed run writes, or ""
+  std::map<std::string, std::uint64_t> weights;  // of its new keys that count for several writes
   // By key, the first wrong value that was seen during the run, and that a later write may hide.
   std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL

@@ -33,17 +33,13 @@ ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& ro
 using cluster::Evidence;
 using properties::Violation;
 
-// The violation with the greatest rank is reported: a failure, and then the most severe. At equal
-// severity, unfinished work such as an open slot ranks below the others, unless a tool has left the
-// slot open and reported success.
+// The violation with the greatest rank is reported. Of equally bad ones, that is a likely cause of
+// the others: an undone failover, or a tool that has left a slot open and reported success.
 auto rank_violation(const Violation& violation, sim::Severity fail_on) {
-  using properties::kNoOpenSlots, properties::kReplicasHaveMaster, properties::kSlotsMoved;
-  const std::string& property = violation.detected_by();  // for "P leads to Q", this is Q
-  const bool is_unfinished_work = property == kNoOpenSlots || property == kReplicasHaveMaster ||
-                                  property == kSlotsMoved ||
-                                  property == properties::kOneMasterPerShard;
-  return std::tuple(violation.severity >= fail_on, violation.severity,
-                    !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool);
+  const bool is_cause = violation.detected_by() == properties::kNoUndoneFailover ||
+                        violation.kind == Violation::Kind::left_open_by_tool;
+  return std::tuple(violation.severity >= fail_on, violation.rank(), is_cause,
+                    violation.detected_by() != properties::kSlotsServed);
 }
 
 // These keys show whether the binary from before a patch does the same damage. A violation names
@@ -94,6 +90,7 @@ cluster::FinalJudgement judge_unserved_keys(const Evidence& end, cluster::FinalJ
     result.violations.push_back(
         {.property = check, .kind = Violation::Kind::unreadable_key, .key = key});
     result.violations.back().set_rating(rate_violation(end, properties::kStateOk));
+    result.violations.back().key_outcome = properties::OutcomeKind::outage;
   }
   std::erase_if(result.unchecked, [](const auto& each) { return !each.unserved_key.empty(); });
   return result;
@@ -103,6 +100,7 @@ cluster::FinalJudgement judge_unserved_keys(const Evidence& end, cluster::FinalJ
 bool is_replication_lag(const Violation& violation, const cluster::Values& values) {
   using enum properties::Excuse::Kind;
   return values.is_traffic_key(violation.key) &&
+         violation.outcome() != properties::OutcomeKind::outage &&
          (violation.excuse.kind == unreplicated_write || violation.excuse.kind == stale_master);
 }
 
@@ -206,8 +204,8 @@ std::optional<cluster::Evidence> Execution::observe_end(
   if (traffic_) traffic_->stop();
   if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
   cluster::Evidence end = observe();
-  // A cluster that keeps changing can fail a check, but cannot pass one.
-  if (state == cluster::Quiescence::changing && is_healthy(end)) return std::nullopt;
+  // A cluster that keeps changing can fail a check, but cannot pass one, and has no outcome.
+  if (state == cluster::Quiescence::changing && (traffic_ || is_healthy(end))) return std::nullopt;
   sample(list_sampled_goals(history_, context_.request));
   return participants_.read_end_state(std::move(end));
 }

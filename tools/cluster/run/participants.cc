@@ -204,6 +204,12 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
     end.task.unchecked.emplace(properties::kNoLostWrites,
                                "the keys that " + node + " stored before it joined the cluster");
   }
+  for (const char* name : {properties::kNoOpenSlots, properties::kViewsAgree,
+                           properties::kReplicasHaveMaster, properties::kOneMasterPerShard})
+    end.outcome.is_unfinished |= cluster::is_violated(check_views(end, name, end.task.slots));
+  end.outcome.is_unfinished |= cluster::is_violated(
+      evaluate(*properties::find_property(properties::kSlotsMoved), end.members));
+  end.outcome.is_unfinished |= !roles_.operators.empty() && !holds(properties::kProcedureDone);
   record_client_writes();
   cluster::RoutingClient reader(context_.loop,
                                 [this](const auto& each) { context_.observe_reply(each); });

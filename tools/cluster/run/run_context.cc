@@ -356,9 +356,9 @@ void RunContext::trace(sim::EventId id, const std::string& label) {
 
 void RunContext::record_violation(RunViolation violation) {
   if (contains(scenario.skipped_checks, violation.property)) return;
-  const auto is_alike = [&](const RunViolation& other) {  // A timed run counts kinds of damage.
-    const bool differs = other.detected_by() != violation.detected_by() ||
-                         other.excuse.kind != violation.excuse.kind;
+  const auto is_alike = [&](const RunViolation& other) {  // A timed run needs each outcome.
+    const bool differs =
+        other.detected_by() != violation.detected_by() || other.outcome() != violation.outcome();
     return other.is_like(violation) && !(request.ordinary && differs);
   };
   if (std::ranges::any_of(violations_, is_alike)) return;

@@ -106,7 +106,6 @@ void Traffic::stop() {
   context_.advance(cluster::kCommandTimeout, is_drained);
   const sim::Duration latency = context_.scenario.timing.get(scenario::Delay::latency).max;
   context_.advance(latency + latency);
-  report_.is_still_waiting = outage_start_.has_value();
 }
 
 bool Traffic::has_exceeded_limit() const { return sent_ >= kMaxSimulatedCommands; }
@@ -124,17 +123,19 @@ Traffic::Request Traffic::make_request(std::uint64_t weight) {
   std::string key = target.own_key;
   key.insert(history_.values.traffic_prefix.size(), std::to_string(sent_));
   history_.values.edit_register(key);  // The monitor must know it if a crash precedes the reply.
-  if (weight > 1) weights_[key] = weight;
+  if (weight > 1) history_.values.weights[key] = weight;
   return {&target, {"SET", key, "v1"}, weight};
 }
 
-// A client that does not know the owner asks any node that accepts its connection.
+// A client that does not know the owner asks any running node, if possible one that is in service.
 std::string Traffic::select_node(const Target& target) {
   if (!target.node.empty()) return target.node;
-  const std::vector<std::string> nodes =
+  std::vector<std::string> nodes =
       filter_to_vector(context_.scenario.node_names(), [&](const std::string& node) {
         return context_.is_up(node) && !context_.loop.foreign_nodes.contains(node);
       });
+  const auto is_refusing = [&](const std::string& node) { return refusing_.contains(node); };
+  if (!std::ranges::all_of(nodes, is_refusing)) std::erase_if(nodes, is_refusing);
   return nodes.empty() ? context_.cluster.endpoints().front().name : sample(random_, nodes);
 }
 
@@ -161,14 +162,17 @@ void Traffic::send(Request request) {
                      });
 }
 
-// After a failed connection, a client reloads its whole map of the slots.
+// After a failed connection or CLUSTERDOWN, a client reloads its whole map of the slots.
 void Traffic::on_exchange(const cluster::Exchange& exchange) {
+  refusing_.erase(exchange.node);
   if (exchange.succeeded()) return;
+  const bool is_refused = classify_reply(exchange, /*wait=*/{}) == ClientError::cluster_down;
+  if (is_refused) refusing_.insert(exchange.node);
   Target& target = targets_.at(protocol::key_slot(exchange.args[1]));
   if (const auto redirection = exchange.redirection()) {
     target.node =
         redirection->is_ask ? exchange.node : context_.cluster.find_name(redirection->address);
-  } else if (!exchange.reply && target.node == exchange.node) {
+  } else if ((!exchange.reply || is_refused) && target.node == exchange.node) {
     for (Target* const each : target_list_) {
       if (each->node == exchange.node) each->node.clear();
     }
@@ -234,7 +238,12 @@ void Traffic::count(std::uint64_t commands, sim::Instant due, std::optional<Clie
   if (context_.request.records) report_.samples.push_back({due, commands, result});
   if (result == redirected) report_.redirected += commands;
   report_.commands += commands;
-  if (error) report_.errors.at(static_cast<std::size_t>(*error)) += commands;
+  if (!error || commands == 0) return;
+  report_.errors.at(static_cast<std::size_t>(*error)) += commands;
+  const sim::Instant first_due{due.us - std::min(due.us, (commands - 1) * interval_.us)};
+  if (!first_error_) first_error_ = {first_due, report_.commands - commands};
+  report_.error_time = now() - first_error_->first;
+  report_.error_time_commands = report_.commands - first_error_->second;
 }
 
 // The traffic may not return to a key for a long time. So one key that has failed is probed until
@@ -259,10 +268,6 @@ void Traffic::record_client_reply(const cluster::Exchange& exchange) {
       is_call_of(exchange.args, "ASKING") || is_call_of(exchange.args, "CLUSTER");
   if (!is_routing && !exchange.redirection())
     count(1, now(), classify_reply(exchange, /*wait=*/{}));
-}
-
-std::uint64_t Traffic::weigh_write(const std::string& key) const {
-  return find_or_default(weights_, key, std::uint64_t{1});
 }
 
 const sim::TraceEvent* Traffic::find_write(const std::string& key) const {

@@ -48,7 +48,9 @@ struct ClientReport {
   std::vector<CommandSample> samples = {};  // of all commands; only with RunRequest::records
   std::array<std::uint64_t, kClientErrorCount> errors = {};
   sim::Duration longest_wait = {};  // for a key: until a reply, or from an error until a success
-  bool is_still_waiting = false;    // at the end
+  // From the first failed command to the last: the time, and the number of commands.
+  sim::Duration error_time = {};
+  std::uint64_t error_time_commands = 0;
 };
 
 // Returns the name of the initial key of the traffic in a slot.
@@ -67,10 +69,9 @@ class Traffic {
   void record_client_reply(const cluster::Exchange& exchange);
 
   const ClientReport& report() const { return report_; }
+  bool uses_slot(protocol::Slot slot) const { return targets_.contains(slot); }
   bool has_exceeded_limit() const;  // It has then stopped early.
-  // Returns for how many writes the last acknowledged one of `key` counts.
-  std::uint64_t weigh_write(const std::string& key) const;
-  // Returns that write, or null. REQUIRES: RunRequest::records.
+  // Returns the last acknowledged write of `key`, or null. REQUIRES: RunRequest::records.
   const sim::TraceEvent* find_write(const std::string& key) const;
 
  private:
@@ -121,8 +122,10 @@ class Traffic {
   sim::Instant start_ = {}, counted_until_ = {};
   std::uint64_t sent_ = 0, unsent_ = 0;  // the second for lack of an idle client
   std::optional<ClientError> last_error_;
-  std::optional<sim::Instant> outage_start_;      // of the key that is being probed
-  std::map<std::string, std::uint64_t> weights_;  // of the new keys that count for several
+  std::optional<sim::Instant> outage_start_;  // of the key that is being probed
+  std::optional<std::pair<sim::Instant, std::uint64_t>>
+      first_error_;                 // with the commands before it
+  std::set<std::string> refusing_;  // the nodes whose last reply was CLUSTERDOWN
   std::map<std::string, sim::TraceEvent> last_writes_;
   ClientReport report_;
 };

@@ -18,141 +18,99 @@
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
 
 using crash_points::Cell;
-using crash_points::CellLabel;
 using crash_points::CrashGrid;
 
-constexpr std::size_t kCellWidth = 5, kCellGap = 2;
+constexpr std::size_t kCellWidth = 18, kCellGap = 2;
 
 // A terminal shows the grid during the search. An inconclusive cell without a reason is yet to run.
 bool is_pending_cell(const Cell& cell) {
   return cell.answer.answer == Answer::inconclusive && cell.answer.unchecked.empty();
 }
 
+bool has_unowned_slot(const Cell& cell, OutcomeKind kind) {
+  return (cell.answer.kind() == kind && !cell.answer.outcome.unowned_slots.empty()) ||
+         cell.estimate.max(frequency::Measure::unowned_slots, kind) > 0;
+}
+
+std::string format_marks(const Cell& cell, OutcomeKind kind) {
+  const AnswerScope& scope = cell.answer.scope;
+  return std::string(has_unowned_slot(cell, kind) ? "!" : "") +
+         (scope.needs_more_masters() || scope.needs_refusal ? "*" : "");
+}
+
 std::string format_grid_cell(const Cell& cell) {
   if (is_pending_cell(cell)) return {};
-  return colour_answer(cell.answer, join(map_to_vector(label_cell(cell), &CellLabel::text), ", ") +
-                                        (cell.answer.scope.needs_more_masters() ? "*" : "") +
-                                        (cell.answer.scope.needs_refusal ? "+" : ""));
+  const BriefAnswer& answer = cell.answer;
+  const bool has_worse = answer.worst_failure > answer.kind() ||
+                         answer.runs.upper_bound(answer.kind()) != answer.runs.end();
+  return colour_answer(answer, crash_points::label_answer(answer) +
+                                   format_marks(cell, answer.kind()) + (has_worse ? "+" : ""));
 }
 
-// Returns the share of each step in the time of the procedure, or nothing without timed runs.
-std::vector<std::string> format_step_shares(const CrashGrid& grid) {
-  const Cell* const timed =
-      find_first_if(grid.cells, [](const Cell& cell) { return cell.estimate.runs > 0; });
-  if (timed == nullptr) return {};
-  const std::vector<sim::Duration>& lengths = timed->estimate.step_lengths;
-  const auto total = std::accumulate(lengths.begin(), lengths.end(), sim::Duration{});
-  return map_to_vector(lengths, [&](sim::Duration length) {
-    return frequency::format_percentage(static_cast<double>(length.us) /
-                                        static_cast<double>(std::max<std::uint64_t>(total.us, 1)));
-  });
-}
-
-std::string format_crash(const crash_points::CrashSpec& crash) {
-  const std::string role = crash.role.empty() ? "" : " (" + crash.role + ")";
-  return fmt::format("{}{} {}", crash.process, role, crash_kind_name(crash.kind));
-}
-
-// Formats the columns from `column` on. Those that exceed the width go into further tables.
-std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
-  TableRow headings = {"before or during step"};
-  std::vector<TableRow> rows;
-  for (const crash_points::CrashSpec& crash : grid.rows) rows.push_back({format_crash(crash)});
-  const std::vector<std::string> shares = format_step_shares(grid);
-  if (!shares.empty()) rows.push_back({"share of the time"});
-  std::size_t width = kCellGap + headings[0].size();
-  for (const TableRow& row : rows) width = std::max(width, kCellGap + row[0].size());
-  const std::size_t first_column = column, last_column = grid.points.back().column;
-  for (; column <= last_column; ++column) {
-    const bool is_step = column < grid.steps().size();
-    const std::string label = is_step ? grid.steps()[column].label.value : "after";
-    std::vector<std::string> texts(rows.size(), "-");  // Stays if the grid has no such cell.
-    if (column < shares.size()) texts.back() = shares[column];
-    for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-      const crash_points::CrashPoint point = grid.points[i];
-      if (point.column == column) texts[point.row] = format_grid_cell(grid.cells[i]);
-    }
-    std::size_t cell_width = std::max(kCellWidth, label.size());
-    for (const auto& text : texts) cell_width = std::max(cell_width, strip_colours(text).size());
-    width += kCellGap + cell_width;
-    if (width > count_columns() && column > first_column) break;
-    headings.push_back(fmt::format("{:<{}}", label, cell_width));
-    for (std::size_t row = 0; row < rows.size(); ++row) rows[row].push_back(texts[row]);
+// Returns the share of a step in the time of the procedure, or "" without timed runs.
+std::string format_step_share(const CrashGrid& grid, std::size_t step) {
+  std::uint64_t own = 0, total = 0;
+  for (const frequency::OrdinaryRun& run : grid.cells.front().estimate.runs) {
+    for (const sim::Duration length : run.step_lengths) total += length.us;
+    if (step < run.step_lengths.size()) own += run.step_lengths[step].us;
   }
-  rows.insert(rows.begin(), headings);
-  const std::string table = format_table(rows, kCellGap);
-  return column > last_column ? table : table + "\n" + format_grid_tables(grid, column);
+  return own == 0 ? "" : format_percentage(own, total);
 }
 
-// Explains the words in `cells`, and their frequencies.
-std::vector<TableRow> list_meanings(const std::vector<Cell>& cells) {
-  std::map<std::string, std::string> meanings;
-  std::uint64_t runs = 0;
-  bool has_zero = false;
+// Returns a table with a line for each step, and a column for each fault of one process.
+std::string format_process_table(const CrashGrid& grid, const crash_points::CrashSpec& crash) {
+  std::vector<TableRow> lines = {{"at step", format_step_share(grid, 0).empty() ? "" : "time"}};
+  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
+    const std::size_t step = grid.points[i].column;
+    if (grid.row_of(i).process != crash.process) continue;
+    if (step == 0)
+      lines[0].push_back(fmt::format("{:<{}}", crash_kind_name(grid.row_of(i).kind), kCellWidth));
+    if (step + 1 == lines.size())
+      lines.push_back({step < grid.steps().size() ? grid.steps()[step].label.value : "after",
+                       format_step_share(grid, step)});
+    lines[step + 1].push_back(format_grid_cell(grid.cells[i]));
+  }
+  return crash.process + (crash.role.empty() ? "" : " (" + crash.role + ")") + "\n" +
+         format_table(lines, kCellGap);
+}
+
+// Explains the marks of format_marks() that occur, and "?".
+std::vector<std::string> explain_marks(const std::vector<Cell>& cells) {
+  std::set<std::string> marks;
   for (const Cell& cell : cells) {
-    if (is_pending_cell(cell)) continue;
-    for (const CellLabel& label : label_cell(cell)) {
-      meanings[label.word] = label.meaning;
-      if (cell.answer.answer <= Answer::no_failure_found && !label.share)
-        meanings[label.word] += ", on " + describe_sizes(cell.answer.scope, cell.answer.delays);
-      if (!label.share) continue;
-      has_zero = has_zero || *label.share == 0;
-      runs = runs == 0 ? cell.estimate.runs : std::min(runs, cell.estimate.runs);
-    }
+    const AnswerScope& scope = cell.answer.scope;
+    if (!cell.answer.outcome.unowned_slots.empty() ||
+        cell.estimate.max(frequency::Measure::unowned_slots) > 0)
+      marks.insert("! a slot has no owner");
+    if (scope.needs_more_masters())
+      marks.insert(fmt::format("* only on {} masters", scope.masters));
+    if (scope.needs_refusal) marks.insert("* if the destination refuses MIGRATE");
+    if (!cell.answer.unchecked.empty()) marks.insert("? inconclusive");
   }
-  std::vector<TableRow> lines;
-  for (const auto& [word, meaning] : meanings) lines.push_back({word, meaning});
-  if (runs > 0) {
-    lines.push_back({"%", fmt::format("of {} with the fault at a random instant",
-                                      format_count(runs, "timed run"))});
-  }
-  if (has_zero) {
-    const double bound = frequency::compute_interval(0, runs).high;
-    lines.push_back({"0 %", "the search finds it, but no timed run has it, so less than " +
-                                frequency::format_percentage(bound, frequency::Rounding::up)});
-  }
-  const auto is_larger = [](const Cell& cell) { return cell.answer.scope.needs_more_masters(); };
-  if (const Cell* const cell = find_first_if(cells, is_larger)) {
-    const AnswerScope& scope = cell->answer.scope;
-    lines.push_back(
-        {"*", fmt::format("on {} masters; not found on {}", scope.masters, scope.other_masters)});
-  }
-  if (std::ranges::any_of(cells, [](const Cell& cell) { return cell.answer.scope.needs_refusal; }))
-    lines.push_back(
-        {"+", "if the destination refuses MIGRATE, which may be enough without the fault"});
-  return lines;
-}
-
-std::string format_grid_legend(const CrashGrid& grid) {
-  std::vector<TableRow> lines = list_meanings(grid.cells);
-  if (scenario::has_default_checks(grid.scenario)) {
-    lines.push_back(
-        {"A fault that stops the procedure can leave the slot open. That alone is no failure."});
-  }
-  return format_table(lines, kCellGap);
+  return {marks.begin(), marks.end()};
 }
 
 Json cell_to_json(const Cell& cell, Json question, Report& report) {
-  question["label"] = crash_points::label_answer(cell.answer).word;
+  question["label"] = crash_points::label_answer(cell.answer);
   Json json = add_brief_answer(cell.answer, question, report);
-  json["timed_runs"] = cell.estimate.runs > 0 ? estimate_to_json(cell.estimate) : Json();
+  json["extent"] = cell.answer.violation ? extent_to_json(cell.answer.outcome) : Json();
+  json["timed_runs"] = cell.estimate.runs.empty() ? Json() : estimate_to_json(cell.estimate);
   return json;
 }
 
-// Returns the longest time per slot during which one of the faults does what its cell says.
-std::string format_method_window(std::span<const Cell> cells) {
-  sim::Duration longest;
-  for (const Cell& cell : cells) {
-    double share = 0;
-    for (const CellLabel& label : label_cell(cell)) share += label.share.value_or(0);
-    if (share > 0) longest = std::max(longest, cell.estimate.scale_window(share));
-  }
-  return longest.us == 0 ? "" : format_time(longest);
+std::string format_method_cell(const Cell& cell, OutcomeKind kind) {
+  const BriefAnswer& answer = cell.answer;
+  if (answer.status == Status::inconclusive || answer.runs.empty()) return "?";
+  if (answer.runs.contains(kind))
+    return format_percentage(answer.runs.at(kind), answer.count_runs()) + format_marks(cell, kind);
+  return answer.kind() == kind || answer.worst_failure == kind ? "rare" + format_marks(cell, kind)
+                                                               : "0 %";
 }
 
 // Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
@@ -221,12 +179,24 @@ Json constraint_to_json(const crash_points::OrderConstraint& constraint) {
 }  // namespace
 
 std::string format_crash_grid(const CrashGrid& grid) {
-  return format_grid_tables(grid) + "\n" + format_grid_legend(grid);
+  std::string text;
+  for (std::size_t i = 0; i < grid.rows.size(); ++i) {
+    if (i == 0 || grid.rows[i].process != grid.rows[i - 1].process)
+      text += format_process_table(grid, grid.rows[i]) + "\n";
+  }
+  std::vector<std::string> marks = explain_marks(grid.cells);
+  text += "The fault occurs before or during the step. A failure is in capitals.\n";
+  if (const std::size_t runs = grid.cells.front().estimate.runs.size()) {
+    text += fmt::format("A share is of {}; with 0 %, only the search has that outcome.\n",
+                        format_count(runs, "timed run"));
+    marks.emplace_back("+ some runs end worse");
+  }
+  return marks.empty() ? text : text + wrap_list("", marks);
 }
 
 Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
                         const GridReportOptions& options) {
-  Report report = make_target_report(target, "slotlab-crash-points/2", Status::inconclusive);
+  Report report = make_target_report(target, "slotlab-crash-points/3", Status::inconclusive);
   report.unchecked = grid.unchecked;
   report.assumptions = grid.assumptions;
   report.details["max_delays"] = value_or_null(options.max_delays);
@@ -243,7 +213,7 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   report.text += "\n" + format_crash_grid(grid) + "\n";
   if (options.verbose) report.text += format_grid_details(grid);
   report.text += wrap_text("Setting:    ", options.setting) + format_assumptions(grid.assumptions);
-  if (const frequency::Estimate& timed = grid.cells.back().estimate; timed.runs > 0)
+  if (const frequency::Estimate& timed = grid.cells.back().estimate; !timed.runs.empty())
     report.text +=
         wrap_text("Timing:     ", describe_size(timed.size) + "; " + describe_conditions(timed));
   const std::size_t worst = find_worst_answer(answers);
@@ -256,15 +226,30 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
 }
 
 Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
-  Report report{.format = "slotlab-methods/1"};
-  std::vector<TableRow> table = {{"", "source", "destination", "manual failover"},
-                                 {"safest first", "crashes", "crashes", "of either", "window"}};
+  Report report{.format = "slotlab-methods/2"};
+  std::vector<TableRow> table = {
+      {"", "", "", "source", "target", "manual", "at risk"},
+      {"rank", "method", "outcome", "crashes", "crashes", "failover", "per slot"}};
   constexpr std::array kRoles = {"source", "destination", "failover"};
   std::vector<Cell> cells;
-  for (const auto& [method, dialect, own] : rows) {
-    table.push_back({method + ", " + format_dialect(dialect), format_grid_cell(own[0]),
-                     format_grid_cell(own[1]), format_grid_cell(own[2]),
-                     format_method_window(own)});
+  for (const auto& [method, dialect, own, min_risk, max_risk, rank] : rows) {
+    const bool is_proposal = dialect == protocol::kHandoverDialect;
+    if (is_proposal) table.push_back({"A proposal that no server has:"});
+    for (const OutcomeKind kind : {OutcomeKind::data_loss, OutcomeKind::outage}) {
+      const bool is_first = kind == OutcomeKind::data_loss;
+      TableRow& line = table.emplace_back(
+          TableRow{is_first && rank > 0 ? std::to_string(rank) : "",
+                   is_first ? method : "on " + (is_proposal ? dialect : format_dialect(dialect)),
+                   outcome_name(kind)});
+      for (const Cell& cell : own) line.push_back(format_method_cell(cell, kind));
+      if (max_risk.us > 0)
+        line.push_back(is_first ? (min_risk.us == 0 ? "0" : format_time(min_risk)) + " to"
+                                : format_time(max_risk));
+    }
+    report.details["methods"].push_back({{"method", method},
+                                         {"dialect", dialect},
+                                         {"rank", rank > 0 ? Json(rank) : Json()},
+                                         {"risk_us", {min_risk.us, max_risk.us}}});
     for (const Cell& cell : own) {
       const char* const role = kRoles.at(static_cast<std::size_t>(&cell - own.data()));
       report.details["cells"].push_back(
@@ -277,13 +262,15 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
       map_to_vector(cells, &Cell::answer), "case",
       fmt::format("of a crash or a failover in a migration of {}", format_count(keys, "key")),
       report);
-  std::vector<TableRow> legend = list_meanings(cells);
-  legend.push_back(
-      {"window", "the time per slot during which the worst of these faults does that"});
+  report.text += fmt::format(
+      "\n{}\nA share is of {}. rare: 0 %, but the worst that the search finds.\n"
+      "At risk: the time in which such a fault has either outcome (95 % interval).\n"
+      "Methods whose intervals overlap have the same rank.\n",
+      format_table(table), format_count(cells.front().estimate.runs.size(), "timed run"));
+  if (const auto marks = explain_marks(cells); !marks.empty()) report.text += wrap_list("", marks);
   if (const AnswerScope& scope = cells.front().answer.scope;
       scope.other_masters == 0 && !scope.kept_nodes.empty())
-    legend.push_back({make_sentence(scope.kept_nodes)});
-  report.text += "\n" + format_table(table, kCellGap) + "\n" + format_table(legend, kCellGap);
+    report.text += "\n" + wrap_text("Setting:    ", make_sentence(scope.kept_nodes));
   return report;
 }
 

@@ -21,11 +21,11 @@ struct GridReportOptions {
   std::string setting;   // See describe_setting().
 };
 
-// Returns the text, and a "slotlab-crash-points/2" object.
+// Returns the text, and a "slotlab-crash-points/3" object.
 Report make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
                         const GridReportOptions& options);
 
-// Returns the table of --methods, and a "slotlab-methods/1" object.
+// Returns the table of --methods, and a "slotlab-methods/2" object.
 Report make_methods_report(const std::vector<crash_points::MethodRow>& rows);
 
 // The text and JSON reports of `slotlab crash-points --permute-steps`.

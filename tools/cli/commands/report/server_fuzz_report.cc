@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "models/properties/violation_text.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -70,9 +71,15 @@ std::string format_trigger(const run::Finding& finding) {
 std::string format_server_finding(const run::Finding& finding, const std::string& server,
                                   const FindingCommands& commands, const std::string& lines) {
   const sim::Severity severity = finding.signature.severity;
-  const std::string headline = fmt::format(
-      "{} ({}, {})", format_outcome(finding),
-      severity == sim::Severity::documented ? "documented risk" : severity_name(severity), server);
+  const bool is_named =
+      !scenario::has_default_checks(finding.scenario) || severity != sim::Severity::permanent;
+  const std::string headline =
+      is_named ? fmt::format("{} ({}, {})", format_with_excuse(finding),
+                             severity == sim::Severity::documented ? "documented risk"
+                                                                   : severity_name(severity),
+                             server)
+               : fmt::format("{}: {} ({})", outcome_name(finding.violation.outcome()),
+                             format_with_excuse(finding), server);
   const run::Cause& cause = finding.violation.cause;
   std::string text =
       format_banner(red("FAIL"), make_sentence(headline) + " " + cause.introduction) +
@@ -87,13 +94,6 @@ std::string format_server_finding(const run::Finding& finding, const std::string
   }
   text += format_answer_line("Found in", found) + "Repeat     " + commands.reproduce + "\n";
   return commands.replay.empty() ? text : text + "Watch      " + commands.replay + "\n";
-}
-
-std::string describe_documented_loss(const run::CampaignResult& result) {
-  for (const auto& [signature, violation] : result.tolerated_outcomes) {
-    if (violation.is_documented_loss()) return make_sentence(format_outcome(violation));
-  }
-  return "";
 }
 
 std::string format_campaign_statistics(const run::CampaignResult& result) {
@@ -125,7 +125,7 @@ ReportedFinding report_server_finding(const run::Finding& finding,
                                       const FindingCommands& commands) {
   ReportedFinding reported{.property = finding.signature.check,
                            .severity = finding.signature.severity,
-                           .outcome = format_outcome(finding),
+                           .outcome = format_with_excuse(finding),
                            .cause = finding.violation.cause.introduction +
                                     join_with_spaces(finding.violation.cause.sentences),
                            .commands = commands};
@@ -151,7 +151,8 @@ Json server_campaign_to_json(const run::CampaignResult& result) {
   for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(signature, runs));
-    json["tolerated"].back()["outcome"] = format_outcome(result.tolerated_outcomes.at(signature));
+    json["tolerated"].back()["outcome"] =
+        format_with_excuse(result.tolerated_outcomes.at(signature));
   }
   for (const auto& [signature, runs] : result.known) {
     json["known"].push_back(occurrences_to_json(signature, runs));
@@ -179,11 +180,11 @@ std::string describe_campaign(const run::CampaignResult& result) {
 std::string format_campaign_details(const run::CampaignResult& result) {
   std::string text;
   for (const auto& [signature, occurrences] : result.tolerated) {
-    text += format_answer_line("Also",
-                               fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
-                                           format_outcome(result.tolerated_outcomes.at(signature)),
-                                           format_occurrences(occurrences), signature.check,
-                                           severity_name(signature.severity)));
+    text += format_answer_line(
+        "Also", fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
+                            format_with_excuse(result.tolerated_outcomes.at(signature)),
+                            format_occurrences(occurrences), signature.check,
+                            severity_name(signature.severity)));
   }
   std::vector<std::string> extent = {
       describe_campaign(result),
@@ -232,8 +233,11 @@ Report make_campaign_report(const run::CampaignResult& result,
     report.text += (i == 0 ? "" : "\n") + finding.text;
   }
   if (result.findings.empty()) {
-    report.text = format_sample_banner(report.status, describe_documented_loss(result), clauses) +
-                  unchecked_keys + "\n" + lines;
+    report.text =
+        format_sample_banner(report.status,
+                             find_documented_damage(std::views::values(result.tolerated_outcomes)),
+                             clauses) +
+        unchecked_keys + "\n" + lines;
   }
   const std::string scope = format_campaign_statistics(result);
   report.text += scope;
@@ -283,9 +287,12 @@ Report make_timed_run_report(const sim::Trace& trace) {
                         .cause = setting("cause"),
                         .seed = trace.seed}};
   }
-  const std::string damage = setting("outcome").empty() ? "" : make_sentence(setting("outcome"));
-  report.text = format_sample_banner(report.status, damage, clauses) + "\n" +
-                format_server_events(trace, /*max_count=*/SIZE_MAX);
+  if (!setting("outcome").empty())
+    clauses.insert(clauses.begin(), make_sentence(setting("outcome")));
+  report.text = report.status == Status::passed && !setting("answer").empty()
+                    ? format_banner(yellow(setting("answer")), join(clauses, "\n"))
+                    : format_sample_banner(report.status, {}, clauses);
+  report.text += "\n" + format_server_events(trace, /*max_count=*/SIZE_MAX);
   for (const char* name : {"dialect", "backend", "outcome"})
     report.details[name] = text_or_null(setting(name));
   report.details["seed"] = value_or_null(trace.seed);

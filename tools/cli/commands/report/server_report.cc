@@ -143,12 +143,17 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
   return prefix + describe_answer(brief);
 }
 
-std::string describe_server_sizes(const AnswerScope& scope) {
+std::string describe_server_sizes(const AnswerScope& scope, const BriefAnswer& verdict) {
   if (scope.masters == 0) return {};
   const std::string larger = scope.other_masters > scope.masters
                                  ? fmt::format(" (and {} on the model)", scope.other_masters)
                                  : "";
-  return fmt::format("On {}{}, ", format_count(scope.masters, "master"), larger);
+  const bool is_unfinished = !verdict.violation && verdict.kind() == OutcomeKind::unfinished;
+  return fmt::format(
+      "{}On {}{}, ",
+      is_unfinished ? "Unfinished in " + verdict.format_share(verdict.kind()) + " of timed runs. "
+                    : "",
+      format_count(scope.masters, "master"), larger);
 }
 
 std::vector<std::string> list_doubts(const ServerAnswer& answer) {
@@ -182,7 +187,7 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
     if (!each.is_failure) continue;
     const auto& summary = answer.model ? answer.model->violations[*each.index] : std::nullopt;
     report.findings.push_back({each.property, each.outcome->severity,
-                               summary ? summary->headline : format_outcome(*each.outcome),
+                               summary ? summary->headline : format_with_excuse(*each.outcome),
                                summary ? join_with_spaces(summary->list_causes()) : ""});
   }
   AnswerParts parts = answer.parts;
@@ -207,9 +212,8 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
     report.text = format_banner(green("PASS"), "The binary takes the events of the trace.") + "\n" +
                   parts.server;
   } else {
-    const std::string damage =
-        report.findings.empty() ? "" : make_sentence(report.findings.front().outcome);
-    report.text = format_sample_banner(report.status, damage,
+    const Confirmation* const failure = result.find_failure();
+    report.text = format_sample_banner(report.status, failure ? failure->outcome : std::nullopt,
                                        map_to_vector(report.unchecked, make_sentence)) +
                   "\n" + parts.server;
   }
@@ -235,9 +239,9 @@ CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts
     const AnswerScope scope = answer.model ? answer.model->scope : AnswerScope();
     const std::string lines = format_answer_line("Model", describe_model(answer, has_failed_run)) +
                               format_replays(answer, shown);
-    worded = make_campaign_report(*result.runs, list_finding_commands(answer), lines,
-                                  list_doubts(answer),
-                                  check.server->has_diverged ? "" : describe_server_sizes(scope));
+    worded = make_campaign_report(
+        *result.runs, list_finding_commands(answer), lines, list_doubts(answer),
+        check.server->has_diverged ? "" : describe_server_sizes(scope, check.verdict));
     if (parts.verbose) worded.text += format_campaign_details(*result.runs);
     if (has_failed_run) {
       report.trace = result.runs->findings.front().trace;
@@ -271,7 +275,7 @@ CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts
     report.result->text += format_measured_dialect(*result.dialect);
   if (parts.quiet) {
     report.result->text = format_sample_banner(
-        result.status(), "", {make_sentence(has_passed ? report.statistics : report.summary)});
+        result.status(), {}, {make_sentence(has_passed ? report.statistics : report.summary)});
     if (result.runs) report.result->text += format_unchecked_keys(result.runs->unchecked_keys);
   }
   return report;

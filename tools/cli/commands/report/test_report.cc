@@ -21,7 +21,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/frequency/estimate.h"
+#include "tools/analysis/search/brief_answer.h"
 #include "tools/analysis/test/command_log.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
@@ -138,14 +138,9 @@ std::string format_run_selection(const TestRun& run) {
   return join_with_spaces(words);
 }
 
-auto rank_test_violation(const test::TestViolation& violation) {
-  return std::pair(violation.severity, frequency::identify_damage(violation));
-}
-
 // Groups the runs that are not clean by their worst violation, and describes one of the worst.
 std::string format_run_groups(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
-  std::map<std::pair<std::pair<sim::Severity, frequency::Damage>, std::string>, RunGroup,
-           std::greater<>>
+  std::map<std::pair<std::pair<sim::Severity, OutcomeKind>, std::string>, RunGroup, std::greater<>>
       groups;
   for (const TestRun& run : runs) {
     if (is_incomplete(run.outcome) && run.outcome.severity() != sim::Severity::permanent) {
@@ -154,10 +149,9 @@ std::string format_run_groups(const ToolTestOptions& options, const std::vector<
           .push_back(&run);
     } else if (!is_clean(run.outcome)) {
       const auto& worst =
-          *std::ranges::max_element(run.outcome.violations, {}, rank_test_violation);
-      groups[{rank_test_violation(worst),
-              fmt::format("{} ({})", frequency::describe_damage_kind(worst),
-                          severity_name(worst.severity))}]
+          *std::ranges::max_element(run.outcome.violations, {}, &properties::Violation::rank);
+      groups[{worst.rank(), fmt::format("{}: {} ({})", outcome_name(worst.outcome()),
+                                        worst.detected_by(), severity_name(worst.severity))}]
           .push_back(&run);
     }
   }
@@ -378,16 +372,6 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"replay", format_replay_command(options, run)}};
 }
 
-// Describes the worst finding, or else the first documented loss, or returns "".
-std::string describe_test_damage(const CampaignResult& result, const Report& report) {
-  std::vector<test::TestViolation> all;
-  for (const TestRun* run : list_all_runs(result)) append_range(all, run->outcome.violations);
-  if (!report.findings.empty())
-    return format_test_violation(*std::ranges::max_element(all, {}, rank_test_violation));
-  const auto* loss = find_first_if(all, &test::TestViolation::is_documented_loss);
-  return loss ? properties::format_outcome(*loss) : "";
-}
-
 // A program that moves only one batch of keys passes on slots that have no more.
 std::string describe_tested_size(const scenario::Scenario& scenario) {
   std::set<std::uint32_t> counts;
@@ -412,7 +396,12 @@ std::string format_test_banner(const ToolTestOptions& options, const CampaignRes
   clauses.push_back(fmt::format("tested {} without faults and {} with faults",
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
-  return format_sample_banner(result.status, describe_test_damage(result, report), clauses);
+  std::vector<test::TestViolation> all;
+  for (const TestRun* run : list_all_runs(result)) append_range(all, run->outcome.violations);
+  if (report.findings.empty())
+    return format_sample_banner(result.status, find_documented_damage(all), clauses);
+  const test::TestViolation worst = std::ranges::max(all, {}, &properties::Violation::rank);
+  return format_sample_banner(result.status, worst, clauses, format_test_violation(worst));
 }
 
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {

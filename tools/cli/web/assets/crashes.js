@@ -11,13 +11,6 @@ const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }
 const CRASH_CAPTION = "Point for the meaning; click a failure to replay it.";
 const crashMaps = new Map(); // by request: {rows, count, isRunning}
 
-function describeCrashCell({ answer, meaning, share, runs }) { // returns its CSS class and sentence
-  const often = share > 0 ? `in ${Math.round(share * runs)} of ${runs} timed runs`
-    : `possible, but in none of ${runs} timed runs`;
-  const text = toSentence(share === null ? meaning : `${meaning} (${often})`);
-  return { kind: CRASH_CLASSES[answer] ?? "warn", text };
-}
-
 function makeCrashRequest() {
   const { level, place } = app;
   // The procedure is the one that the learner has written, or else the level's own steps.
@@ -57,7 +50,7 @@ function drawCrashCell(row, column, label) {
   if (!cell) return el("td");
   const who = hues.has(row.process) ? row.process : `The ${row.process}`; // only nodes have a hue
   const title = `${who} ${row.kind} ${label ? `before step ${label}` : "after the last step"}`;
-  const { kind, text } = describeCrashCell(cell);
+  const [kind, text] = [CRASH_CLASSES[cell.answer] ?? "warn", toSentence(cell.meaning)];
   const caption = (content) => () => (byId("crash-caption").textContent = content);
   return el("td", {}, el("button", {
     class: kind, title: `${title}. ${text}`, "data-key": `crash ${title}`,

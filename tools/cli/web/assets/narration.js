@@ -98,6 +98,7 @@ export function narrateEntry(entry) {
   if (command === "hold") return `Messages from **${from}** to **${to}** now wait for you.`;
   if (command === "release") return `Messages from **${from}** to **${to}** flow again.`;
   if (entry.frames.length > 0) return findMostImportant(narrateFrames(entry)).text;
+  if (command === "take" && app.run && !entry.next) return "This is how the run ends.";
   if (command === "take") return "An event without a visible effect."; // "take ID" is one event
   return "Time passes, and nothing changes.";
 }

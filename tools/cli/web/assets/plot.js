@@ -1,4 +1,4 @@
-// Plots the worst timed run of `check --open` over virtual time, in microseconds. `app.run.plot` is
+// Plots a timed run of `check --open` over virtual time, in microseconds. `app.run.plot` is
 // a RunPlot of tools/analysis/frequency/run_plot.h.
 
 import { byId, el, setChildren, svg } from "./dom.js";
@@ -76,8 +76,9 @@ function drawPlot(plot, width) {
   const spans = listTimeSpans(plot, width);
   const x = (time) => findSpan(spans, time).x(time);
   const marks = selectMarks(plot, "fault", "failover");
-  const time = selectMarks(plot, "cause").at(-1)?.time ?? spans.at(-1).to;
-  if (plot.damage) marks.push({ time, kind: "damage", text: plot.damage });
+  const time = selectMarks(plot, "cause").at(-1)?.time ?? marks.at(-1)?.time ?? spans.at(-1).to;
+  const lasting = plot.is_down ? ", down until someone acts" : "";
+  if (plot.damage) marks.push({ time, kind: "damage", text: plot.outcome + lasting });
   marks.sort((a, b) => a.time - b.time);
   const top = marks.length * PLOT.label + PLOT.title;
   const middle = top + PLOT.slots + PLOT.title + 4;
@@ -111,19 +112,19 @@ function drawLegend({ moved, slots, bins, writes_lost: lost }) {
     lost > 0 && item("lost-write", lost, "acknowledged writes lost"));
 }
 
-const drawTerms = (pairs) => pairs.length > 0 &&
+export const drawTerms = (pairs) => pairs.length > 0 &&
   el("dl", {}, pairs.map(([term, text]) => text && [el("dt", {}, term), el("dd", {}, text)]));
 
 export function drawReport() {
-  const { answer, plot } = app.run ?? {};
+  const plot = app.run?.plot;
   const report = byId("report");
-  report.hidden = !answer;
-  if (!answer) return;
-  const scale = plot?.scale_break > 0 ? ", the first part on a finer scale" : "";
-  setChildren(report, plot && el("figure", {},
-    el("h2", {}, `The worst of ${formatCount(plot.runs)} timed runs `,
+  report.hidden = !plot;
+  if (!plot) return;
+  const scale = plot.scale_break > 0 ? ", the first part on a finer scale" : "";
+  setChildren(report, el("figure", {},
+    el("h2", {}, `One of the ${formatCount(plot.runs)} timed runs: ${plot.outcome} `,
       el("small", { class: "soft" }, `(seed ${plot.seed}${scale})`)),
+    plot.damage && el("p", {}, `In the end, ${plot.damage}.`),
     drawLegend(plot), drawPlot(plot, report.clientWidth - 32),
-    drawTerms(selectMarks(plot, "cause").map((m) => [formatMicroseconds(m.time), m.text]))),
-  drawTerms(answer.lines));
+    drawTerms(selectMarks(plot, "cause").map((m) => [formatMicroseconds(m.time), m.text]))));
 }

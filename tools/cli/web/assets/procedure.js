@@ -21,9 +21,10 @@ export const checkProcedure = () => enqueue(async () => {
   app.crashReplay = null;
   app.passedProcedure = result.status === "passed" ? text : null;
   const reason = toSentence(result.reason || "-");
+  const causes = result.causes.map((cause, i) => ` **${i + 1}.** ${cause}`).join("");
   app.procedureVerdict = {
     passed: { kind: "", text: `**NO FAILURE FOUND** in ${result.extent}.` },
-    failed: { kind: "bad", text: `**FAIL** ${reason}` },
+    failed: { kind: "bad", text: `**FAIL** ${reason}${causes}` },
     inconclusive: { kind: "", text: `**INCONCLUSIVE** ${reason}` },
   }[result.status];
   notify("change");

@@ -60,6 +60,10 @@ function drawSegment(segment, share) {
 
 function drawSlots(cluster) {
   const segments = shows("state") ? listSegments(cluster, cluster.slot) : listInitialSegments();
+  for (const [first, last] of app.info.omitted_slots) {
+    segments.push({ first, last, owners: ["omitted"], kind: "unserved", text: "is not searched" });
+  }
+  segments.sort((a, b) => a.first - b.first);
   const countSlots = ({ first, last }) => last - first + 1;
   const total = segments.reduce((sum, segment) => sum + countSlots(segment), 0);
   byId("slots").ariaLabel = `Slots: ${segments.map(describeSegment).join("; ")}`;

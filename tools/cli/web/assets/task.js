@@ -10,6 +10,7 @@ import { catalog, hasEngine } from "./engine.js";
 import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
+import { drawTerms } from "./plot.js";
 import { app, findLast, isSolved, listLines, listPath } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
@@ -106,12 +107,16 @@ function drawCause({ event, text }, i) {
 function drawCheckResult({ violation, severity, origin, causes, assumptions, answer }) {
   const result = answer ?? (violation && { word: "FAIL", text: violation, severity });
   const isClear = /^(PASS|NO FAILURE)/.test(result.word);
-  const kind = result.severity === "permanent" ? "bad" : isClear ? "good" : "warn";
+  const isBad = result.word === "FAIL" && ["", "permanent"].includes(result.severity);
+  const kind = isBad ? "bad" : isClear ? "good" : "warn";
   return [result && el("p", { class: `result ${kind}` }, `${result.word}: ${result.text}`,
     result.severity && ` (${result.severity})`),
+  answer && el("table", { id: "outcomes", "aria-label": "Outcomes" },
+    answer.outcomes.map((row) => el("tr", {}, row.map((cell) => el("td", {}, cell))))),
   !(answer ? answer.is_of_run : violation) && [el("h3", {}, answer ? "Shown here" : "Result"),
     el("p", {}, toSentence(violation ? `in the model, ${violation}` : origin))],
   causes.length > 0 && el("ol", { id: "causes", "aria-label": "Causes" }, causes.map(drawCause)),
+  answer && drawTerms(answer.lines),
   assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
 }
 

@@ -10,6 +10,7 @@
 #include "sim/base/text.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/search/violation.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/web/page_api.h"
@@ -83,10 +84,13 @@ Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run)
 Json plot_to_json(const frequency::RecordedRun& run, const frequency::Estimate& estimate) {
   const frequency::RunPlot& plot = run.plot;
   return {{"seed", run.seed},
-          {"runs", estimate.runs},
+          {"runs", estimate.runs.size()},
           {"slots", estimate.size.slots},
-          {"damage", run.violation ? describe_timed_damage(run) : ""},
-          {"writes_lost", run.get(frequency::Measure::lost_writes)},
+          {"outcome", outcome_name(run.outcome.kind())},
+          {"is_down", run.get(frequency::Measure::down_slots) > 0},
+          {"damage", run.violation ? describe_end(run.outcome, *run.violation) : ""},
+          {"writes_lost", run.get(frequency::Measure::lost_writes) +
+                              run.get(frequency::Measure::unreplicated_writes)},
           {"scale_break", plot.scale_break.us},
           {"bins", map_to_vector(plot.bins,
                                  [](auto& bin) {
@@ -121,14 +125,17 @@ std::string render_answer_page(const CheckResult& check) {
   data["run"]["title"] = check.target().whole().title;
   BriefAnswer verdict = check.verdict;
   if (verdict.answer == Answer::fail) verdict.delays.reset();
-  data["run"]["answer"] = {
-      {"word", answer_name(verdict.answer)},
-      {"text", describe_answer(verdict)},
-      {"severity", verdict.violation ? severity_name(verdict.violation->severity) : ""},
-      {"is_of_run", verdict.violation && verdict.headline == data["run"].value("violation", "")},
-      {"lines", list_closing_lines(check)}};
-  if (check.worst_run && !check.worst_run->plot.bins.empty())
-    data["run"]["plot"] = plot_to_json(*check.worst_run, *check.estimate);
+  data["run"]["answer"] = {{"word", answer_name(verdict.answer)},
+                           {"text", describe_answer(verdict)},
+                           {"severity", verdict.violation && !verdict.names_outcome
+                                            ? severity_name(verdict.violation->severity)
+                                            : ""},
+                           {"is_of_run", verdict.violation && !verdict.seed &&
+                                             !(check.server && check.server->shows_runs)},
+                           {"outcomes", list_outcome_rows(check)},
+                           {"lines", list_closing_lines(check)}};
+  if (check.example && !check.example->plot.bins.empty())
+    data["run"]["plot"] = plot_to_json(*check.example, *check.estimate);
   return fill_template(data, page_engine());
 }
 

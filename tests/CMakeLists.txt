@@ -115,7 +115,13 @@ slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
   LABELS slow ENVIRONMENT SLOTLAB_CASES=30)
 slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=500)
-slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*
+slotlab_gtest(outcomes_test properties_test Outcomes.* LABELS slow ENVIRONMENT SLOTLAB_CASES=400)
+slotlab_gtest(worst_outcome_test properties_test WorstOutcome.*
+  LABELS slow long ENVIRONMENT SLOTLAB_CASES=10)
+slotlab_gtest(worst_outcome_huge_test properties_test WorstOutcome.*
+  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=200)
+slotlab_gtest(soundness_test properties_test
+  -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
 slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)

@@ -166,12 +166,7 @@ std::string format_report_end(const CheckResult& result, const AnswerParts& part
   if (has_trace && !parts.trace.empty())
     text += "Watch      slotlab show " + shell_quote(parts.trace) +
             (result.target().scenario ? " --open\n" : "\n");
-  if (!parts.verbose) {
-    return text + format_answer_line(
-                      "More", result.target().is_textbook()
-                                  ? ""
-                                  : "--open shows a run in a browser, --verbose the assumptions.");
-  }
+  if (!parts.verbose) return text;
   if (!rows.empty()) text += format_estimate_details(result, parts.show_command);
   return text + format_search_details(result.target(), *result.search);
 }

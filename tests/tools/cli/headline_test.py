@@ -202,7 +202,7 @@ def test_report_has_the_width_of_the_terminal(slotlab, columns):
     command = [slotlab.path, "check", "--crash", "A", "--between", "1,2", "--runs", "10"]
     subprocess.run(command, stdout=terminal, env=os.environ | {"NO_COLOR": "1"}, check=False)
     text = b""
-    while b"assumptions" not in text:
+    while b"commands/s" not in text:
         text += os.read(reader, 4096)
     os.close(terminal), os.close(reader)
     assert columns - 20 < max(map(len, text.splitlines())) <= columns

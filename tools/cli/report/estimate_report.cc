@@ -331,7 +331,8 @@ std::string describe_setting(const CheckTarget& target, const std::optional<Esti
   std::string text = join(parts, ", ") + "; " + format_count(count_all_keys(whole), "key");
   if (estimate && estimate->size.traffic > 0)
     text += fmt::format(", {} commands/s", format_number(estimate->size.traffic));
-  if (const auto faults = run::list_fault_rules(whole); estimate && !faults.empty())
+  const auto faults = run::list_fault_rules(whole);  // A single one is that of the question.
+  if (estimate && (faults.size() > 1 || std::ranges::any_of(faults, &scenario::FaultSpec::any)))
     text += "; " + join_with_and(map_to_vector(faults, scenario::format_fault_name));
   if (estimate && !estimate->server.empty()) text += "; timed on " + estimate->server;
   const std::string reductions = describe_reductions(target);
@@ -405,13 +406,17 @@ std::string describe_alternative(const Alternative& alternative) {
 std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
   if (check.verdict.runs.empty()) return {};
   const std::string total = format_number(check.verdict.count_runs());
-  return map_to_vector(properties::kOutcomesWorstFirst, [&](OutcomeKind kind) {
-    return TableRow{
-        outcome_name(kind),
-        fmt::format("{:>{}}{}", format_number(find_or_default(check.verdict.runs, kind)),
-                    total.size(), kind == OutcomeKind::data_loss ? " of " + total : ""),
-        describe_outcome(check, kind)};
-  });
+  std::vector<TableRow> rows;
+  for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
+    const std::uint64_t runs = find_or_default(check.verdict.runs, kind);
+    const std::string remark = describe_outcome(check, kind);
+    if (runs == 0 && remark.empty()) continue;
+    rows.push_back({outcome_name(kind),
+                    fmt::format("{:>{}}{}", format_number(runs), total.size(),
+                                rows.empty() ? " of " + total : ""),
+                    remark});
+  }
+  return rows;
 }
 
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {

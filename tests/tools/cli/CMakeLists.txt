@@ -44,7 +44,7 @@ slotlab_pytest(reasons_sample_test FILE reasons_test.py LABELS slow huge
   ARGS -k "generated or random" --scenarios=200)
 slotlab_pytest(redirections_test LABELS slow long)
 slotlab_pytest(recall_test LABELS slow huge)
-slotlab_pytest(reduction_test)
+slotlab_pytest(reduction_test LABELS sanitize)
 slotlab_pytest(report_test)
 slotlab_pytest(route_test)
 slotlab_pytest(scenarios_test LABELS slow long ARGS -k "not every_dialect")

@@ -15,13 +15,9 @@ bool is_peer(const NodeState& state, NodeId id, const NodeRecord& record) {
   return id != state.config.me && !record.no_addr;
 }
 
-// A server pings one random peer per second, and any peer that has been silent for half the node
-// timeout. The model combines both rules into one timer per peer.
 void enable_pings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats != Heartbeats::ping_pong) return;
-  const sim::Duration round_time = sim::seconds(state.config.nodes.size());
-  const sim::Duration half{settings.node_timeout.us / 2};
-  const sim::Duration period = std::min(round_time, half);
+  const sim::Duration period = compute_ping_period(state, settings);
   for (const auto& [peer, record] : state.config.nodes) {
     if (!is_peer(state, peer, record)) continue;
     sim::EnabledStep ping{.code = make_step(StepKind::ping, peer),
@@ -81,6 +77,11 @@ std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings
 }
 
 }  // namespace
+
+sim::Duration compute_ping_period(const NodeState& state, const NodeSettings& settings) {
+  return std::min(sim::seconds(state.config.nodes.size() - 1),
+                  sim::Duration{settings.node_timeout.us / 2});
+}
 
 std::vector<TimerHandler> heartbeat_steps() {
   return {{StepKind::heartbeat, enable_heartbeats, send_heartbeat, format_heartbeat_step},

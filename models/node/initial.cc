@@ -109,6 +109,9 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   const ClusterHealth status = evaluate_cluster(state, settings);
   state.memory.size = status.size;
   state.memory.state_ok = status.ok();
+  // A node that has yet to join has been in a minority since its start.
+  if (settings.timed_guards && !status.majority)
+    state.memory.rejoin_delay = RejoinDelay::after_minority;
   if (settings.can_crash) {
     state.written = to_saved_config(state.config, settings);
     state.synced = state.written;

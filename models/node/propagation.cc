@@ -81,6 +81,7 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
   command.value = stored.value;
   command.ttl_ms = stored.ttl_ms;
   command.rdb_version = rdb_version;
+  command.is_restore = context.settings.timed_guards && context.command == "restore-asking";
   propagate_command(context, std::move(command));
 }
 

@@ -61,6 +61,7 @@ inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::job
 inline constexpr std::uint32_t kAheadByPings = 1;  // full_sync; see SyncRequest::is_ahead
 inline constexpr std::uint32_t kUnreachable = 0;   // suspect
 inline constexpr std::uint32_t kReachable = 1;
+inline constexpr std::uint32_t kCrashed = 2;  // with clocks; kUnreachable then excludes a crash
 inline constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout
 inline constexpr std::uint32_t kElectionRetry = 1;
 inline constexpr std::uint32_t kRejoinDelayElapsed = 0;  // update_cluster_state

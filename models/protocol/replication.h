@@ -93,9 +93,11 @@ struct ReplicatedCommand final : sim::Message {
   std::uint64_t ttl_ms = 0;       // set; 0: no expiry
   std::vector<std::string> args;  // setslot; remove: the keys after `key`
   std::uint8_t rdb_version = 0;   // set: of the payload of a RESTORE; 0: every version accepts it
+  bool is_restore = false;        // set: it takes time; recorded only with clocks
   std::optional<ShardUpdate> handover;  // setslot: `args` is then only a label
   auto members() const {
-    return std::tie(kind, master, offset, slot, key, value, ttl_ms, args, rdb_version, handover);
+    return std::tie(kind, master, offset, slot, key, value, ttl_ms, args, rdb_version, is_restore,
+                    handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

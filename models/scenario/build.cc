@@ -82,7 +82,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
              .capacity = is_data ? data_capacity : capacity,
              .coalesce = !is_data && !is_live,
              .survives_partition = retransmits || is_data || stream == protocol::kReplication,
-             .survives_sender_crash = is_migration});
+             .survives_sender_crash = retransmits || is_migration});
       }
     }
   }
@@ -111,6 +111,9 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
   }
   if (!syntax.targets_pairs()) {
     rule.actors = actors;
+    for (const std::vector<std::string>& group : fault.groups)
+      rule.groups.push_back(
+          map_to_vector(group, [&](const auto& name) { return layout.actors.at(name); }));
     return rule;
   }
   // A partition between two sides affects all their links at once. With 'any' it affects one pair

@@ -326,7 +326,8 @@ class BystanderReducer {
 
   // Whether the fault chooses one of several nodes, and the search lets a few stand for the rest.
   bool has_representative_targets(const FaultSpec& fault) const {
-    return has_votes_ && fault_syntax(fault.kind).target_kind == FaultSyntax::TargetKind::nodes;
+    return has_votes_ && fault.groups.empty() &&
+           fault_syntax(fault.kind).target_kind == FaultSyntax::TargetKind::nodes;
   }
 
   // Of each group, as many shards are involved as can have a fault in one run.
@@ -426,7 +427,8 @@ class BystanderReducer {
           !has_votes_ && fault.any && !syntax.targets_operators() && !fault.recovers;
       const bool has_sides = syntax.targets_pairs() && !fault.any;
       const std::size_t links =
-          has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
+          has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size)
+                    : count_nodes_per_fault(fault);
       if (disables_relay || (needs_relay && empties_links)) relays += fault.max_count * links;
     }
     return relays;

@@ -47,7 +47,7 @@ std::size_t count_failures(const Scenario& scenario) {
   for (const FaultSpec& fault : scenario.faults) {
     if (!can_affect_model_nodes(fault)) continue;
     const bool splits_cluster = fault_syntax(fault.kind).targets_pairs() && !fault.any;
-    count += fault.max_count * (splits_cluster ? minority : 1);
+    count += fault.max_count * (splits_cluster ? minority : count_nodes_per_fault(fault));
   }
   return count;
 }

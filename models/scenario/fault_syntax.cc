@@ -5,6 +5,7 @@
 
 #include "models/scenario/build_parts.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/reader.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -57,8 +58,7 @@ static_assert(is_syntax_table_ordered(), "the table must list every FaultKind in
 
 std::string format_kind_and_targets(const FaultSpec& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
-  std::vector<std::string> names;
-  for (const auto& actor : fault.actors) names.push_back(actor.value);
+  const std::vector<std::string> names = format_fault_targets(fault);
   if (!syntax.targets_pairs()) {
     const std::string any_target = syntax.targets_operators() ? "any operator" : "any node";
     return fmt::format("{} {} {}", fault.power_loss ? "power loss" : syntax.noun,
@@ -99,6 +99,45 @@ std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword) {
 std::vector<std::string> make_fault_command(FaultKind kind) {
   const auto words = split_whitespace(fault_syntax(kind).command);
   return {words.begin(), words.end()};
+}
+
+std::string add_fault_target(const Sourced<std::string>& target,
+                             const std::vector<std::string>& names, std::string_view noun,
+                             FaultSpec& fault) {
+  const std::vector<std::string_view> parts = split(target.value, '+');
+  if (parts.size() > 1 && fault.kind != FaultKind::crash && fault.kind != FaultKind::pause)
+    return "'+' applies only to nodes that crash, restart or pause together";
+  if (parts.size() > 1 && contains(parts, ""))
+    return "expected a node on each side of '+', found " + quote_input(target.value);
+  std::vector<std::string> group;
+  for (const std::string_view name : parts) {
+    if (!contains(names, name)) return format_unknown(noun, name, names);
+    if (contains(group, name)) return quote_input(name) + " is given twice";
+    group.emplace_back(name);
+  }
+  auto groups = fault.groups;
+  if (groups.empty())
+    groups = map_to_vector(fault.actors, [](const auto& each) { return std::vector{each.value}; });
+  for (const std::vector<std::string>& other : groups) {
+    if (std::ranges::is_permutation(group, other))
+      return quote_input(target.value) + " is given twice";
+  }
+  groups.push_back(group);
+  if (group.size() > 1 || !fault.groups.empty()) fault.groups = std::move(groups);
+  for (const std::string& name : group)
+    append_if_absent(fault.actors, Sourced<std::string>{name, target.at});
+  return {};
+}
+
+std::vector<std::string> format_fault_targets(const FaultSpec& fault) {
+  if (fault.groups.empty()) return map_to_vector(fault.actors, &Sourced<std::string>::value);
+  return map_to_vector(fault.groups, [](const auto& group) { return join(group, "+"); });
+}
+
+std::size_t count_nodes_per_fault(const FaultSpec& fault) {
+  std::size_t count = 1;
+  for (const auto& group : fault.groups) count = std::max(count, group.size());
+  return count;
 }
 
 std::vector<std::string> list_fault_targets(const Scenario& scenario, const FaultSpec& fault) {

@@ -47,6 +47,16 @@ std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword);
 // Returns the words of FaultSyntax::command, if any.
 std::vector<std::string> make_fault_command(sim::FaultKind kind);
 
+// Adds a target such as "A" or "A+B1", which must consist of `names`. `noun` says what they are.
+// Returns "", or else why the target is invalid.
+[[nodiscard]] std::string add_fault_target(const Sourced<std::string>& target,
+                                           const std::vector<std::string>& names,
+                                           std::string_view noun, FaultSpec& fault);
+// Returns the targets as they are written, such as "A+B1" and "C".
+std::vector<std::string> format_fault_targets(const FaultSpec& fault);
+// Returns the size of the largest of FaultSpec::groups, or 1 if there are none.
+std::size_t count_nodes_per_fault(const FaultSpec& fault);
+
 // Returns the actors that the fault can occur at, with 'any' resolved. For a failover, these are
 // the nodes that can get the command: a master stands for its replicas.
 std::vector<std::string> list_fault_targets(const Scenario& scenario, const FaultSpec& fault);

@@ -51,9 +51,9 @@ void read_targets(const Value& value, const std::vector<std::string>& names,
                   const std::string& noun, FaultSpec& fault) {
   const std::size_t before = fault.actors.size();
   for (const Value& item : value.list_or_one(value.label())) {
-    Sourced<std::string> target = read_reference(item, names, noun);
-    if (contains(fault.actors, target)) item.fail(quote_input(target.value) + " is given twice");
-    fault.actors.push_back(std::move(target));
+    const std::string error =
+        add_fault_target({item.text("the name of a " + noun), item.at()}, names, noun, fault);
+    if (!error.empty()) item.fail(item.label() + ": " + error);
   }
   if (fault.actors.size() == before) value.expected("at least one " + noun);
 }

@@ -32,7 +32,8 @@ void add_requests(const NodeSpec& node, FeatureRequests& out) {
 
 void add_requests(const FaultSpec& fault, FeatureRequests& out) {
   [[maybe_unused]] const auto& [kind, any, actors, first_side_size, symmetric, recovers, power_loss,
-                                max_count, window, max_delay, binary] = fault;
+                                max_count, window, max_delay, binary, groups] = fault;
+  if (!groups.empty()) out.emplace(Feature::fault_groups, format_fault_name(fault));
   if (power_loss) out.emplace(Feature::power_loss, format_fault_name(fault));
   if (!binary.value.empty()) out.emplace(Feature::binaries, "binary " + binary.value);
 }
@@ -81,7 +82,8 @@ std::vector<std::string> list_unhonoured(const Scenario& scenario,
 }
 
 std::vector<std::string> list_unmodelled(const Scenario& scenario) {
-  const Feature honoured[] = {Feature::clients, Feature::power_loss, Feature::full_sync};
+  const Feature honoured[] = {Feature::clients, Feature::power_loss, Feature::fault_groups,
+                              Feature::full_sync};
   auto kinds = map_to_vector(scenario.faults, &FaultSpec::kind);
   // The model's atomic migration does not look at the memory limit.
   if (starts_atomic_migration(scenario)) std::erase(kinds, sim::FaultKind::out_of_memory);

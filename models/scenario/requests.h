@@ -20,6 +20,7 @@ enum class Feature : std::uint8_t {
   full_sync,       // 'partial-resync: false'
   clients,
   power_loss,
+  fault_groups,  // 'crash: A+B1'
 };
 
 // Names everything in `scenario` that needs a feature outside `honoured` or a kind of fault outside

@@ -174,6 +174,9 @@ struct FaultSpec {
   std::optional<WindowSpec> window;
   sim::Duration max_delay = sim::seconds(1);  // delay: the largest added latency
   Sourced<std::string> restart_binary = {};   // crash: see sim::Fault::binary
+  // Crash and pause: if some nodes fail together, as in [A+B1, C], the nodes of each target. Then
+  // `actors` is their union. Otherwise this is empty. See add_fault_target().
+  std::vector<std::vector<std::string>> groups = {};
   bool operator==(const FaultSpec&) const = default;
 };
 

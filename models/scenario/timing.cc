@@ -4,6 +4,7 @@
 #include "models/scenario/script.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "sim/random/random.h"
 #include "sim/time/time_text.h"
 
 namespace slotlab::scenario {
@@ -43,6 +44,16 @@ std::string format_time_range(TimeRange range) {
 
 TimeRange TimingSpec::get(Delay delay) const {
   return find_or_default(stated, delay, kDefaultDelays.at(static_cast<std::size_t>(delay)));
+}
+
+KeyTimes TimingSpec::sample_key_times(std::string_view key, std::uint64_t seed) const {
+  const bool is_small = !traffic_prefix.empty() && key.starts_with(traffic_prefix);
+  const auto [min, max] = is_small ? TimingSpec().get(Delay::key) : get(Delay::key);
+  const std::uint64_t us =
+      min == max ? min.us : sim::Random(seed).stream(key).between(min.us, max.us);
+  // SOURCE: the CPU times of Redis 8.8.0 for a hash of 1.5 million fields.
+  const std::uint64_t dump = us * 35 / 100, removal = us * 22 / 100;
+  return {{dump}, {us - dump - removal}, {removal}};
 }
 
 TimingSpec read_timing(const MapReader& top) {

@@ -41,6 +41,13 @@ inline constexpr std::array kDelayNames = {
     "latency",      "command", "key",   "config-write", "socket-write",   "reconnect",
     "snapshot-key", "restart", "pause", "partition",    "after-last-step"};
 
+// How the time of Delay::key is spent, in this order. The source is blocked throughout.
+struct KeyTimes {
+  sim::Duration dump;     // The source serializes the key.
+  sim::Duration restore;  // The destination loads it, and later each of its replicas.
+  sim::Duration removal;  // The source frees it.
+};
+
 struct TimingSpec {
   // The keys in each slot that moves, 1..kMaxKeys. Unset: those of the cluster.
   std::optional<std::uint32_t> keys = {};
@@ -50,8 +57,12 @@ struct TimingSpec {
   // default properties, and otherwise 0.
   std::optional<std::uint32_t> traffic = {};
   std::map<Delay, TimeRange> stated = {};
+  // Set for a run with traffic. Keys with this prefix are small, and have the default Delay::key.
+  std::string traffic_prefix = {};
 
   TimeRange get(Delay delay) const;  // the stated range, or else the default
+  // The result stands for the size of the key, so it is the same throughout the run with `seed`.
+  KeyTimes sample_key_times(std::string_view key, std::uint64_t seed) const;
   bool operator==(const TimingSpec&) const = default;
 };
 

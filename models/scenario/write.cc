@@ -327,6 +327,9 @@ struct ActionWriter : MapWriter {
 
 std::string format_targets(const FaultSpec& fault) {
   if (fault.any) return "any";
+  if (!fault.groups.empty())
+    return fmt::format("[{}]",
+                       fmt::join(map_to_vector(format_fault_targets(fault), format_scalar), ", "));
   const std::span<const Sourced<std::string>> actors = fault.actors;
   const bool has_groups = fault_syntax(fault.kind).targets_pairs() && actors.size() > 2;
   if (!has_groups) return format_name_list(actors);

@@ -10,8 +10,8 @@
 namespace slotlab::sim {
 
 struct ScheduledEvent {
-  // Events that are due at the same instant run in this order.
-  enum class Kind : std::uint8_t { planned, delivery, step, fault, recovery };
+  // Events that are due at the same instant run in this order, but calls rank as deliveries.
+  enum class Kind : std::uint8_t { planned, delivery, call, step, fault, recovery };
   Kind kind = Kind::planned;
   std::uint32_t target = 0;     // Index of the plan entry, link, actor or fault rule.
   std::uint32_t step_code = 0;  // Steps only.
@@ -21,7 +21,9 @@ struct ScheduledEvent {
 using EventSchedule = EventQueue<ScheduledEvent>;
 
 inline TimerHandle schedule(EventSchedule& event_schedule, Instant at, ScheduledEvent event) {
-  return event_schedule.push(at, static_cast<std::uint8_t>(event.kind), event);
+  using Kind = ScheduledEvent::Kind;
+  const Kind rank = event.kind == Kind::call ? Kind::delivery : event.kind;
+  return event_schedule.push(at, static_cast<std::uint8_t>(rank), event);
 }
 
 // Samples uniformly from [min, max].

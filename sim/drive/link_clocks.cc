@@ -27,6 +27,7 @@ void LinkClocks::sync(LinkId id, Instant now) {
   const std::span<const MessagePtr> waiting = world_.link(id);
   if (clock.transits.size() > waiting.size()) {  // The newest messages were dropped, or all.
     clock.transits.keep_first(waiting.size());
+    if (waiting.empty()) clock.is_started = false;
     schedule_.cancel(clock.due);
   }
   for (const MessagePtr& message : waiting.subspan(clock.transits.size())) {
@@ -37,8 +38,11 @@ void LinkClocks::sync(LinkId id, Instant now) {
   if (clock.transits.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.
-  clock.due = schedule(schedule_, std::max(now, clock.transits.items().front().arrival),
-                       {.kind = ScheduledEvent::Kind::delivery, .target = id});
+  schedule_head(id, std::max(now, clock.transits.items().front().arrival));
+}
+
+void LinkClocks::schedule_head(LinkId id, Instant at) {
+  clocks_[id].due = schedule(schedule_, at, {.kind = ScheduledEvent::Kind::delivery, .target = id});
 }
 
 std::size_t LinkClocks::count_sent(LinkId id, Instant now) const {
@@ -54,6 +58,7 @@ void LinkClocks::sync_all(Instant now) {
 void LinkClocks::take_head(LinkId id) {
   Clock& clock = clocks_[id];
   clock.transits.pop();
+  clock.is_started = false;
   schedule_.cancel(clock.due);
 }
 

@@ -20,6 +20,10 @@ class LinkClocks {
   void sync(LinkId id, Instant now);
   void sync_all(Instant now);
 
+  // Whether the receiver has begun to work on the present head of the link.
+  bool is_started(LinkId id) const { return clocks_[id].is_started; }
+  void mark_started(LinkId id) { clocks_[id].is_started = true; }
+  void schedule_head(LinkId id, Instant at);  // REQUIRES: it is not scheduled.
   // Removes the head's arrival time. Call this just before delivering it.
   void take_head(LinkId id);
   // Returns how many of the link's oldest messages have left their sender.
@@ -32,6 +36,7 @@ class LinkClocks {
   struct Clock {
     Fifo<Transit> transits;
     TimerHandle due = {};
+    bool is_started = false;
   };
   Instant sample_departure(ActorId sender, const Message& message, Instant now);
 

@@ -23,6 +23,7 @@ void StepTimers::arm(Timer& timer, ActorId id, Duration min_delay, Instant now) 
              "invalid delay range for step " + std::to_string(timer.enabled.code));
   const Duration delay = std::max(
       min_delay, random_duration(random_, timer.enabled.delay_min, timer.enabled.delay_max));
+  timer.ends_block = world_.process(id).is_blocked();
   arm_at(timer, id, saturating_add(now, delay));
 }
 
@@ -55,6 +56,10 @@ StepTimers::Timer* StepTimers::find(ActorId id, StepCode code) {
 
 bool StepTimers::is_paused(ActorId id) const {
   return world_.environment().status[index(id)] == Status::paused;
+}
+
+bool StepTimers::is_suspended(ActorId id, const Timer& timer) const {
+  return is_paused(id) || (!timer.ends_block && world_.process(id).is_blocked());
 }
 
 void StepTimers::refresh(ActorId id, Instant now) {
@@ -92,6 +97,12 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
   for (const EnabledStep& enabled : enabled_steps) {
     if (world_.permits_step(id, enabled)) armed.push_back({enabled});
   }
+  if (world_.process(id).is_blocked()) {
+    for (Timer& timer : old_) {
+      timer.ends_block |= contains(enabled_steps, timer.enabled.code, &EnabledStep::code);
+      if (!timer.ends_block) armed.push_back(timer);
+    }
+  }
   if (!std::ranges::is_sorted(armed, {}, by_code)) std::ranges::sort(armed, {}, by_code);
   // Merge the two lists, which are sorted by code. Unchanged steps keep their timers.
   auto old = old_.begin();
@@ -102,7 +113,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
       continue;
     }
     timer = *old++;
-    if (timer.overdue) arm_at(timer, id, now);
+    if (timer.overdue && !is_suspended(id, timer)) arm_at(timer, id, now);
   }
   for (; old != old_.end(); ++old) disarm(*old);
 }
@@ -138,11 +149,18 @@ void StepTimers::retry(ActorId id, StepCode code, Instant now) {
   Timer* timer = find(id, code);
   SIM_ASSERT(timer != nullptr);
   disarm(*timer);
-  if (is_paused(id)) {
+  if (is_suspended(id, *timer)) {
     timer->overdue = true;
   } else {
     arm(*timer, id, retry_min_, now);
   }
+}
+
+void StepTimers::postpone(ActorId id, StepCode code, Instant until) {
+  Timer* timer = find(id, code);
+  SIM_ASSERT(timer != nullptr);
+  disarm(*timer);
+  arm_at(*timer, id, until);
 }
 
 void StepTimers::begin_round() {

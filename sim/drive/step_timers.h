@@ -25,10 +25,11 @@ class StepTimers {
   void remove(ActorId id, StepCode code);
   // Restarts the timer with a new random delay. Does nothing if the step has no timer.
   void rearm(ActorId id, StepCode code, Instant now);
-  // Postpones a due step because its link is full or its actor is paused. The step of a paused
-  // actor becomes due when the actor resumes.
+  // Postpones a due step because its link is full or its actor is paused or blocked. In the
+  // latter cases, it becomes due when the actor resumes.
   // REQUIRES: the step has a timer.
   void retry(ActorId id, StepCode code, Instant now);
+  void postpone(ActorId id, StepCode code, Instant until);  // REQUIRES: as for retry()
 
   // Quiescence detection. A round is complete once every fair timer that was armed at the last
   // begin_round() has fired, been restarted or been cancelled.
@@ -40,7 +41,8 @@ class StepTimers {
     EnabledStep enabled;
     TimerHandle due = {};
     std::uint64_t round = 0;  // The round in which the timer was armed.
-    bool overdue = false;     // Expired while the actor was paused; not scheduled.
+    bool overdue = false;     // Expired while the actor was paused or blocked; not scheduled.
+    bool ends_block = false;  // The actor has enabled the step while it was blocked.
   };
   struct Timers {
     std::optional<std::uint64_t> version;  // Of the steps as last seen; 0 if the actor is not up.
@@ -55,6 +57,7 @@ class StepTimers {
   void arm(Timer& timer, ActorId id, Duration min_delay, Instant now);
   void arm_at(Timer& timer, ActorId id, Instant due);
   bool is_paused(ActorId id) const;
+  bool is_suspended(ActorId id, const Timer& timer) const;  // It runs, but cannot fire now.
   void disarm(const Timer& timer);
 
   const World& world_;

@@ -1,6 +1,7 @@
 #include "sim/drive/timed.h"
 
 #include <algorithm>
+#include <deque>
 #include <numeric>
 #include <stdexcept>
 #include <utility>
@@ -14,6 +15,29 @@
 
 namespace slotlab::sim {
 namespace {
+
+// Shorter work does not start the timers with Guard::silent, since that is costly. One that would
+// have fired anyway is late by less than this.
+constexpr Duration kMinSilence = milliseconds(20);
+
+struct QueuedCall {
+  ActorId from;
+  MessagePtr message;
+  Duration work;
+  bool is_started = false;
+};
+
+// What an actor is doing, and what waits for it.
+struct Activity {
+  bool is_blocked = false, is_silent = false;  // as last seen
+  Instant busy_until = {};
+  Instant next_input = {};  // just after that, so that the expired timers come first
+  std::deque<QueuedCall> calls = {};
+  TimerHandle first_call = {};
+
+  // Returns when it can handle a message on which it has worked, or else turn to that message.
+  Instant get_ready_time(bool is_started) const { return is_started ? busy_until : next_input; }
+};
 
 void require(bool condition, const char* message) {
   if (!condition) throw std::invalid_argument(std::string("timed run: ") + message);
@@ -43,7 +67,7 @@ class TimedDriver::Impl {
     }
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
       const auto id = static_cast<ActorId>(a);
-      blocked_.push_back(world.process(id).is_blocked());
+      activities_.push_back({world.process(id).is_blocked(), world.is_silent(id)});
       if (options_.quiescence_period) encodings_.push_back(encode_actor(world.actor(id)));
     }
     refresh_all_timers();
@@ -84,6 +108,12 @@ class TimedDriver::Impl {
     return event;
   }
 
+  void queue_call(ActorId to, QueuedCall call) {
+    SIM_ASSERT(world_.system().is_alive(world_.environment(), to));
+    activities_[index(to)].calls.push_back(std::move(call));
+    schedule_call(to);
+  }
+
   Instant now() const { return now_; }
   std::optional<Instant> next_due() const {
     return schedule_.empty() ? std::nullopt : std::optional(schedule_.next_time());
@@ -91,7 +121,8 @@ class TimedDriver::Impl {
 
  private:
   StopReason run_until(Instant horizon, const RecordOptions& record, RunResult& result) {
-    const bool needs_notes = record.keep_steps || record.observer;
+    const TraceLevel level =
+        record.keep_steps || record.observer ? TraceLevel::notes : TraceLevel::none;
     while (true) {
       if (record.until && record.until(world_)) return StopReason::condition_met;
       if (result.events >= options_.max_events) return StopReason::event_limit;
@@ -107,9 +138,9 @@ class TimedDriver::Impl {
       }
       const auto [handle, due] = schedule_.pop();
       now_ = handle.at;
-      const std::optional<Action> action = resolve(due);
-      if (!action) continue;
-      RunStep step{now_, execute(*action, needs_notes ? TraceLevel::notes : TraceLevel::none)};
+      std::optional<World::Event> event = execute_due(due, level);
+      if (!event) continue;
+      RunStep step{now_, *std::move(event)};
       ++result.events;
       if (record.observer) record.observer(world_, step);
       if (record.keep_steps) result.steps.push_back(std::move(step));
@@ -119,24 +150,80 @@ class TimedDriver::Impl {
   // The name is part of the seed, so renaming a stream changes the runs that use it.
   Random stream(std::string_view name) const { return Random(options_.seed).stream(name); }
 
-  // Returns the action for a due event, or nullopt if there is none to take now.
-  std::optional<Action> resolve(const ScheduledEvent& due) {
+  // Returns nullopt if the event is no longer possible, or has to wait.
+  std::optional<World::Event> execute_due(const ScheduledEvent& due, TraceLevel level) {
+    const auto take = [&](std::optional<Action> action) {
+      return action ? std::optional(execute(*action, level)) : std::nullopt;
+    };
     switch (due.kind) {
       case ScheduledEvent::Kind::planned:
-        return resolve_planned(due.target);
-      case ScheduledEvent::Kind::delivery: {
-        // If the receiver has been paused, the message waits until sync_all() reschedules it.
-        const Action deliver = Action::make(ActionKind::deliver, due.target);
-        return world_.is_enabled(deliver) ? std::optional(deliver) : std::nullopt;
-      }
+        return take(resolve_planned(due.target));
+      case ScheduledEvent::Kind::delivery:
+        return take(resolve_delivery(due.target));
+      case ScheduledEvent::Kind::call:
+        return execute_queued_call(static_cast<ActorId>(due.target), level);
       case ScheduledEvent::Kind::step:
-        return resolve_step(static_cast<ActorId>(due.target), due.step_code);
+        return take(resolve_step(static_cast<ActorId>(due.target), due.step_code));
       case ScheduledEvent::Kind::fault:
-        return faults_.on_fault_due(due.target);
+        return take(faults_.on_fault_due(due.target));
       case ScheduledEvent::Kind::recovery:
-        return faults_.on_recovery_due(due.recovery);
+        return take(faults_.on_recovery_due(due.recovery));
     }
     SIM_ASSERT(false, "invalid kind of scheduled event");
+  }
+
+  bool is_busy(ActorId id) const { return activities_[index(id)].busy_until > now_; }
+
+  void start_work(ActorId id, Duration work) {
+    if (work.us == 0) return;
+    Activity& activity = activities_[index(id)];
+    activity.busy_until = saturating_add(now_, work);
+    activity.next_input = saturating_add(activity.busy_until, microseconds(1));
+    if (work < kMinSilence) return;
+    world_.set_busy(id, true);
+    refresh_activity(id);
+  }
+
+  std::optional<Action> resolve_delivery(LinkId link) {
+    // If the receiver has been paused, the message waits until sync_all() reschedules it.
+    const Action deliver = Action::make(ActionKind::deliver, link);
+    if (!world_.is_enabled(deliver)) return std::nullopt;
+    const ActorId to = world_.system().spec().links[link].to;
+    const Activity& activity = activities_[index(to)];
+    if (options_.work_time && !links_.is_started(link) && activity.next_input <= now_) {
+      links_.mark_started(link);
+      start_work(to, options_.work_time(world_.process(to), *world_.link(link).front()));
+    }
+    const Instant ready = activity.get_ready_time(links_.is_started(link));
+    if (ready <= now_) return deliver;
+    links_.schedule_head(link, ready);
+    return std::nullopt;
+  }
+
+  void schedule_call(ActorId to) {
+    Activity& activity = activities_[index(to)];
+    if (activity.calls.empty() || schedule_.contains(activity.first_call)) return;
+    activity.first_call = schedule(
+        schedule_, std::max(now_, activity.get_ready_time(activity.calls.front().is_started)),
+        {.kind = ScheduledEvent::Kind::call, .target = static_cast<std::uint32_t>(index(to))});
+  }
+
+  std::optional<World::Event> execute_queued_call(ActorId to, TraceLevel level) {
+    Activity& activity = activities_[index(to)];
+    if (activity.calls.empty() || activity.is_blocked ||
+        !world_.system().is_up(world_.environment(), to))
+      return std::nullopt;
+    QueuedCall& head = activity.calls.front();
+    if (activity.next_input <= now_ && !std::exchange(head.is_started, true))
+      start_work(to, head.work);
+    if (activity.get_ready_time(head.is_started) > now_) {
+      schedule_call(to);
+      return std::nullopt;
+    }
+    QueuedCall first = std::move(head);
+    activity.calls.pop_front();
+    schedule_call(to);
+    return call(first.from, to, std::move(first.message), level);
   }
 
   std::optional<Action> resolve_planned(std::size_t entry) {
@@ -148,6 +235,10 @@ class TimedDriver::Impl {
   }
 
   std::optional<Action> resolve_step(ActorId id, StepCode code) {
+    if (is_busy(id)) {
+      steps_.postpone(id, code, activities_[index(id)].busy_until);
+      return std::nullopt;
+    }
     const Action action = make_step_action(id, code);
     if (!world_.is_enabled(action)) {
       steps_.retry(id, code, now_);
@@ -180,7 +271,7 @@ class TimedDriver::Impl {
       for (const ActorId id : touched_) steps_.refresh(id, now_);
       faults_.refresh_windows(touched_, now_);
     }
-    refresh_blocked();
+    for (const ActorId id : touched_) refresh_activity(id);
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
     if (options_.quiescence_period && (detect_changes() || fault || consumed_budget)) {
       steps_.begin_round();
@@ -191,20 +282,28 @@ class TimedDriver::Impl {
 
   // A change of the environment can affect any link, step or fault rule.
   void refresh_all_timers() {
+    for (std::uint8_t a = 0; a < activities_.size(); ++a) schedule_call(ActorId{a});
     links_.sync_all(now_);
     steps_.refresh_all(now_);
     faults_.refresh_all(now_);
   }
 
-  // While an actor is blocked, messages to it wait, and the timers of its peers find it silent.
-  void refresh_blocked() {
-    for (const ActorId id : touched_) {
-      const bool blocked = world_.process(id).is_blocked();
-      if (blocked_[index(id)] == blocked) continue;
-      blocked_[index(id)] = blocked;
-      if (!blocked) links_.sync_all(now_);
-      steps_.refresh_all(now_);
+  // While an actor is blocked or busy, messages to it wait, and its peers' timers find it silent.
+  void refresh_activity(ActorId id) {
+    Activity& activity = activities_[index(id)];
+    if (!world_.system().is_alive(world_.environment(), id)) {
+      activity.busy_until = activity.next_input = now_;
+      activity.calls.clear();
+      schedule_.cancel(activity.first_call);
     }
+    if (!is_busy(id)) world_.set_busy(id, false);
+    const bool was_blocked = std::exchange(activity.is_blocked, world_.process(id).is_blocked());
+    if (was_blocked && !activity.is_blocked) {
+      schedule_call(id);
+      links_.sync_all(now_);
+    }
+    const bool was_silent = std::exchange(activity.is_silent, world_.is_silent(id));
+    if (was_silent != activity.is_silent) steps_.refresh_all(now_);
   }
 
   // Returns true if the event has changed the canonical encoding of an actor that it touched.
@@ -240,8 +339,8 @@ class TimedDriver::Impl {
   std::size_t planned_left_ = options_.plan.size();
   std::vector<std::size_t> skipped_;
   std::vector<ActorId> touched_;
-  std::vector<bool> blocked_;             // Last seen value for each actor.
-  std::vector<std::string> encodings_;    // Likewise, but only if quiescence ends the run.
+  std::vector<Activity> activities_;      // By actor.
+  std::vector<std::string> encodings_;    // The last seen of each, if quiescence ends the run.
   std::optional<Instant> settled_since_;  // End of the timer round after the last change.
 };
 
@@ -258,6 +357,10 @@ World::Event TimedDriver::take(Action action) { return impl_->execute(action, Tr
 
 World::Event TimedDriver::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
   return impl_->call(from, to, std::move(message), level);
+}
+
+void TimedDriver::queue_call(ActorId from, ActorId to, MessagePtr message, Duration work) {
+  impl_->queue_call(to, {from, std::move(message), work});
 }
 
 void TimedDriver::discard_unsent(ActorId sender) { impl_->discard_unsent(sender); }

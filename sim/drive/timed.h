@@ -7,7 +7,10 @@
 //   step      Its timer starts when the step becomes enabled and is cancelled when it becomes
 //             disabled. The timer restarts after the step is taken, on Effects::rearm, when the
 //             delay range changes, and when it expires while the link is full. Timers keep running
-//             while an actor is paused; expired ones fire on resume, after the queued messages.
+//             while an actor is paused, blocked or busy; expired ones fire afterwards.
+//   work      An actor can be busy with a message for some time, and does nothing else meanwhile.
+//             Its handler runs at the end, so a crash before then leaves no trace of the message.
+//             As in an event loop, the expired timers then precede the next message.
 //   fault     See TimedOptions::random_faults and TimedOptions::plan.
 //   recovery  Occurs after a random delay, unless the fault rule or the options disable it.
 //
@@ -53,6 +56,8 @@ struct TimedOptions {
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
   std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.
+  // Optional. Returns the work that a message on a link is for its receiver.
+  std::function<Duration(const Process& receiver, const Message&)> work_time = {};
   Duration horizon = seconds(60);  // Virtual time limit, inclusive.
   std::uint64_t max_events = 10'000'000;
   // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An
@@ -97,6 +102,9 @@ class TimedDriver {
   World::Event take(Action action);
   // Executes World::call() at the current time.
   World::Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level);
+  // Schedules World::call(). It waits for earlier ones, and while `to` is paused, blocked or busy.
+  // It then keeps `to` busy for `work`. A crash discards it. REQUIRES: `to` has not crashed.
+  void queue_call(ActorId from, ActorId to, MessagePtr message, Duration work);
   // Drops the messages that have not left `sender` yet; see TimedOptions::send_time.
   void discard_unsent(ActorId sender);
   Instant now() const;

@@ -27,7 +27,10 @@ bool SuccessorBuilder::fault(const EnabledFault& item) {
     if (get(tables_.link_component(link)) != 0) set(tables_.link_component(link), 0);
   }
   Loss no_loss;
-  return item.actor == kNoActor || apply(item.actor, item.input, no_loss);
+  for (const auto& [actor, input] : item.inputs) {
+    if (!apply(actor, input, no_loss)) return false;
+  }
+  return true;
 }
 
 bool SuccessorBuilder::has_capacity(const EnabledAction& item) const {

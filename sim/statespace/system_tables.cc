@@ -284,11 +284,10 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
     const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source,
                                Id message = kUnknown) {
       if (actor == kNoActor) return;
-      item.actor = actor;
-      item.input = cache.intern(actor, {kind, source, message});
+      item.inputs.emplace_back(actor, cache.intern(actor, {kind, source, message}));
     };
-    set_input(item.effect.crashed, Input::Kind::crash,
-              static_cast<std::uint32_t>(item.effect.crash));
+    for (const ActorId crashed : item.effect.crashed)
+      set_input(crashed, Input::Kind::crash, static_cast<std::uint32_t>(item.effect.crash));
     set_input(item.effect.restarted, Input::Kind::restart, 0);
     set_input(item.effect.aborted, Input::Kind::abort, 0);
     if (item.effect.called != kNoActor) {

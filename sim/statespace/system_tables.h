@@ -83,8 +83,7 @@ struct EnabledFault {
   Action action;
   Id env = 0;
   System::FaultEffect effect;
-  Id input = kUnknown;  // the crash, restart or abort input of `actor`
-  ActorId actor = kNoActor;
+  std::vector<std::pair<ActorId, Id>> inputs = {};  // the crash, restart or abort of each actor
   std::uint16_t fairness = kUnfair;
 };
 

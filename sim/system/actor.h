@@ -56,8 +56,8 @@ enum class Guard : std::uint8_t {
   unreachable,   // the negation of `reachable`: `dead` or `unresponsive`
   dead,          // `peer` has crashed, so connections to it are reset
   unresponsive,  // `peer` has not crashed but is not `reachable`
-  // `peer` is `unreachable` or blocked. This is for timed runs: a search cannot tell a brief block
-  // from a long one, and takes it for `unreachable`.
+  // `peer` is `unresponsive`, blocked or busy. This is for timed runs: a search cannot tell a brief
+  // block from a long one, and takes it for `unresponsive`.
   silent,
 };
 

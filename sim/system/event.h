@@ -20,8 +20,8 @@ enum class EventKind : std::uint8_t {
   reply,
   control,  // a command to the simulator itself; has only args
   // Faults come last, with two values per FaultKind: the fault and its recovery. to_event_kind()
-  // computes them, so a new fault needs no name here. `actor` is the target; for a fault of links,
-  // `actor` and `peer` are the two sides, such as "A" or "A+A1". The args are "one-way",
+  // computes them, so a new fault needs no name here. `actor` is the target, such as "A" or
+  // "A+A1"; for a fault of links, `actor` and `peer` are the two sides. The args are "one-way",
   // "power-loss" and "permanent", if they apply.
   crash,
   restart,

@@ -87,9 +87,16 @@ struct FaultRule {
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254
   std::optional<Window> window = {};
   MessagePtr request = {};  // arrives as a call from kNoActor, whose reply is discarded
+  // For a crash or pause, these can replace `actors` as the targets. One injection affects each
+  // actor of a group to which it applies. They recover separately.
+  std::vector<std::vector<ActorId>> groups = {};
 
   std::size_t target_count() const {
+    if (!groups.empty()) return groups.size();
     return pairs.empty() ? actors.size() : single_target ? 1 : pairs.size();
+  }
+  std::span<const ActorId> target_actors(std::size_t target) const {
+    return groups.empty() ? std::span(actors).subspan(target, 1) : std::span(groups[target]);
   }
   std::span<const std::pair<ActorId, ActorId>> target_pairs(std::size_t target) const {
     return single_target ? std::span(pairs) : std::span(pairs).subspan(target, 1);

@@ -14,17 +14,26 @@ using Links = std::vector<std::pair<ActorId, ActorId>>;
 const char* permanent_suffix(const FaultRule& rule) { return rule.recovers ? "" : " permanently"; }
 
 void inject_crash(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
-  effect.crashed = target.actor();
   effect.crash = target.rule.crash;
-  environment.status[index(target.actor())] =
-      target.rule.recovers ? Status::down : Status::permanently_down;
+  for (const ActorId actor : target.actors()) {
+    if (!target.system.is_alive(environment, actor)) continue;
+    effect.crashed.push_back(actor);
+    environment.status[index(actor)] =
+        target.rule.recovers ? Status::down : Status::permanently_down;
+  }
   const auto& links = target.system.spec().links;
   for (LinkId id = 0; id < links.size(); ++id) {
     const bool lost_with_sender =
-        links[id].from == effect.crashed && !links[id].survives_sender_crash;
-    if (lost_with_sender || links[id].to == effect.crashed) {
+        contains(effect.crashed, links[id].from) && !links[id].survives_sender_crash;
+    if (lost_with_sender || contains(effect.crashed, links[id].to)) {
       effect.cleared_links.push_back(id);
     }
+  }
+}
+
+void inject_pause(const FaultTarget& target, Environment& environment, FaultEffect&) {
+  for (const ActorId actor : target.actors()) {
+    if (target.system.is_up(environment, actor)) environment.status[index(actor)] = Status::paused;
   }
 }
 
@@ -87,7 +96,8 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
 }
 
 bool is_target_up(const FaultTarget& target, const Environment& environment, const CanAbort&) {
-  return target.system.is_up(environment, target.actor());
+  return std::ranges::any_of(
+      target.actors(), [&](ActorId actor) { return target.system.is_up(environment, actor); });
 }
 
 void inject_request(const FaultTarget& target, Environment&, FaultEffect& effect) {
@@ -101,7 +111,9 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
      .recovery_name = "restart",
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
-           return target.system.is_alive(environment, target.actor());
+           return std::ranges::any_of(target.actors(), [&](ActorId actor) {
+             return target.system.is_alive(environment, actor);
+           });
          },
      .inject = inject_crash,
      .describe =
@@ -146,8 +158,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
      .name = "pause",
      .recovery_name = "resume",
      .can_inject = is_target_up,
-     .inject = [](const FaultTarget& target, Environment& environment,
-                  FaultEffect&) { environment.status[index(target.actor())] = Status::paused; },
+     .inject = inject_pause,
      .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
      .resulting_status = Status::paused},
     {.kind = FaultKind::abort,
@@ -187,6 +198,12 @@ constexpr bool are_fault_handlers_ordered() {
 static_assert(are_fault_handlers_ordered(), "expected one handler per FaultKind, in enum order");
 
 }  // namespace
+
+std::string FaultTarget::name() const {
+  std::string text = system.name(actor());
+  for (const ActorId other : actors().subspan(1)) text += "+" + system.name(other);
+  return text;
+}
 
 const FaultHandler& find_fault_handler(FaultKind kind) {
   SIM_ASSERT(is_modelled(kind));

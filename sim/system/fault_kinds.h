@@ -17,8 +17,9 @@ struct FaultTarget {
   std::size_t target = 0;
 
   auto pairs() const { return rule.target_pairs(target); }
-  ActorId actor() const { return rule.actors[target]; }
-  const std::string& name() const { return system.name(actor()); }
+  auto actors() const { return rule.target_actors(target); }
+  ActorId actor() const { return actors().front(); }
+  std::string name() const;  // "A" or "A+B1"
 };
 
 struct FaultHandler {

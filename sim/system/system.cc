@@ -56,11 +56,18 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
   for (const FaultRule& rule : spec_.faults) {
     require_in_spec(is_modelled(rule.kind), "this kind of fault applies only to real programs");
     require_in_spec(rule.max_count < 255, "max_count of a fault rule must be at most 254");
-    require_in_spec(
-        find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
-        "a fault needs a target");
+    require_in_spec(find_fault_handler(rule.kind).targets_links
+                        ? !rule.pairs.empty()
+                        : !rule.actors.empty() || !rule.groups.empty(),
+                    "a fault needs a target");
     require_in_spec(rule.kind != FaultKind::pause || rule.recovers, "a pause must allow recovery");
-    for (const ActorId target : rule.actors) {
+    std::vector<ActorId> targets = rule.actors;
+    for (const std::vector<ActorId>& group : rule.groups) {
+      require_in_spec(!group.empty() && find_fault_handler(rule.kind).changes_status(),
+                      "a group needs an actor, and a crash or a pause");
+      append_range(targets, group);
+    }
+    for (const ActorId target : targets) {
       require_in_spec(index(target) < actors, "a fault targets an unknown actor");
     }
     for (const auto& [x, y] : rule.pairs) {
@@ -111,11 +118,11 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
              (enabled.also_reachable == kNoActor ||
               is_reachable(env, actor, enabled.also_reachable));
     case Guard::unreachable:
-    case Guard::silent:  // See World::permits_step().
       return !is_reachable(env, actor, enabled.peer);
     case Guard::dead:
       return !is_alive(env, enabled.peer);
     case Guard::unresponsive:
+    case Guard::silent:  // See World::permits_step().
       return is_alive(env, enabled.peer) && !is_reachable(env, actor, enabled.peer);
   }
   return false;
@@ -195,7 +202,10 @@ std::vector<ActorId> System::find_affected_actors(Action action) const {
     return {static_cast<ActorId>(action.b())};
   }
   const FaultRule& rule = spec_.faults[action.rule()];
-  if (!handler.targets_links) return {rule.actors[action.b()]};
+  if (!handler.targets_links) {
+    const std::span<const ActorId> targets = rule.target_actors(action.b());
+    return {targets.begin(), targets.end()};
+  }
   std::vector<ActorId> ends;
   for (const auto& [x, y] : rule.target_pairs(action.b())) {
     append_if_absent(ends, x);

@@ -122,7 +122,7 @@ class System {
   // Changes to actors and links that the caller must make after apply_fault(), which updates only
   // the environment.
   struct FaultEffect {
-    ActorId crashed = kNoActor;
+    std::vector<ActorId> crashed;
     CrashKind crash = CrashKind::process_kill;
     ActorId restarted = kNoActor;
     ActorId aborted = kNoActor;
@@ -131,7 +131,7 @@ class System {
   };
   FaultEffect apply_fault(Environment& env, Action action) const;
 
-  // Returns the target actor of a fault or recovery, or the endpoints of its links.
+  // Returns the target actors of a fault or recovery, or the endpoints of its links.
   std::vector<ActorId> find_affected_actors(Action action) const;
   // Returns the label of a fault or recovery, such as "A crashes".
   EventLabel describe_fault(Action action) const;

@@ -87,7 +87,7 @@ std::optional<std::size_t> World::find_drop_reply_rule(ActorId caller) const {
 }
 
 bool World::permits_step(ActorId id, EnabledStep step) const {
-  if (step.guard == Guard::silent && process(step.peer).is_blocked()) step.guard = Guard::none;
+  if (step.guard == Guard::silent && is_silent(step.peer)) step.guard = Guard::none;
   return system_->permits_step(environment_, id, step);
 }
 
@@ -275,11 +275,11 @@ void World::execute_fault(Action action, Event& event, Host& host) {
     if (!links_[id].empty()) host.record_loss(id);
     links_[id].keep_first(0);
   }
-  if (effect.crashed != kNoActor) {
+  for (const ActorId crashed : effect.crashed) {
     Effects effects = host.effects();
-    mutable_process(effect.crashed).crash(effect.crash, effects);
-    host.record_notes(effect.crashed, effects);
-    event.touched.push_back(effect.crashed);
+    mutable_process(crashed).crash(effect.crash, effects);
+    host.record_notes(crashed, effects);
+    event.touched.push_back(crashed);
   }
   if (effect.aborted != kNoActor) {
     mutable_process(effect.aborted).abort();

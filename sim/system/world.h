@@ -4,6 +4,7 @@
 // that the exhaustive search explores.
 #pragma once
 
+#include <bitset>
 #include <memory>
 #include <span>
 #include <string>
@@ -38,8 +39,11 @@ class World : public SystemView {
   std::vector<Action> enabled_actions() const;
   std::vector<Action> enabled_faults() const;  // only the faults and recoveries
   bool is_enabled(Action action) const;
-  // Like System::permits_step(), but also knows whether the peer of Guard::silent is blocked.
+  // Like System::permits_step(), but also knows whether the peer of Guard::silent is blocked
+  // or busy. Only a driver knows the latter, which is not part of the state.
   bool permits_step(ActorId id, EnabledStep step) const;
+  bool is_silent(ActorId id) const { return busy_[index(id)] || process(id).is_blocked(); }
+  void set_busy(ActorId id, bool is_busy) { busy_[index(id)] = is_busy; }
 
   // The result of one action, used for output and by the timed driver.
   struct Event {
@@ -116,6 +120,7 @@ class World : public SystemView {
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
   std::vector<Fifo<MessagePtr>> links_;              // usually at most one message each
   bool capacity_hit_ = false;
+  std::bitset<index(kNoActor)> busy_;
   // Scratch buffers, reused to avoid allocation.
   mutable std::vector<std::uint64_t> scratch_key_;
   mutable std::vector<EnabledStep> scratch_steps_;

@@ -2,8 +2,9 @@
 """Compares the timed runs with whole reshards on ordinary servers in real time.
 
 Other comparisons run the binaries under Slotlab's scheduler, so they share its assumptions about
-time. These trials use no part of Slotlab. With --servers, they take about 35 minutes and write
+time. These trials use no part of Slotlab. With --servers, they take about an hour and write
 real_reshards.json. With PROGRAM, only the model's column is computed, and compared with that file.
+With --cells, the other cells and the measured conditions stay as they are in the file.
 """
 
 import argparse
@@ -27,9 +28,12 @@ import time
 from statistics import mean, median
 from time import monotonic as now
 
-Cell = collections.namedtuple("Cell", "dialect method slots keys traffic timeout victim control")
+Cell = collections.namedtuple(
+    "Cell", "dialect method slots keys traffic timeout victim control fields join",
+    defaults=(None, False, 0, None))
 REDIS, VALKEY = "redis-8", "valkey-9"
-CELLS = {
+# These cells compare the share of trials with damage.
+DAMAGE_CELLS = {
     "Redis, two reshards": Cell(REDIS, "two", 1000, 3, 0, 15000, None, False),
     "Redis, no step 2": Cell(REDIS, "no-step-2", 100, 3, 1000, 1500, None, False),
     "Redis, STABLE before step 4": Cell(REDIS, "tidy", 1000, 3, 0, 15000, None, False),
@@ -43,8 +47,20 @@ CELLS = {
     "Redis, six steps, crash of B": Cell(REDIS, "six", 100, 10, 1000, 1500, "B", False),
     "Redis, six steps, crash of A": Cell(REDIS, "six", 30, 100, 1000, 1500, "A", False),
 }
+# These compare the most frequent outcome. With `fields`, the first key is a hash of that size.
+# With `join`, the slots move to a new master D, once it is "known" to all or also "ready".
+OUTCOME_CELLS = {
+    "Redis, slow key below timeout": Cell(REDIS, "six", 1, 1, 100, 15000, fields=300_000),
+    "Redis, slow key above timeout": Cell(REDIS, "six", 1, 1, 100, 1000, fields=3_000_000),
+    "Redis, new master, no wait": Cell(REDIS, "six", 20, 1, 0, 15000, join="known"),
+    "Redis, new master, wait": Cell(REDIS, "six", 20, 1, 0, 15000, join="ready"),
+}
+CELLS = DAMAGE_CELLS | OUTCOME_CELLS
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
-MAX_DIFFERENCE, MAX_MISSES = 0.15, 2
+MAX_DIFFERENCE, MAX_MISSES, MAX_WAIT_RATIO = 0.15, 2, 2
+SLOW_TIMEOUT = 60  # s, for a reply and for the MIGRATE of a slow key, as in the model's operator
+CLIENT_TIMEOUT = 2  # s, as in the model's traffic
+STABLE_TIME = 6  # s, longer than a master waits before it leaves CLUSTERDOWN
 SOCKET_WRITE = (8, 84)  # us between bus writes, lower quartile and mean, from a trace of step 4
 BATCH, WORKERS, FIRST_PORT, CONNECTIONS = 10, 8, 21000, 32
 INTACT = "no damage"
@@ -64,7 +80,7 @@ class Discard(Exception):
 
 class Link:
     def __init__(self, port):
-        self.port, self.socket = port, socket.create_connection(("127.0.0.1", port), 15)
+        self.port, self.socket = port, socket.create_connection(("127.0.0.1", port), SLOW_TIMEOUT)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.file, self.fileno = self.socket.makefile("rb"), self.socket.fileno
 
@@ -121,18 +137,26 @@ def key(slot, name):
     return f"{{{TAG[slot]}}}{name}"
 
 
+def masters(cell):
+    return "ABCD" if cell.join else "ABC"
+
+
+def replicas(cell):
+    return [] if cell.join or cell.method == "at-once" else ["A1", "B1", "C1"]
+
+
 def moves(cell):
     second = [("C", "A", range(11000, 11000 + cell.slots))] if cell.method == "two" else []
-    return [("A", "B", range(cell.slots)), *second]
+    return [("A", "D" if cell.join else "B", range(cell.slots)), *second]
 
 
 def steps(cell, source, target):
     """The steps for one slot, as label, node, and arguments of SETSLOT or None for MIGRATE."""
-    (third,) = set("ABC") - {source, target}
+    others = sorted(set(masters(cell)) - {source, target})
     result = [(1, target, f"IMPORTING {source}"), (2, source, f"MIGRATING {target}")]
     result = result[: 1 if cell.method == "no-step-2" else 2] + [(3, source, None)]
     result += [("tidy", target, "STABLE")] * (cell.method in ("tidy", "at-once"))
-    return result + [(4 + i, n, f"NODE {target}") for i, n in enumerate((target, source, third))]
+    return result + [(4 + i, n, f"NODE {target}") for i, n in enumerate((target, source, *others))]
 
 
 def atomic_step(cell):
@@ -147,19 +171,22 @@ def own_ranges(link):
     return [range(int(ends[0]), int(ends[-1]) + 1) for ends in ranges]
 
 
+def start_node(cell, server, stack, port):
+    settings = f"""--port {port} --bind 127.0.0.1 --cluster-enabled yes
+        --cluster-node-timeout {cell.timeout} --cluster-require-full-coverage no
+        --repl-diskless-sync-delay 0 --repl-ping-replica-period 1""".split()
+    directory = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+    command = [server, *settings, "--save", "", "--dir", directory]
+    process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL))
+    stack.callback(process.kill)
+    return process
+
+
 def start_cluster(cell, server, stack):
     """Starts and loads the nodes of PORT. Returns their processes, links and IDs."""
-    processes = {}
-    for name, port in PORT.items():
-        settings = f"""--port {port} --bind 127.0.0.1 --cluster-enabled yes
-            --cluster-node-timeout {cell.timeout} --cluster-require-full-coverage no
-            --repl-diskless-sync-delay 0 --repl-ping-replica-period 1""".split()
-        directory = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
-        command = [server, *settings, "--save", "", "--dir", directory]
-        processes[name] = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL))
-        stack.callback(processes[name].kill)
+    processes = {name: start_node(cell, server, stack, port) for name, port in PORT.items()}
     require(wait(lambda: all(Link(port)("PING") for port in PORT.values())), "no start")
-    node, replicas = {name: Link(port) for name, port in PORT.items()}, list(PORT)[3:]
+    node = {name: Link(port) for name, port in PORT.items()}
     ids = {name: link("CLUSTER", "MYID") for name, link in node.items()}
     epochs = [3, 1, 2] if cell.method == "at-once" else random.sample([1, 2, 3], 3)
     for link, epoch in zip(node.values(), epochs + [4, 5, 6]):  # as redis-cli, to replicas too
@@ -168,13 +195,13 @@ def start_cluster(cell, server, stack):
         node[name]("CLUSTER", "ADDSLOTSRANGE", first, last)
     for a, b in itertools.combinations(PORT, 2):
         node[a]("CLUSTER", "MEET", "127.0.0.1", PORT[b])
-    for name in replicas:
+    for name in replicas(cell):
         require(wait(lambda n=name: node[n]("CLUSTER", "REPLICATE", ids[n[0]]) == "OK"), "no meet")
 
     def is_ready(name):
         link = node[name]
         is_whole = "slots_ok:16384" in (info := link("CLUSTER", "INFO")) and "state:ok" in info
-        is_known = link("CLUSTER", "NODES").count("slave") == len(replicas)
+        is_known = link("CLUSTER", "NODES").count("slave") == len(replicas(cell))
         return is_whole and is_known and "link_status:down" not in link("INFO", "replication")
 
     require(wait(lambda: all(map(is_ready, PORT))), "no cluster")
@@ -183,20 +210,48 @@ def start_cluster(cell, server, stack):
         for slot in slots:
             reply = node[source]("MSET", *[word for n in names for word in (key(slot, n), 0)])
             require(reply == "OK", "keys refused")
-        require(not replicas or node[source]("WAIT", 1, 5000) == "1", "keys not replicated")
+        require(not replicas(cell) or node[source]("WAIT", 1, 5000) == "1", "keys not replicated")
     return processes, node, ids
+
+
+def load_hash(cell, node):
+    """Replaces the first key with a hash, in commands that are too short to cause a failover."""
+    script = "for i = ARGV[1], ARGV[2] do redis.call('HSET', KEYS[1], 'f' .. i, 'value' .. i) end"
+    node["A"]("DEL", key(0, 0))
+    for first in range(0, cell.fields, 10000):
+        node["A"]("EVAL", script, 1, key(0, 0), first, min(first + 10000, cell.fields) - 1)
+        require(node["A"]("WAIT", 1, 5000) == "1", "keys not replicated")
+    require(node["A"]("HLEN", key(0, 0)) == str(cell.fields), "keys refused")
+    require(all(node[name]("ROLE")[0] == "slave" for name in replicas(cell)), "unplanned failover")
+
+
+def add_master(cell, server, stack, node, ids):
+    """Starts D, adds it to PORT, `node` and `ids`, and waits as the cell says."""
+    PORT["D"] = max(PORT.values()) + 1
+    start_node(cell, server, stack, PORT["D"])
+    require(wait(lambda: Link(PORT["D"])("PING")), "no start")
+    node["D"] = Link(PORT["D"])
+    ids["D"] = node["D"]("CLUSTER", "MYID")
+    node["A"]("CLUSTER", "MEET", "127.0.0.1", PORT["D"])
+    require(wait(lambda: all(link("CLUSTER", "NODES").count("master") == len(masters(cell))
+                             for link in node.values())), "no meet")
+    if cell.join == "ready":
+        require(wait(lambda: "cluster_state:ok" in node["D"]("CLUSTER", "INFO")), "not ready")
 
 
 def operate(cell, source, target, slots, ids, end):
     """Runs a procedure. Returns the error that stopped it, its end, and the commands' times."""
-    node, times, last = {n: Link(PORT[n]) for n in "ABC"}, collections.defaultdict(list), now()
+    node = {name: Link(PORT[name]) for name in masters(cell)}
+    timeout = SLOW_TIMEOUT * 1000 if cell.fields else 5000
+    times, last = collections.defaultdict(list), now()
 
     def send(name, kind, *words):
         nonlocal last
-        if isinstance(reply := node[name](*[ids.get(word, word) for word in words]), Error):
-            raise OSError(reply.split()[0] + " in " + kind)
+        reply = node[name](*[ids.get(word, word) for word in words])
         previous, last = last, now()
         times[kind].append((last - previous) * 1e6)  # with the operator's own time
+        if isinstance(reply, Error):
+            raise OSError(reply.split()[0] + " in " + kind)
         return reply
 
     order = list(itertools.product(slots, steps(cell, source, target)))
@@ -216,11 +271,11 @@ def operate(cell, source, target, slots, ids, end):
                 send(name, "SETSLOT", "CLUSTER", "SETSLOT", slot, *action.split())
                 continue
             while batch := send(name, "GETKEYSINSLOT", "CLUSTER", "GETKEYSINSLOT", slot, BATCH):
-                send(name, "MIGRATE", "MIGRATE", "127.0.0.1", PORT[target], "", 0, 5000, "KEYS",
+                send(name, "MIGRATE", "MIGRATE", "127.0.0.1", PORT[target], "", 0, timeout, "KEYS",
                      *batch)
     except OSError as error:
-        return "no reply" if type(error) is not OSError else str(error), now(), {}
-    return None, last, {k: (sorted(v)[len(v) // 10], mean(v)) for k, v in times.items()}
+        return "no reply" if type(error) is not OSError else str(error), now(), times
+    return None, last, times
 
 
 def redirection(reply):
@@ -242,26 +297,31 @@ def next_command(cell, versions):
 
 
 def run_traffic(cell, end):
-    """An open loop over a pool of connections. Returns the rate, and the writes that may count."""
+    """An open loop over a pool of connections.
+
+    Returns the rate, the longest wait for a reply in seconds, and the writes that may count.
+    """
     owner, idle, busy = [PORT["A"]] * cell.slots, collections.defaultdict(list), {}
     versions, writes, count = collections.Counter(), collections.defaultdict(dict), 0
+    waits = [0]
 
     def send(port, asking, slot, words, hops):
         with contextlib.suppress(OSError):
             link = idle[port].pop() if idle[port] else Link(port)
             link.send(words, asking)
-            busy[link] = asking, slot, words, hops
+            busy[link] = asking, slot, words, hops, now()
 
     def receive(link):
-        asking, slot, words, hops = busy.pop(link)
+        asking, slot, words, hops, sent = busy.pop(link)
         reply = link.read(asking)
+        waits.append(now() - sent)
         idle[link.port].append(link)
         if (to := redirection(reply)) and not to[1]:
             owner[slot] = to[0]
         if to and hops < 5:
             send(*to, slot, words, hops + 1)
         elif words[0] == "SET" and reply == "OK":
-            writes[words[1]][words[2]][1] = now()
+            writes[words[1]][words[2]][1:] = now(), link.port
         elif words[0] == "SET":
             del writes[words[1]][words[2]]
 
@@ -271,13 +331,36 @@ def run_traffic(cell, end):
         if may_send and due <= now():
             slot, words = next_command(cell, versions)
             if words[0] == "SET":
-                writes[words[1]][words[2]] = [now(), math.inf]  # when sent and acknowledged
+                writes[words[1]][words[2]] = [now(), math.inf, None]  # sent, acknowledged, by whom
             send(owner[slot], False, slot, words, 0)
             count, due = count + 1, due + random.uniform(0, 2 / cell.traffic)
         for link in select.select(busy, [], [], max(0, due - now()) if may_send else 0.01)[0]:
             with contextlib.suppress(OSError):
                 receive(link)
-    return count / (end.value - begin), writes
+    waits += [now() - sent for *_, sent in busy.values()]
+    return count / (end.value - begin), max(waits), writes
+
+
+def measure_unavailability(end):
+    """Returns the longest time without a successful GET, in seconds.
+
+    Unlike run_traffic(), this client is like those of the model: after an error or a timeout, it
+    asks any node. It can therefore reach a new master while the old one is still blocked.
+    """
+    to, last, longest = (PORT["A"], False), now(), 0
+    while now() < end.value or (last < end.value and now() < end.value + STABLE_TIME):
+        try:
+            link = Link(to[0])
+            link.socket.settimeout(CLIENT_TIMEOUT)
+            reply = link("GET", key(0, "extra"), asking=to[1])
+        except OSError:
+            reply = Error("no reply")
+        if isinstance(reply, Error):
+            to = redirection(reply) or (random.choice([*PORT.values()]), False)
+        else:
+            to, last, longest = (to[0], False), now(), max(longest, now() - last)
+        time.sleep(0.01)
+    return max(longest, now() - last)
 
 
 def crash(pid, end):
@@ -294,16 +377,24 @@ def run_procedure(cell, ids, pid, delay):
     """Runs the operators, the traffic and the crash, each in a process of its own."""
     begin, end = now() + 0.05, FORK.RawValue("d", math.inf)
     operators = [spawn(begin, operate, cell, *move, ids, end) for move in moves(cell)]
-    traffic = spawn(begin, run_traffic, cell, end) if cell.traffic else lambda: (0, {})
+    traffic = spawn(begin, run_traffic, cell, end) if cell.traffic else lambda: (0, 0, {})
+    probe = spawn(begin, measure_unavailability, end) if cell.fields else None
     killer = spawn(begin + delay, crash, pid, end) if delay else lambda: None
     try:
         errors, ends, times = zip(*[result() for result in operators])
     finally:
         end.value = min(end.value, now() + 0.02)
-    (rate, writes), killed = traffic(), killer()
+    (rate, longest, writes), killed = traffic(), killer()
     error = errors[0] or errors[-1]
     require(not delay or (killed and killed < ends[0]), f"before the crash: {error or 'the end'}")
-    return {"stop": error, "seconds": max(ends) - begin, "rate": rate, "times": times[0]}, writes
+    record = {"stop": error, "seconds": max(ends) - begin, "rate": rate}
+    if not errors[0]:
+        record["times"] = {k: (sorted(v)[len(v) // 10], mean(v)) for k, v in times[0].items()}
+    if cell.fields:
+        require(times[0]["MIGRATE"], f"no MIGRATE ended: {error}")
+        record.update(migrate_seconds=max(times[0]["MIGRATE"]) / 1e6, longest_wait_seconds=longest,
+                      unavailable_seconds=probe())
+    return record, writes
 
 
 def request(links, *words):
@@ -317,13 +408,29 @@ def request(links, *words):
     return Error("unreadable")
 
 
-def judge(cell, node, writes):
+def valid_values(cell, writes, replaced=()):
+    """Returns the values that each key of the traffic may have, if it must exist.
+
+    Asynchronous replication may lose the writes that a port in `replaced` has acknowledged.
+    """
+    extras, result = {key(slot, "extra") for slot in range(cell.slots) if cell.traffic}, {}
+    for name in extras | set(writes):
+        # A value is outdated if an acknowledged write was sent after its own acknowledgement.
+        history = {"0" if name in extras else None: (0, 0, None), **writes.get(name, {})}
+        latest = max(sent for sent, acknowledged, port in history.values()
+                     if acknowledged < math.inf and port not in replaced)
+        if name in extras or latest > 0:
+            result[name] = {value for value, write in history.items() if write[1] >= latest}
+    return result
+
+
+def judge_damage(cell, node, writes):
     """Waits until the cluster has settled, and returns the worst damage."""
     heir = f"{cell.victim}1"
     if cell.victim and not wait(lambda: node[heir]("ROLE")[0] == "master"):
         return "no failover"
     time.sleep(max(4, cell.timeout / 1000))
-    others = [name for name in list(PORT)[3:] if name != heir]
+    others = [name for name in replicas(cell) if name != heir]
     require(all(node[name]("ROLE")[0] == "slave" for name in others), "unplanned failover")
     links = {link.port: link for name, link in node.items() if name != cell.victim}
     if len(set().union(*(each for link in links.values() for each in own_ranges(link)))) < 16384:
@@ -333,31 +440,81 @@ def judge(cell, node, writes):
         if request(links, "MGET", *keys) != ["0"] * cell.keys:  # fails in an open slot
             if any(request(links, "GET", name) != "0" for name in keys):
                 return "an initial key is lost or unreadable"
-    extras = {key(slot, "extra") for slot in range(cell.slots) if cell.traffic}
-    for name in extras | set(writes):
-        # A value is outdated if an acknowledged write was sent after its own acknowledgement.
-        history = {"0" if name in extras else None: (0, 0), **writes.get(name, {})}
-        latest = max(sent for sent, acknowledged in history.values() if acknowledged < math.inf)
-        is_due = name in extras or latest > 0
-        if is_due and history.get(request(links, "GET", name), (0, -1))[1] < latest:
+    for name, values in valid_values(cell, writes).items():
+        if request(links, "GET", name) not in values:
             return "only a key of the traffic is lost, outdated or unreadable"
     return INTACT
+
+
+def stable_views(node):
+    """Waits until the views stop changing. Each has the master and the slots of every node ID."""
+    views, since = None, now()
+
+    def is_stable():
+        nonlocal views, since
+        texts = [link("CLUSTER", "NODES") for link in node.values()]
+        previous, views = views, [{w[0]: (w[3], w[8:]) for w in map(str.split, text.splitlines())}
+                                  for text in texts if not isinstance(text, Error)]
+        is_syncing = any("link_status:down" in n("INFO", "replication") for n in node.values())
+        if views != previous or is_syncing or any("fail" in text for text in texts):
+            since = now()
+        return now() > since + STABLE_TIME
+
+    require(wait(is_stable, 120), "not stable")
+    return views
+
+
+def judge_outcome(cell, node, writes, stop):
+    """Returns the outcome as docs/reference/results.md defines it, and the replaced masters."""
+    views, links = stable_views(node), {link.port: link for link in node.values()}
+    present = {name: link for name, link in node.items() if link("ROLE")[0] == "master"}
+    replaced = [name for name in masters(cell) if name not in present]
+    ((_, target, slots),) = moves(cell)
+    valid = {key(slot, n): {"0"} for slot in slots for n in range(cell.keys)}
+    valid |= valid_values(cell, writes, [PORT[name] for name in replaced])
+    reads = {("GET", name): values for name, values in valid.items()}
+    if cell.fields:
+        del reads["GET", key(0, 0)]
+        reads["HLEN", key(0, 0)] = {str(cell.fields)}
+
+    def is_stored(link, read):  # A master that refuses the read only shows that it has the key.
+        reply = link(*read, asking=True)
+        return link("KEYS", read[1]) if isinstance(reply, Error) else reply in reads[read]
+
+    if not all(any(is_stored(link, read) for link in present.values()) for read in reads):
+        return "data loss", replaced
+    owned = {name: set().union(*own_ranges(link)) for name, link in present.items()}
+    probed = {*slots, *(max(each) for each in owned.values() if each)}
+    if (len(set().union(*owned.values())) < 16384
+            or any(request(links, *read) not in values for read, values in reads.items())
+            or any(request(links, "SET", key(slot, "probe"), 0) != "OK" for slot in probed)):
+        return "outage", replaced
+    is_moved = any(name[0] == target and each >= set(slots) for name, each in owned.items())
+    is_agreed = all(view == views[0] for view in views)  # An open slot is in only one view.
+    is_flat = all(master == "-" or views[0][master][0] == "-" for master, _ in views[0].values())
+    return "done" if is_moved and is_agreed and is_flat and not stop else "unfinished", replaced
 
 
 def trial(cell, server, port, delay):
     """Without a delay, a cell with a crash only measures the duration of its procedure."""
     PORT.clear()
-    names = ["A", "B", "C"] + ["A1", "B1", "C1"] * (cell.method != "at-once")
-    PORT.update(zip(names, itertools.count(port)))
+    PORT.update(zip(["A", "B", "C", *replicas(cell)], itertools.count(port)))
     try:
         with contextlib.ExitStack() as stack:
             processes, node, ids = start_cluster(cell, server, stack)
             time.sleep(1 + random.random())
             with ACTIVE:
+                if cell.fields:
+                    load_hash(cell, node)
+                if cell.join:
+                    add_master(cell, server, stack, node, ids)
                 record, writes = run_procedure(cell, ids, processes[cell.victim or "A"].pid, delay)
                 record.update(load=os.getloadavg()[0], delay=delay)
-            if delay or not cell.victim:
-                record["outcome"] = judge(cell, node, writes)
+            if cell in OUTCOME_CELLS.values():
+                outcome, replaced = judge_outcome(cell, node, writes, record["stop"])
+                record.update(outcome=outcome, replaced="+".join(replaced) or "none")
+            elif delay or not cell.victim:
+                record["outcome"] = judge_damage(cell, node, writes)
             return record
     except (Discard, OSError, EOFError) as error:
         return {"discarded": str(error) or type(error).__name__}
@@ -374,8 +531,8 @@ def conditions(records):
         return f"{round(min(low, average))}us-{round(2 * average - min(low, average))}us"
 
     # Valkey defers its work for SETSLOT to the next command, and two operators delay each other.
-    trials = [(CELLS[name], r["times"]) for name, each in records.items() for r in each
-              if r.get("times") and CELLS[name].dialect == REDIS and CELLS[name].method != "two"]
+    trials = [(cell, r["times"]) for name, cell in DAMAGE_CELLS.items() for r in records[name]
+              if r.get("times") and cell.dialect == REDIS and cell.method != "two"]
     if not trials:
         return {}
     plain, setslot = ([mean(times[kind][i] for _, times in trials) for i in (0, 1)]
@@ -395,30 +552,44 @@ def conditions(records):
     }
 
 
+def summarize(name, records):
+    done = [r for r in records if "outcome" in r]
+    result = {"trials": len(done)}
+    if name in DAMAGE_CELLS:
+        result["damaged"] = sum(r["outcome"] != INTACT for r in done)
+    result |= {
+        "outcomes": collections.Counter(r["outcome"] for r in done),
+        "operator_stops": collections.Counter(r["stop"] for r in done if r["stop"]),
+        "discarded": collections.Counter(r["discarded"] for r in records if "discarded" in r),
+        "median_seconds": round(median(durations(records) or [0]), 3),
+        "median_commands_per_second": round(median([r["rate"] for r in done] or [0])),
+    }
+    if CELLS[name].fields:
+        result["replaced_masters"] = collections.Counter(r["replaced"] for r in done)
+        for field in ("migrate_seconds", "longest_wait_seconds", "unavailable_seconds"):
+            result[f"median_{field}"] = round(median([r[field] for r in done] or [0]), 3)
+    return result
+
+
 def save(records, versions):
-    cells = {}
-    for name, each in records.items():
-        done = [r for r in each if "outcome" in r]
-        cells[name] = {
-            "trials": len(done),
-            "damaged": sum(r["outcome"] != INTACT for r in done),
-            "outcomes": collections.Counter(r["outcome"] for r in done),
-            "operator_stops": collections.Counter(r["stop"] for r in done if r["stop"]),
-            "discarded": collections.Counter(r["discarded"] for r in each if "discarded" in r),
-            "median_seconds": round(median(durations(each) or [0]), 3),
-            "median_commands_per_second": round(median([r["rate"] for r in done] or [0])),
-        }
+    """If only some cells have run, each gets a header of its own."""
+    cells = {name: summarize(name, each) for name, each in records.items()}
     load = median([r["load"] for each in records.values() for r in each if "load" in r] or [0])
-    header = {"date": time.strftime("%Y-%m-%d"), "versions": versions, "cores": os.cpu_count()}
-    body = {"median_load": round(load, 1), "conditions": conditions(records), "cells": cells}
-    RESULTS.write_text(json.dumps(header | body, indent=2) + "\n")
+    header = {"date": time.strftime("%Y-%m-%d"), "versions": versions, "cores": os.cpu_count(),
+              "median_load": round(load, 1)}
+    if cells.keys() == CELLS.keys():
+        results = header | {"conditions": conditions(records), "cells": cells}
+    else:
+        results = json.loads(RESULTS.read_text())
+        results["cells"] |= {name: header | cell for name, cell in cells.items()}
+    RESULTS.write_text(json.dumps(results, indent=2) + "\n")
 
 
-def run_trials(servers, trials):
+def run_trials(servers, names, trials):
     """Interleaves the cells. Prints each trial, and saves the results after it."""
     versions = [subprocess.check_output([s, "--version"], text=True).split(" sha")[0]
                 for s in servers.values()]
-    records, running = {name: [] for name in CELLS}, {}
+    records, running = {name: [] for name in names}, {}
     ports = [FIRST_PORT + 10 * i for i in range(WORKERS)]
 
     def count(name):
@@ -426,8 +597,8 @@ def run_trials(servers, trials):
         return started + sum("outcome" in r for r in records[name])
 
     with futures.ProcessPoolExecutor(WORKERS, FORK) as pool:
-        while running or min(map(count, CELLS)) < trials:
-            if ports and count(name := min(CELLS, key=count)) < trials:
+        while running or min(map(count, names)) < trials:
+            if ports and count(name := min(names, key=count)) < trials:
                 cell, known, delay, port = CELLS[name], durations(records[name]), 0, ports.pop()
                 # Durations vary, so the range is longer. A crash after the end is discarded.
                 if cell.victim and len(known) >= 3 + count(name) // 6:
@@ -440,6 +611,15 @@ def run_trials(servers, trials):
                 records[name].append(future.result())
                 print(json.dumps([name, future.result()]), flush=True)
             save(records, versions)
+
+
+def join_steps(cell):
+    polls = [(a, "NODES", f"master {b}") for a, b in itertools.permutations(masters(cell), 2)
+             if "D" in (a, b)]
+    polls += [("D", "INFO", "contains cluster_state:ok")] * (cell.join == "ready")
+    return [{"step": "meet", "to": "A", "send": "CLUSTER MEET D"}] + [
+        {"step": f"poll{i}", "to": name, "send": f"CLUSTER {command}", "until": condition,
+         "retries": "unlimited"} for i, (name, command, condition) in enumerate(polls)]
 
 
 def scenario(cell, table):
@@ -462,6 +642,11 @@ def scenario(cell, table):
     if cell.method in ("six", "two"):
         each = [{"migrate": f"{r[0]}-{r[-1]}", "from": a, "to": b, **stop}
                 for a, b, r in moves(cell)]
+        if cell.join:
+            result["cluster"] = {"A": {"slots": ["0-5460"]}, "B": {"slots": ["5461-10922"]},
+                                 "C": {"slots": ["10923-16383"]}, "D": {"joined": False}}
+            return result | {"operators": {"join": {"steps": join_steps(cell)},
+                                           "fill": each[0] | {"wait-for": "join"}}}
         if cell.method == "two":
             return result | {"operators": dict(zip(("first", "second"), each))}
         return result | {"operator": each[0]}
@@ -478,17 +663,14 @@ def scenario(cell, table):
 
 
 def run_model(program, cell, table):
-    """Returns the damaged runs and all runs."""
+    """Returns the report of the timed runs."""
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory) / "cell.yaml"
         path.write_text(json.dumps(scenario(cell, table), indent=2))
         runs = "60" if cell.slots >= 1000 else "100"
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
-    result = json.loads(output)["timed_runs"]
-    # The judge of the real trials creates no key, and reads only in the moving slots.
-    parts = ("slots_without_owner", "keys_lost", "keys_unreadable", "writes_lost")
-    return max(result["extent"][part]["runs"] for part in parts), result["runs"]
+    return json.loads(output)["timed_runs"]
 
 
 def interval(k, n):
@@ -502,12 +684,15 @@ def interval(k, n):
     return shares[0], shares[-1]
 
 
-def compare(program):
-    results, misses, errors = json.loads(RESULTS.read_text()), 0, 0
+def compare_damage(program, results, cells):
+    # judge_damage() creates no key, and reads only in the moving slots.
+    parts = ("slots_without_owner", "keys_lost", "keys_unreadable", "writes_lost")
+    misses, errors = 0, 0
     print(f"{'Cell':<30}{'Real servers':>15}{'95 % interval':>16}{'Model':>18}")
-    for name, cell in CELLS.items():
+    for name, cell in cells.items():
         k, n = (results["cells"][name][field] for field in ("damaged", "trials"))
-        damaged, runs = run_model(program, cell, results["conditions"])
+        model = run_model(program, cell, results["conditions"])
+        damaged, runs = max(model["extent"][part]["runs"] for part in parts), model["runs"]
         (low, high), share = interval(k, n), damaged / runs
         is_miss = not low <= share <= high and round(abs(share - k / n), 9) > MAX_DIFFERENCE
         is_error = damaged > 0 if cell.control else damaged == 0 and 5 * k >= n
@@ -515,8 +700,41 @@ def compare(program):
         note = "  WRONG" if is_error else "  differs" if is_miss else ""
         print(f"{name:<30}{k:>4} of {n:<3}{k / n:>4.0%}{low:>8.0%} to {high:>4.0%}"
               f"{damaged:>6} of {runs:<3}{share:>5.0%}{note}", flush=True)
-    print(f"{len(CELLS) - misses} of {len(CELLS)} cells agree, and {errors} are wrong about zero")
-    return 0 if misses <= MAX_MISSES and not errors else 1
+    print(f"{len(cells) - misses} of {len(cells)} cells agree, and {errors} are wrong about zero")
+    return misses <= MAX_MISSES and not errors
+
+
+def compare_outcomes(program, results, cells):
+    errors = 0
+    print(f"{'Cell':<30}{'Real servers':>24}{'Model':>25}")
+    for name, cell in cells.items():
+        real, table = results["cells"][name], dict(results["conditions"])
+        if cell.fields:
+            table["key"] = f"{round(real['median_migrate_seconds'] * 1000)}ms"
+        model = run_model(program, cell, table)
+        counts = {outcome: each["runs"] for outcome, each in model["outcomes"].items()}
+        counts["no outcome"] = model["runs"] - sum(counts.values())
+        expected, actual = (max(each, key=each.get) for each in (real["outcomes"], counts))
+        rows = [(name, f"{expected}, {real['outcomes'][expected]} of {real['trials']}",
+                 f"{actual}, {counts[actual]} of {model['runs']}", expected == actual)]
+        if cell.fields:
+            waits = (real["median_unavailable_seconds"],
+                     model["extent"]["unavailable_us"]["median"] / 1e6)
+            rows.append(("  longest wait", *(f"{each:.3f} s" for each in waits),
+                         max(waits) <= MAX_WAIT_RATIO * min(waits)))
+        for label, left, right, agrees in rows:
+            print(f"{label:<30}{left:>24}{right:>25}{'' if agrees else '  WRONG'}", flush=True)
+        errors += not all(agrees for *_, agrees in rows)
+    print(f"{len(cells) - errors} of {len(cells)} cells agree")
+    return not errors
+
+
+def compare(program, names):
+    results, agrees = json.loads(RESULTS.read_text()), True
+    for function, group in ((compare_damage, DAMAGE_CELLS), (compare_outcomes, OUTCOME_CELLS)):
+        if cells := {name: group[name] for name in names if name in group}:
+            agrees &= function(program, results, cells)
+    return 0 if agrees else 1
 
 
 def main():
@@ -525,10 +743,16 @@ def main():
     mode.add_argument("program", nargs="?")
     mode.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"))
     parser.add_argument("--trials", type=int, default=30)
+    parser.add_argument("--cells", nargs="+", default=[""], metavar="TEXT",
+                        help="only the cells whose names contain one of these texts")
     options = parser.parse_args()
+    for text in options.cells:
+        if not any(text in name for name in CELLS):
+            parser.error(f"no cell's name contains '{text}'")
+    names = [name for name in CELLS if any(text in name for text in options.cells)]
     if options.program:
-        return compare(options.program)
-    run_trials(dict(zip((REDIS, VALKEY), options.servers)), options.trials)
+        return compare(options.program, names)
+    run_trials(dict(zip((REDIS, VALKEY), options.servers)), names, options.trials)
     return 0
 
 

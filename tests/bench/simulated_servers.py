@@ -3,13 +3,18 @@
 
 import argparse
 import json
+import math
 import pathlib
 import subprocess
 import sys
 import tempfile
 
+import operations
+
 MAX_DIFFERENCE = 0.1  # between the frequencies on the model and on a binary
-MAX_MISSES = 2
+MAX_MISSES = 2  # in each of the two tables
+OPERATIONS, BINARY_RUNS, SIGNIFICANCE = 30, 30, 0.001
+OUTCOMES = ("data loss", "outage", "unfinished", "done")
 # A short node timeout makes a run of the binaries cheap. Half of the faults outlast it.
 SETTINGS = """servers: {node-timeout-ms: 1500}
 timed-runs: {restart: 100ms-4s, pause: 100ms-4s}
@@ -46,24 +51,65 @@ def count_runs(program, dialect, question, server, runs):
             yield result["failed"]["runs"], runs - result["runs"]
 
 
+def compare_questions(program, servers, runs):
+    misses = 0
+    print(f"{f'Permanent damage in {runs} runs':<44}{'Model':>7}{'Binary':>8}  No verdict")
+    for dialect, question in QUESTIONS:
+        damaged, unknown = zip(
+            *count_runs(program, dialect, question, servers[dialect], runs))
+        # A run without a verdict counts as a difference.
+        differs = abs(damaged[0] - damaged[1]) + sum(unknown) > MAX_DIFFERENCE * runs
+        misses += differs
+        shares = "".join(f"{count / runs:>8.1%}" for count in damaged)
+        print(f"{dialect:<10}{question:<33}{shares}{sum(unknown):>12}{'  differs' * differs}",
+              flush=True)
+    print(f"{len(QUESTIONS) - misses} of {len(QUESTIONS)} questions agree")
+    return misses
+
+
+def count_outcomes(program, scenario, runs, *backend):
+    """Returns the runs with each of OUTCOMES, and last those without any."""
+    with tempfile.TemporaryDirectory() as directory:
+        path = pathlib.Path(directory) / "operation.yaml"
+        path.write_text(json.dumps(scenario))
+        result = check(program, path, "--runs", str(runs), *backend)["timed_runs"]
+    counts = [result["outcomes"][name]["runs"] if result["runs"] else 0 for name in OUTCOMES]
+    return [*counts, runs - sum(counts)]
+
+
+def compute_p_value(a, m, b, n):
+    """Fisher's exact test, two-sided, of a in m against b in n."""
+    tables = [math.comb(m, k) * math.comb(n, a + b - k) for k in range(a + b + 1)]
+    return sum(each for each in tables if each <= tables[a]) / sum(tables)
+
+
+def compare_operations(program, servers, runs, seeds):
+    misses = 0
+    print(f"Runs of the model and the binary: {', '.join(OUTCOMES)}, no outcome")
+    for seed in seeds:
+        scenario = operations.generate(seed)
+        model = count_outcomes(program, scenario, runs)
+        binary = count_outcomes(program, scenario, BINARY_RUNS, "--server",
+                                servers[scenario["dialect"]])
+        p = min(compute_p_value(a, runs, b, BINARY_RUNS) for a, b in zip(model, binary))
+        note = "  differs" if p < SIGNIFICANCE else "  unknown" if 2 * model[-1] > runs else ""
+        misses += bool(note)
+        print(f"{seed:>3} {scenario['dialect']:<9}{scenario['title']:<24}{model!s:<22}"
+              f"{binary!s:<20}p = {p:.2g}{note}", flush=True)
+    print(f"{len(seeds) - misses} of {len(seeds)} operations agree")
+    return misses
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     for name in ("program", "redis_8", "valkey_9"):
         parser.add_argument(name)
     parser.add_argument("--runs", type=int, default=200)
+    parser.add_argument("--seed", type=int, default=0, help="of the first generated operation")
     options = parser.parse_args()
-    servers, misses = {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, 0
-    print(f"{f'Permanent damage in {options.runs} runs':<44}{'Model':>7}{'Binary':>8}  No verdict")
-    for dialect, question in QUESTIONS:
-        damaged, unknown = zip(
-            *count_runs(options.program, dialect, question, servers[dialect], options.runs))
-        # A run without a verdict counts as a difference.
-        differs = abs(damaged[0] - damaged[1]) + sum(unknown) > MAX_DIFFERENCE * options.runs
-        misses += differs
-        shares = "".join(f"{count / options.runs:>8.1%}" for count in damaged)
-        print(f"{dialect:<10}{question:<33}{shares}{sum(unknown):>12}{'  differs' * differs}",
-              flush=True)
-    print(f"{len(QUESTIONS) - misses} of {len(QUESTIONS)} questions agree")
+    args = options.program, {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, options.runs
+    misses = max(compare_operations(*args, range(options.seed, options.seed + OPERATIONS)),
+                 compare_questions(*args))
     return 0 if misses <= MAX_MISSES else 1
 
 

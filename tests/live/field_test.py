@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import ROOT, install_server
+from harness import ROOT, Slotlab, install_server
 
 REDIS, VALKEY = "redis-8.8.0", "valkey-9.1.0"
 NONE = "NO FAILURE FOUND"
@@ -36,6 +36,8 @@ def test_report(slotlab, name, release, status, answer, evidence):
         (VALKEY, "--masters 20 --crash A --atomic --delays 1"),
         (REDIS, "--masters 5 --crash A --atomic --delays 1"),  # replicates a snapshot and a trim
         (REDIS, "--failover A"),
+        (REDIS, "--restart A+A1 --delays 0 --runs 1"),
+        (REDIS, "--pause A+B1 --delays 0 --runs 1"),
         (VALKEY, "--failover B --delays 1"),
         (REDIS, "tests/data/field/migrate-errors-ignored.yaml --delays 0 --runs 1"),
     ],
@@ -43,6 +45,17 @@ def test_report(slotlab, name, release, status, answer, evidence):
 def test_failure_is_confirmed(slotlab, release, question):
     args = ["check", *question.split(), "--server", install_server(release)]
     assert slotlab.expect(1, "Server confirmed on", *args).startswith("FAIL")
+
+
+@pytest.mark.parametrize("release", [REDIS, VALKEY])
+def test_two_of_three_masters_crash_together(slotlab, release):
+    """Neither is replaced. If they crashed in turn, both could be."""
+    args = ["--crash", "A+B", "--delays", 0, "--runs", 3, "--server", install_server(release)]
+    report = Slotlab(slotlab.path, makes_timed_runs=True).json("check", *args, status=1)
+    assert {replay["status"] for replay in report["server"]["replays"]} == {"confirmed"}
+    timed_runs = report["timed_runs"]
+    assert timed_runs["server"] and timed_runs["failed"]["runs"] == 3
+    assert timed_runs["extent"]["slots_without_owner"]["median"] > 10000
 
 
 def test_first_line_says_that_the_binary_diverges(slotlab):

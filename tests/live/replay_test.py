@@ -164,7 +164,7 @@ def test_all_scenarios(slotlab, live_options):
     files = [
         path.relative_to(ROOT)
         for path in sorted(ROOT.glob("scenarios/*/*.yaml"))
-        if path.parent.name not in ("large", "handover")
+        if path.parent.name not in ("large", "operations", "handover")
         and not re.search("^rules:", path.read_text(), re.M)
     ]
     replays = list_replays(slotlab, live_options.server, *files)

@@ -84,7 +84,7 @@ class Runner:
                 run = f"{server.replace(' ', '-')}/{path.relative_to(ROOT).as_posix()}"
                 yield "transcripts", run
         for path in sorted(ROOT.glob("scenarios/**/*.yaml")):
-            if path.parent.name != "large":
+            if path.parent.name not in ("large", "operations"):
                 yield "scenarios", path.relative_to(ROOT).as_posix()
 
     def measure_coverage(self, pool):

@@ -57,7 +57,8 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
   std::vector<std::string> files;
   const auto directory = std::filesystem::path("scenarios");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
-    if (entry.path().extension() == ".yaml" && entry.path().parent_path().filename() != "large") {
+    const std::filesystem::path group = entry.path().parent_path().filename();
+    if (entry.path().extension() == ".yaml" && group != "large" && group != "operations") {
       files.push_back(entry.path().string());
     }
   }

@@ -45,7 +45,7 @@ cluster:
 
 // Each fault of the scenario occurs as soon as its window opens.
 run::RunRequest make_request(const scenario::Scenario& scenario, std::uint64_t seed) {
-  run::RunRequest request{.seed = seed, .ordinary = {{.adds_latency = true}}};
+  run::RunRequest request{.seed = seed, .ordinary = {{.is_model = true}}};
   for (const scenario::FaultSpec& rule : scenario.faults)
     request.ordinary->faults.push_back({rule, run::resolve_window(scenario, *rule.window)});
   return request;

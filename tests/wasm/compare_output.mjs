@@ -34,11 +34,12 @@ const [program, engine, ...args] = process.argv.slice(2);
 if (program === "--in-wasm") await runInWasm(engine, args);
 const bound = args[0] === "--max-states" ? args.splice(0, 2)[1] : "20000";
 
-// Skips large/, whose scenarios exhaust memory before they reach the state limit.
+// Skips large/ and operations/, whose scenarios need too much memory or time.
 function findScenarios(dir) {
   return fs.readdirSync(path.join(root, dir), { withFileTypes: true }).flatMap((entry) => {
     const name = `${dir}/${entry.name}`;
-    if (entry.isDirectory()) return entry.name === "large" ? [] : findScenarios(name);
+    if (entry.isDirectory())
+      return /^(large|operations)$/.test(entry.name) ? [] : findScenarios(name);
     return name.endsWith(".yaml") ? [name] : [];
   }).sort();
 }

@@ -208,14 +208,15 @@ void require_distinct_files(const CLI::App& command) {
 
 void add_fault_options(CLI::App& command, Variation& variation) {
   add_repeatable(command, "--crash", "NODE", variation.crash,
-                 "The node crashes and stays down. A,B means one of the two, a repeated option "
-                 "means both at separate instants, and none means no fault");
+                 "The node crashes and stays down. A,B means one of the two, A+B both at one "
+                 "instant, a repeated option both at separate instants, and none no fault");
   add_repeatable(command, "--restart", "NODE", variation.restart,
-                 "The node crashes and restarts at any later time");
+                 "The node crashes and restarts at any later time; A+B crash together");
   add_repeatable(
       command, "--failover", "NODE", variation.failover,
       "A replica of this master gets CLUSTER FAILOVER, as in one step of a rolling update");
-  add_repeatable(command, "--pause", "NODE", variation.pause, "The node stalls for a while");
+  add_repeatable(command, "--pause", "NODE", variation.pause,
+                 "The node stalls for a while; A+B stall together");
   add_repeatable(command, "--partition", "NODE", variation.partition,
                  "The node is cut off for a while; with A,B only the link between these two fails");
   command.add_flag("--abort", variation.abort, "The operator stops and never resumes");

@@ -95,16 +95,16 @@ void check_partition(const sim::Fault& fault, bool is_open) {
   if (!fault.recovery && !is_open) throw FaultError("the nodes are already partitioned");
 }
 
+bool is_applicable(const sim::Fault& fault, sim::Status status) {
+  if (fault.kind == sim::FaultKind::crash)  // a node can crash while it is up or paused
+    return fault.recovery ? status == sim::Status::down : status <= sim::Status::paused;
+  return status == (fault.recovery ? sim::Status::paused : sim::Status::up);
+}
+
 void check_process_fault(const sim::Fault& fault, sim::Status status) {
-  bool applies = false;
-  if (fault.kind == sim::FaultKind::crash) {  // a node can crash while it is up or paused
-    applies = fault.recovery ? status == sim::Status::down : status <= sim::Status::paused;
-  } else if (fault.kind == sim::FaultKind::pause) {
-    applies = status == (fault.recovery ? sim::Status::paused : sim::Status::up);
-  } else {
+  if (!is_process_fault(fault.kind))
     throw FaultError("this backend does not support this kind of fault");
-  }
-  if (!applies) throw FaultError(fault.actor + " is " + format_status(status));
+  if (!is_applicable(fault, status)) throw FaultError(fault.actor + " is " + format_status(status));
 }
 
 }  // namespace slotlab::cluster

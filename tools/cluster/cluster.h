@@ -117,10 +117,11 @@ class Cluster {
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0);
 
-  // Sends a command without waiting. The call has no timeout; disconnect() abandons it.
-  // REQUIRES: `node` exists, and the previous call on this connection is complete.
+  // Sends a command without waiting. The call has no timeout; disconnect() abandons it. The node
+  // is busy for `work` before the command takes effect. Calls can be pipelined.
+  // REQUIRES: `node` exists. `work` is zero except on model nodes in a timed run.
   virtual CallId send_async(const std::string& node, protocol::Args args,
-                            std::uint32_t connection = 0) = 0;
+                            std::uint32_t connection = 0, sim::Duration work = {}) = 0;
   // Returns the state of a call without waiting. May be used in the predicate of advance(). A
   // result is discarded only after poll() has returned it and the connection has been used again.
   virtual CallResult poll(CallId call) = 0;
@@ -154,6 +155,12 @@ class Cluster {
   // Injects a fault or recovers from it.
   // ERRORS: throws FaultError, and leaves the cluster unchanged.
   virtual void inject(const sim::Fault& fault) = 0;
+  // Injects faults at one instant. A backend whose inject() takes time must override this.
+  // REQUIRES: there is one, or they differ only in their nodes and pass check_process_fault().
+  // ERRORS: as for inject().
+  virtual void inject_together(const std::vector<sim::Fault>& faults) {
+    for (const sim::Fault& fault : faults) inject(fault);
+  }
 
   // Advances time by `time`. Stops early and returns true once the optional `until` holds. The
   // predicate is evaluated after every event. It may take snapshots but must not change the
@@ -207,6 +214,8 @@ inline bool is_process_fault(sim::FaultKind kind) {
 // `is_open` is the current state of the link. ERRORS: throws FaultError otherwise.
 void check_partition(const sim::Fault& fault, bool is_open);
 
+// Whether a crash, a pause or a recovery from one applies to a node with this status.
+bool is_applicable(const sim::Fault& fault, sim::Status status);
 // Checks that a crash, a pause or a recovery from one applies to a node with this status.
 // ERRORS: throws FaultError otherwise, and for any other kind of fault.
 void check_process_fault(const sim::Fault& fault, sim::Status status);

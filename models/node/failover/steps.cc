@@ -11,6 +11,7 @@
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/failover/replica_migration.h"
+#include "models/node/heartbeat_timers.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/protocol/rules.h"
@@ -28,7 +29,6 @@ constexpr Duration kCron = milliseconds(100);  // clusterCron period
 constexpr Duration kMaxElectionDelayUnit = milliseconds(500);
 
 Duration times(Duration duration, std::uint64_t n) { return Duration{duration.us * n}; }
-Duration half(Duration duration) { return Duration{duration.us / 2}; }
 
 // Returns the time for which votes are accepted once an election is due.
 Duration auth_timeout(const NodeSettings& settings) {
@@ -41,13 +41,28 @@ Duration handshake_timeout(const NodeSettings& settings) {
 
 // Returns the time for which a master stays in FAIL after being in a minority.
 Duration rejoin_delay(const NodeSettings& settings) {
-  return std::clamp(settings.node_timeout, milliseconds(2000), milliseconds(5000));
+  return std::clamp(settings.node_timeout, milliseconds(500), milliseconds(5000));
 }
 
 EnabledStep timer(sim::StepCode code, Duration min_delay, Duration max_delay) {
   return {.code = code, .delay_min = min_delay, .delay_max = max_delay};
 }
 EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay, delay + kCron); }
+
+// Valkey 9 tries to reconnect only ten times per node timeout, and has no link in between. It thus
+// pings a crashed peer only at the first attempt after half a node timeout of silence.
+// SOURCE: valkey#2154, clusterNodeCronHandleReconnect.
+EnabledStep make_crash_suspicion(EnabledStep step, const NodeState& state,
+                                 const NodeSettings& settings) {
+  step.code = make_step(StepKind::suspect, step_node(step.code), kCrashed);
+  step.guard = Guard::dead;
+  if (!settings.dialect.descends_from(Release::valkey_9)) return step;
+  const std::uint64_t later_us =
+      settings.node_timeout.us / 2 - compute_ping_period(state, settings).us;
+  step.delay_min.us += later_us;
+  step.delay_max.us += later_us + settings.node_timeout.us / 10;
+  return step;
+}
 
 void enable_suspicions(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.failure_detection) return;
@@ -57,15 +72,15 @@ void enable_suspicions(const NodeState& state, const NodeSettings& settings, Ena
     if (peer == own || record.handshake || record.no_addr || is_failing(record)) continue;
     // SOURCE: Redis 7.0.15, clusterCron, which pings mf_slave instead of checking its timeout.
     if (node == state.memory.manual.replica) continue;
-    // A PING is sent at most half a node timeout after the last reply and expires one timeout
-    // later.
+    // The next PING expires after one node timeout.
     const Duration min_delay = settings.node_timeout;
-    EnabledStep dead = timer(make_step(StepKind::suspect, node, kUnreachable), min_delay,
-                             min_delay + half(settings.node_timeout) + kCron);
+    EnabledStep silent = timer(make_step(StepKind::suspect, node, kUnreachable), min_delay,
+                               min_delay + compute_ping_period(state, settings) + kCron);
     // A node that is blocked in MIGRATE answers no PING.
-    dead.guard = settings.timed_guards ? Guard::silent : Guard::unreachable;
-    dead.peer = peer;
-    out.push_back(dead);
+    silent.guard = settings.timed_guards ? Guard::silent : Guard::unreachable;
+    silent.peer = peer;
+    out.push_back(silent);
+    if (settings.timed_guards) out.push_back(make_crash_suspicion(silent, state, settings));
     EnabledStep slow = timer(make_step(StepKind::suspect, node, kReachable), min_delay,
                              times(settings.node_timeout, 10));
     slow.guard = Guard::reachable;

@@ -247,8 +247,10 @@ void enable_migrate_step(const NodeState& state, const NodeSettings& settings, E
   for (const MigrateStep& step : kMigrateSteps) {
     if (step.kind != kind || step.waiting_for != wait_state(state, settings)) continue;
     const sim::Duration delay = step.delay.value_or(sim::milliseconds(migration.timeout_ms));
+    // With clocks, a target that is merely busy can be too slow as well.
+    const bool is_unguarded = settings.timed_guards && kind == StepKind::migrate_read_timeout;
     out.push_back({.code = make_step(kind),
-                   .guard = step.guard,
+                   .guard = is_unguarded ? sim::Guard::none : step.guard,
                    .peer = migration.target,
                    .stream = protocol::kData,
                    .budget = needs_budget ? settings.migrate_timeout_budget : sim::kNoBudget,
@@ -307,6 +309,7 @@ void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage
     context.record(Effect::ignore, Trigger::late);
     return;
   }
+  context.effects.rearm(make_step(StepKind::migrate_read_timeout));  // It applies to each read.
   if (migration->preamble_replies < migration->preamble.size()) {
     on_preamble_reply(*migration, message.reply);
   } else {

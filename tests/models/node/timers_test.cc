@@ -49,17 +49,19 @@ TEST(TimerBounds, MasterDoesNotSuspectReplicaOfManualFailover) {
 TEST(TimerBounds, MasterWithTimedGuards) {
   Harness a(A, failover_options(), true);
   enable_many_timers(a);
-  EXPECT_EQ(failover_timer_lines(a),
-            (Lines{"suspects A1: 15000 to 22600 ms, A1 silent",
-                   "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
-                   "unfair, budgeted",
-                   "expires the failure report from B about C: 30000 to 30100 ms",
-                   "reaches the FAIL undo time for B: 30000 to 30100 ms",
-                   "ends its vote cooldown for replicas of B: 30000 to 30100 ms",
-                   "times out during a manual failover: 5000 to 5100 ms",
-                   "expires the blacklist entry for D: 60000 to 60100 ms",
-                   "times out in the handshake with B1: 15000 to 15100 ms",
-                   "sends MEET to A1: 15000 to 15100 ms, A1 reachable"}));
+  EXPECT_EQ(
+      failover_timer_lines(a),
+      (Lines{"suspects A1: 15000 to 19100 ms, A1 silent",  // It pings one of 4 peers a second.
+             "suspects A1: 15000 to 19100 ms, A1 dead",
+             "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
+             "unfair, budgeted",
+             "expires the failure report from B about C: 30000 to 30100 ms",
+             "reaches the FAIL undo time for B: 30000 to 30100 ms",
+             "ends its vote cooldown for replicas of B: 30000 to 30100 ms",
+             "times out during a manual failover: 5000 to 5100 ms",
+             "expires the blacklist entry for D: 60000 to 60100 ms",
+             "times out in the handshake with B1: 15000 to 15100 ms",
+             "sends MEET to A1: 15000 to 15100 ms, A1 reachable"}));
 }
 
 TEST(TimerBounds, BlacklistUsesConfiguredTtl) {
@@ -79,7 +81,7 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
   Harness a(A);
   enable_many_timers(a);
   EXPECT_EQ(failover_timer_lines(a),
-            (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
+            (Lines{"suspects A1: 15000 to 19100 ms, A1 unreachable",
                    "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
                    "unfair, budgeted",
                    "expires the failure report from B about C: 30000 to 30100 ms, B unreachable",
@@ -174,8 +176,8 @@ TEST(TimerBounds, MasterRejoinDelay) {
             Lines{"reaches the end of its rejoin delay: 5000 to 5100 ms"});
   EXPECT_EQ(timers(RejoinDelay::after_minority, 3000),
             Lines{"reaches the end of its rejoin delay: 3000 to 3100 ms"});
-  EXPECT_EQ(timers(RejoinDelay::after_minority, 1000),
-            Lines{"reaches the end of its rejoin delay: 2000 to 2100 ms"});
+  EXPECT_EQ(timers(RejoinDelay::after_minority, 100),  // CLUSTER_MIN_REJOIN_DELAY
+            Lines{"reaches the end of its rejoin delay: 500 to 600 ms"});
 }
 
 TEST(FailoverTimer, RunsOnlyIfItHasWork) {
@@ -231,7 +233,7 @@ TEST(TimerBounds, HeartbeatIntervals) {
   a.state.memory.peers[B].no_link = true;
   EXPECT_EQ(format_timers(heartbeat_steps(), a),
             (Lines{"PING to B: 0 to 100 ms, B has capacity",
-                   "PING to A1: 3600 to 4400 ms, A1 has capacity"}));
+                   "PING to A1: 2700 to 3300 ms, A1 has capacity"}));
   change(a, [](NodeSettings& settings) { settings.node_timeout = sim::seconds(2); });
   EXPECT_EQ(format_timers(heartbeat_steps(), a).back(),
             "PING to A1: 900 to 1100 ms, A1 has capacity");

@@ -14,6 +14,7 @@
 #include "models/operator/operator.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/load.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
 #include "sim/system/world.h"
@@ -283,7 +284,7 @@ TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
   const auto directory = std::filesystem::path("scenarios");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() != ".yaml") continue;
-    const Scenario scenario = load_file(entry.path().string());
+    const Scenario scenario = expand_ranges(load_file(entry.path().string()));
     for (const auto& dialect : scenario.dialects) {
       const CompiledScenario compiled = build(scenario, {.dialect = dialect.value});
       EXPECT_EQ(compiled.properties.size(), scenario.checks.size()) << entry.path();

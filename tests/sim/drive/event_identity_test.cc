@@ -46,6 +46,22 @@ TEST(EventIdentity, IncludesMessageContents) {
   EXPECT_FALSE(find_action(world, make_event_id("deliver A -> B: 02000000")));
 }
 
+TEST(EventIdentity, CrashOfAGroupIsOneEventAndSkipsActorsThatAreDown) {
+  FaultRule crash = fault(FaultKind::crash, {});
+  crash.groups = {{id(0), id(1)}};
+  crash.max_count = 2;
+  World world(make_system(ping_pong_spec({.faults = {crash}})));
+  const auto take = [&](const char* text) {
+    return world.take(find_action(world, make_event_id(text)).value()).touched;
+  };
+  EXPECT_EQ(world.enabled_faults().size(), 1u);
+  EXPECT_EQ(take("crash A+B"), (std::vector{id(0), id(1)}));
+  EXPECT_EQ(world.environment().status, (std::vector{Status::down, Status::down}));
+  EXPECT_FALSE(find_action(world, make_event_id("crash A+B")));
+  take("restart B");
+  EXPECT_EQ(take("crash A+B"), std::vector{id(1)});
+}
+
 TEST(EventIdentity, DistinguishesOverlappingFaultRules) {
   const FaultRule crash = fault(FaultKind::crash, {id(1)});
   FaultRule power_loss = crash;

@@ -27,6 +27,23 @@ TEST(TimedDriver, EventsOccurAtExpectedTimes) {
   EXPECT_EQ(result.events, 6u);
 }
 
+TEST(TimedDriver, BusyActorHandlesItsMessageThenItsTimersThenTheNextMessage) {
+  TimedOptions options = fixed_latency(microseconds(200));
+  options.work_time = [](const Process&, const Message&) { return milliseconds(5); };
+  options.horizon = milliseconds(12);
+  const RunResult result =
+      run(heartbeat_spec(
+              {.actors = 3, .delay = {milliseconds(1), milliseconds(1)}, .max_in_flight = 4}),
+          options);
+  Lines of_n0 = format_events(result);
+  std::erase_if(of_n0, [](const std::string& line) {
+    return !line.ends_with("n0: heartbeat") && !line.ends_with("n0 sends its heartbeat 1");
+  });
+  EXPECT_EQ(of_n0, (Lines{"+1.000ms n0 sends its heartbeat 1", "+6.200ms n1 -> n0: heartbeat",
+                          "+6.200ms n0 sends its heartbeat 1", "+11.201ms n2 -> n0: heartbeat",
+                          "+11.201ms n0 sends its heartbeat 1"}));
+}
+
 TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(2);

@@ -39,7 +39,8 @@ def capture_trace(executable, directory, command, *args):
 def pytest_generate_tests(metafunc):
     scenarios = SCENARIOS
     if count := metafunc.config.getoption("scenarios"):
-        paths = sorted(p for p in ROOT.glob("scenarios/**/*.yaml") if p.parent.name != "large")
+        paths = sorted(p for p in ROOT.glob("scenarios/**/*.yaml")
+                       if p.parent.name not in ("large", "operations"))
         sample = random.Random(SEED).sample(paths, count)
         scenarios = [str(path.relative_to(ROOT)) for path in sample]
     metafunc.parametrize("scenario", scenarios)

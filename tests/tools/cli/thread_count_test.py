@@ -6,7 +6,8 @@ from harness import ROOT, mask_json
 def test_result_is_independent_of_thread_count(slotlab, pytestconfig):
     count = pytestconfig.getoption("scenarios") or 8
     files = sorted(
-        path for path in (ROOT / "scenarios").rglob("*.yaml") if path.parent.name != "large"
+        path for path in (ROOT / "scenarios").rglob("*.yaml")
+        if path.parent.name not in ("large", "operations")
     )
     for path in files[:: max(1, len(files) // count)][:count]:
         name = path.relative_to(ROOT)

@@ -122,5 +122,30 @@ const std::string kBackends[] = {
 INSTANTIATE_TEST_SUITE_P(Backends, ClusterInterface, testing::ValuesIn(kBackends),
                          [](const auto& backend) { return backend.param; });
 
+// In a timed run, a node stops first, and exits when its links have drained.
+TEST(TimedCluster, NoEventFallsBetweenSimultaneousCrashes) {
+  using enum sim::EventKind;
+  std::vector<sim::EventKind> kinds;
+  std::vector<sim::Instant> times;
+  const auto record = [&](const sim::World&, const sim::RunStep& step) {
+    kinds.push_back(step.event.label.id.kind);
+    times.push_back(step.at);
+  };
+  SimulatedCluster cluster(make_two_masters(),
+                           {.observer = record, .timing = scenario::TimingSpec()});
+  kinds.clear();
+  times.clear();
+  const sim::Instant start = cluster.now();
+  std::vector<sim::Fault> faults;
+  for (const Endpoint& node : cluster.endpoints()) faults.push_back({.actor = node.name});
+  cluster.inject_together(faults);
+  ASSERT_EQ(kinds.size(), 2 * faults.size());
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    EXPECT_EQ(kinds[i], i < faults.size() ? pause : crash);
+    EXPECT_EQ(times[i], i < faults.size() ? start : times.back());
+  }
+  EXPECT_GT(times.back(), start);
+}
+
 }  // namespace cluster_test
 }  // namespace slotlab::cluster

@@ -20,7 +20,8 @@ namespace {
 
 std::string describe_ignored_features(const scenario::Scenario& scenario) {
   using enum scenario::Feature;
-  const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
+  const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss,
+                                        fault_groups};
   std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
   using enum sim::FaultKind;
   faults.insert(faults.end(), {abort, failover, out_of_memory});  // RandomFaults applies these.

@@ -15,7 +15,6 @@ namespace slotlab::cause {
 namespace {
 
 std::optional<Effect> find_fault_effect(sim::EventKind kind) {
-  if (kind == sim::EventKind::crash) return Effect::crash;
   if (kind == sim::EventKind::restart) return Effect::restart;
   if (kind == sim::EventKind::partition) return Effect::partition;
   return std::nullopt;
@@ -69,7 +68,8 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
     const auto add = [&](const std::optional<protocol::Reason>& reason) {
       if (reason) history.push_back({*reason, position});
     };
-    for (RecordedReason& reason : list_event_reasons(run.event(position), position)) {
+    for (RecordedReason& reason :
+         list_event_reasons(*run.target().system, run.event(position), position)) {
       if (!run.find_node(reason.node)) continue;  // An operator is cut off.
       if (reason.effect == Effect::crash)
         reason.trigger = find_crash_trigger(*run.find_fault(position));
@@ -132,11 +132,16 @@ History list_initial_reasons(const properties::ActorRoles& roles, const sim::Sys
   return history;
 }
 
-History list_event_reasons(const sim::World::Event& event, std::size_t position) {
+History list_event_reasons(const sim::System& system, const sim::World::Event& event,
+                           std::size_t position) {
   History history;
   const sim::EventId& id = event.label.id;
   if (const std::optional<Effect> effect = find_fault_effect(id.kind))
     history.push_back({{.effect = *effect, .node = id.actor, .peer = id.peer}, position});
+  for (const sim::ActorId actor : event.touched) {
+    if (id.kind == sim::EventKind::crash)
+      history.push_back({{.effect = Effect::crash, .node = system.name(actor)}, position});
+  }
   for (const sim::Note& note : event.notes) {
     const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
     if (reason == nullptr || is_detail(reason->effect)) continue;
@@ -151,6 +156,10 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
   const RunFocus focus = find_run_focus(run, property);
   Chain chain = find_chain(collect_reasons(run, focus.end), focus.violation, focus.wrong_read);
   append_range(chain.sentences, list_other_causes(run, focus.violation));
+  for (auto& [event, reasons, weight] : chain.sentences) {
+    if (event > 0 && reasons.size() == 1 && reasons[0].effect == Effect::crash)
+      reasons[0].node = run.event(event).label.id.actor;  // all that crash together
+  }
   chain.sentences = select_sentences(chain.sentences);
   // The chain follows one key, which stands for all that end in the same way.
   const properties::SlotKeys keys = run.result().outcome.keys_of(protocol::key_slot(run.key()));

@@ -23,6 +23,7 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property);
 // know about `slot` in `initial`, and those of the event with this 1-based number.
 History list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
                              protocol::SlotClass slot);
-History list_event_reasons(const sim::World::Event& event, std::size_t position);
+History list_event_reasons(const sim::System& system, const sim::World::Event& event,
+                           std::size_t position);
 
 }  // namespace slotlab::cause

@@ -31,7 +31,7 @@ constexpr sim::Duration kHeartbeatRound = sim::seconds(6);
 // A rule in one of its windows. Its `offset` is the time for which that is open.
 using OpenWindow = PlannedFault;
 
-// A window closes when the command that completes its last step is sent.
+// A window closes when the command that completes its last step takes effect.
 sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_faults,
                              sim::Duration end) {
   if (!open.rule.window) return end;
@@ -104,9 +104,8 @@ struct SeedSetup {
       : scenario(timed.shuffle(sim::Random(seed).stream("order"))),
         compiled(compile_actors(scenario)),
         restore(backend.start(scenario, seed)),
-        request{
-            .seed = seed,
-            .ordinary = {{.adds_latency = backend.server.empty(), .traffic = timed.traffic()}}} {}
+        request{.seed = seed,
+                .ordinary = {{.is_model = backend.server.empty(), .traffic = timed.traffic()}}} {}
 
   cluster::Cluster& prepare_cluster() const {
     cluster::Cluster& nodes = restore();
@@ -177,7 +176,7 @@ std::map<std::string, sim::Duration> plan_starts(const TimedScenario& timed, con
   return starts;
 }
 
-auto measure_extent(const RunOutcome& outcome, const run::Traffic& traffic,
+auto measure_extent(const StartedRun& run, const RunOutcome& outcome,
                     const std::optional<cluster::Evidence>& end) {
   std::array<std::uint64_t, kMeasureCount> extent = {};
   const auto at = [&](Measure measure) -> auto& {
@@ -185,6 +184,10 @@ auto measure_extent(const RunOutcome& outcome, const run::Traffic& traffic,
   };
   for (const auto& [name, time] : outcome.last_steps)
     at(Measure::duration) = std::max(at(Measure::duration), time.us);
+  at(Measure::moved_slots) = count_moved_slots(run.context);
+  at(Measure::longest_command) = run.execution.actors().longest_command().us;
+  at(Measure::failovers) = run.context.monitor.history().failovers().size();
+  const run::Traffic& traffic = run.execution.traffic();
   const run::ClientReport& clients = traffic.report();
   at(Measure::longest_wait) = clients.longest_wait.us;
   at(Measure::error_time) = clients.error_time.us;
@@ -216,13 +219,15 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   timing.starts = plan_starts(timed, setup, pilot);
   OrdinaryRun run{.seed = seed};
   const bool has_faults = !run::list_fault_rules(setup.scenario).empty();
+  // Operators that wait for each other are one procedure. Others may well stop each other.
+  const bool is_one_procedure = list_independent_operators(setup.scenario).size() <= 1;
   if (has_faults) {
     std::optional<RunOutcome> own_run;
     if (!pilot.shared_run) {
       StartedRun first(setup);
       first.execution.finish_work();
       own_run = first.execution.summarize();
-      if (operators.size() == 1) run.stop_without_faults = describe_stop(first);
+      if (is_one_procedure) run.stop_without_faults = describe_stop(first);
     }
     const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
     timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
@@ -240,10 +245,10 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
   }
+  run.fault_count = outcome.fault_count;
   run.stop = describe_stop(started);
-  if (!has_faults && operators.size() == 1) run.stop_without_faults = run.stop;
-  run.extent = measure_extent(outcome, execution.traffic(), end);
-  run.extent[static_cast<std::size_t>(Measure::moved_slots)] = count_moved_slots(context);
+  if (!has_faults && is_one_procedure) run.stop_without_faults = run.stop;
+  run.extent = measure_extent(started, outcome, end);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
   if (!records) return result;
   if (result.violation)
@@ -335,16 +340,15 @@ Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
   Pilot pilot;
   const auto measure = [&] {
     SeedSetup setup(timed, backend, /*seed=*/0);
-    for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
-      const std::string& name = scenario.operators[i].name.value;
+    for (const std::string& name : names) {
       auto& starts = setup.request.ordinary->starts;
       for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
-      if (starts.erase(name) == 0) continue;
+      starts.erase(name);
       StartedRun alone(setup);
       alone.execution.finish_work();
       const RunOutcome outcome = alone.execution.summarize();
       pilot.lengths[name] = outcome.last_steps.at(name);
-      if (can_share && alone.get_operator(i).is_done()) pilot.shared_run = outcome;
+      if (can_share && describe_stop(alone).empty()) pilot.shared_run = outcome;
     }
   };
   if (needs_lengths || can_share) backend.server.empty() ? measure() : sim::run_pinned(measure);
@@ -370,8 +374,9 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   std::optional<sim::World> initial;
   cause::History changes;
   std::size_t events = 0, other_keys = 0;
-  const auto record = [&](const sim::World&, const sim::RunStep& step) {
-    for (const cause::RecordedReason& each : cause::list_event_reasons(step.event, ++events)) {
+  const auto record = [&](const sim::World& world, const sim::RunStep& step) {
+    for (const cause::RecordedReason& each :
+         cause::list_event_reasons(world.system(), step.event, ++events)) {
       const bool is_needed =
           each.keys.empty() || (known.violation && contains(each.keys, known.violation->key));
       if (is_needed || ++other_keys <= kMaxChangesOfOtherKeys)

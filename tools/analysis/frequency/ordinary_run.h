@@ -30,8 +30,10 @@ Backend make_model_backend();
 
 // How much a run has cost its users. Times are in microseconds.
 enum class Measure : std::uint8_t {
-  duration,       // until the operators have taken their last step
-  moved_slots,    // see count_moved_slots()
+  duration,         // until the operators have taken their last step
+  moved_slots,      // see count_moved_slots()
+  longest_command,  // see run::CommandTime
+  failovers,
   unowned_slots,  // These five are the extent of the outcome.
   down_slots,
   lost_keys,
@@ -56,19 +58,20 @@ struct OrdinaryRun {
       {};                                   // the worst that is permanent or does damage
   OutcomeKind failure = OutcomeKind::done;  // in an Estimate: the outcome of its failing damage
   std::vector<std::string> faults = {};     // such as "crash of B, 3200us after step 3"
+  std::uint64_t fault_count = 0;            // how many of them have had an effect
   bool lacks_fault = false;                 // one of them could not occur
   std::string unchecked = {};               // why the run has no verdict, if so
   sim::Duration window = {};                // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
-  // Where an operator has stopped, as in "at step 5: ERR ...", and where a single one does anyway.
+  // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway.
   std::string stop = {}, stop_without_faults = {};
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
 
   std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
 
   auto members() {  // for serialization
-    return std::tie(seed, outcome, violation, faults, lacks_fault, unchecked, window, step_lengths,
-                    stop, stop_without_faults, extent);
+    return std::tie(seed, outcome, violation, faults, fault_count, lacks_fault, unchecked, window,
+                    step_lengths, stop, stop_without_faults, extent);
   }
 };
 

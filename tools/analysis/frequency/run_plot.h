@@ -44,7 +44,7 @@ class PlotContext final : public run::RunContext {
  private:
   void on_reply(const cluster::Exchange&) override { sample_slots(); }
   void sample_slots();
-  bool is_model() const { return request.ordinary->adds_latency; }
+  bool is_model() const { return request.ordinary->is_model; }
 
   RunPlot plot_;
   sim::Duration next_sample_ = {};

@@ -85,6 +85,7 @@ void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
   if (keys.empty()) return;
   scenario::add_named_keys(scenario_, keys);
   traffic_ = {rate, prefix};
+  scenario_.timing.traffic_prefix = prefix;
   size_.traffic = rate;
 }
 

@@ -160,6 +160,13 @@ void Driver::run(const Line&, const TakeEvent& request) {
 }
 
 void Driver::run(const Line& line, const sim::Fault& fault) {
+  if (const std::optional<sim::Action> action = sim::find_action(world_, fault)) {
+    take(*action);
+    update_timers();  // a fault starts and stops some
+    return;
+  }
+  if (contains(fault.actor, '+'))
+    throw InputError(fmt::format("the scenario's 'faults' do not allow '{}' here", line.text));
   const sim::ActorId actor = find_actor(fault.actor);
   const sim::Status status = world_.environment().status[index(actor)];
   if (fault.kind == sim::FaultKind::partition) {
@@ -170,10 +177,7 @@ void Driver::run(const Line& line, const sim::Fault& fault) {
   } else {
     cluster::check_process_fault(fault, status);  // throws if the status rules the fault out
   }
-  const std::optional<sim::Action> action = sim::find_action(world_, fault);
-  if (!action) throw FaultNotAllowed(fmt::format("'{}' is not allowed here", line.text));
-  take(*action);
-  update_timers();  // a fault starts and stops some
+  throw FaultNotAllowed(fmt::format("'{}' is not allowed here", line.text));
 }
 
 bool Driver::send_next_command(sim::ActorId id) {

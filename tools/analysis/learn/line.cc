@@ -75,6 +75,10 @@ Request parse_control(const protocol::Args& args, const std::vector<std::string>
     if (args.size() > 1) throw InputError("'next' takes no argument");
     return NextChange{};
   }
+  if ((args[0] == "crash" || args[0] == "pause") && args.size() == 2 && contains(args[1], '+')) {
+    for (const std::string_view name : split(args[1], '+')) require_node(std::string(name), nodes);
+    return sim::Fault{args[0] == "crash" ? sim::FaultKind::crash : sim::FaultKind::pause, args[1]};
+  }
   // The other commands are those of `slotlab serve`, whose parser needs only the nodes' names.
   std::vector<cluster::Endpoint> endpoints;
   for (const std::string& name : nodes) endpoints.push_back({.name = name});

@@ -22,8 +22,9 @@ bool is_special_replica(const scenario::Scenario& scenario, const scenario::Node
     const auto is_left_out = [&](const scenario::NodeSpec& other) {
       return other.replica_of == replica.replica_of && !contains(named, other.name.value);
     };
-    return contains(named, name) && (fault.kind == sim::FaultKind::partition ||
-                                     std::ranges::any_of(scenario.nodes, is_left_out));
+    return contains(named, name) &&
+           (fault.kind == sim::FaultKind::partition || !fault.groups.empty() ||
+            std::ranges::any_of(scenario.nodes, is_left_out));
   };
   for (const scenario::OperatorSpec& op : scenario.operators) {
     for (const oper::Step& step : op.steps) {

@@ -13,6 +13,7 @@
 #include "models/scenario/default_checks.h"
 #include "sim/base/printable.h"
 #include "sim/drive/run.h"
+#include "tools/analysis/search/continuation.h"
 #include "tools/analysis/search/stages.h"
 
 namespace slotlab {
@@ -45,9 +46,17 @@ std::optional<ProcedureStop> describe_stop(const std::optional<FoundRun>& found,
   const std::size_t finished_steps = op.phase();
   const sim::Property no_open_slots =
       properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles);
+  // Messages that are still in flight can close the slot, such as those to a replica.
+  Continuation rest(target);
+  for (const sim::Action action : run.actions) rest.take(action);
+  rest.finish(/*is_fair_only=*/true, [](sim::Action) {});
+  std::optional<properties::Violation> open_slot;
+  rest.visit([&](const sim::SystemView& end) {
+    open_slot = properties::find_violation(no_open_slots, end);
+  });
   return ProcedureStop{.step = op.config().tool ? "" : op.plan().at(finished_steps).label.value,
                        .reply = printable(op.format_error()),
-                       .open_slot = properties::find_violation(no_open_slots, world),
+                       .open_slot = open_slot,
                        .needs_fault = count_faults(run) > 0,
                        .needs_delay = found->min_delays > 0};
 }

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "models/scenario/builtin.h"
+#include "models/scenario/tree.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
@@ -18,9 +19,12 @@ bool is_scenario_file(const std::filesystem::path& path) {
   return path.extension() == ".yaml" || path.extension() == ".yml";
 }
 
+// These take too long for a suite. A copy that the user has edited is not one of them.
 bool is_builtin_large(const std::filesystem::path& file) {
-  return file.parent_path().filename() == "large" &&
-         scenario::find_builtin("large/" + file.stem().string()) != nullptr;
+  const std::string group = file.parent_path().filename().string();
+  const auto* const builtin = scenario::find_builtin(group + "/" + file.stem().string());
+  if (builtin == nullptr || (group != "large" && group != "operations")) return false;
+  return !sim::path_exists(file.string()) || scenario::read_file(file.string()) == builtin->text;
 }
 
 // Returns the scenarios below a directory on disk, or else below a built-in one, sorted.

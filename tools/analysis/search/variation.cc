@@ -271,8 +271,9 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     fault.kind = kind;
     fault.any = list == "any";
     if (fault.any) return fault;
-    for (const std::string& name : split_option(option, list, nodes, "node")) {
-      fault.actors.push_back({name, {}});
+    for (const std::string_view target : split(list, ',')) {
+      const std::string error = add_fault_target({std::string(target)}, nodes, "node", fault);
+      if (!error.empty()) reject_option(option, error);
     }
     return fault;
   };

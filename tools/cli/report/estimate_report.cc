@@ -93,6 +93,42 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   return join(parts, "; ");
 }
 
+std::string describe_slow_command(const Estimate& estimate) {
+  std::string text = fmt::format("a command blocks its node, with all of its slots, for up to {}",
+                                 format_time({estimate.max(Measure::longest_command)}));
+  if (const auto runs = estimate.count([](auto& run) { return run.get(Measure::failovers) > 0; }))
+    text += ", and a master is replaced in " + format_count(runs, "run");
+  return text;
+}
+
+struct RunCount {
+  std::uint64_t runs = 0, failed = 0;
+};
+
+// Groups the runs by their number of faults. Returns nothing unless a `max` lets that vary.
+std::map<std::uint64_t, RunCount> count_runs_by_faults(const Estimate& estimate) {
+  const auto can_repeat = [](const scenario::FaultSpec& fault) { return fault.max_count > 1; };
+  if (std::ranges::none_of(estimate.scenario.faults, can_repeat)) return {};
+  std::map<std::uint64_t, RunCount> counts;
+  for (const OrdinaryRun& run : estimate.runs) {
+    ++counts[run.fault_count].runs;
+    if (run.failure != OutcomeKind::done) ++counts[run.fault_count].failed;
+  }
+  return counts;
+}
+
+std::string describe_fault_counts(const std::map<std::uint64_t, RunCount>& counts) {
+  constexpr std::size_t kMaxListedCounts = 4;
+  if (counts.size() > kMaxListedCounts)
+    return fmt::format("they have {} to {} faults", counts.begin()->first, counts.rbegin()->first);
+  std::vector<std::string> parts;
+  for (const auto& [faults, count] : counts) {
+    parts.push_back(fmt::format("{} in {} ({} failed)", format_count(faults, "fault"),
+                                format_count(count.runs, "run"), format_number(count.failed)));
+  }
+  return join_with_and(parts);
+}
+
 // Says what the counts of the timed runs do not show.
 std::string describe_timed_runs(const CheckResult& check) {
   const Estimate& estimate = *check.estimate;
@@ -100,10 +136,14 @@ std::string describe_timed_runs(const CheckResult& check) {
   const std::optional<std::size_t> shown =
       verdict.seed ? std::nullopt : find_reported_property(*check.search);
   std::vector<std::string> notes;
+  if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
+    notes.push_back(describe_slow_command(estimate));
   if (!verdict.names_outcome && !estimate.runs.empty())
     notes.push_back(
         fmt::format("in {} of them, a checked property stays violated",
                     estimate.count([](auto& run) { return run.violation.has_value(); })));
+  if (const auto counts = count_runs_by_faults(estimate); !counts.empty())
+    notes.push_back(describe_fault_counts(counts));
   if (verdict.scope.needs_refusal) {
     notes.emplace_back("they have no refusal; list the fault 'out-of-memory' to measure it");
   } else if (!verdict.is_measurable) {
@@ -151,7 +191,8 @@ std::string describe_errors(const OrdinaryRun& run) {
   if (!is_long && redirected >= kFewCommands)
     text +=
         ", and " + format_percentage(redirected, run.get(Measure::commands)) + " are redirected";
-  if (is_long && wait / 2 > time) text += ", and a key is unavailable for " + format_time({wait});
+  if (is_long && (failed < kFewCommands || wait / 2 > time))
+    text += ", and a key is unavailable for " + format_time({wait});
   return down == 0 ? text : text + ", but other slots stay down until someone acts";
 }
 
@@ -240,6 +281,8 @@ struct MeasureText {
 constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"duration_us", "duration of the procedure"},
     {"slots_moved", "slots moved"},
+    {"longest_command_us", "longest command"},
+    {"failovers", "failovers"},
     {"slots_without_owner", "slots without an owner"},
     {"slots_down", "slots with an outage"},
     {"keys_lost", "initial keys lost"},
@@ -481,6 +524,9 @@ Json estimate_to_json(const Estimate& estimate) {
     if (run.violation) ++violations[run.violation->detected_by()];
   }
   json["violations"] = violations;
+  for (const auto& [faults, count] : count_runs_by_faults(estimate))
+    json["fault_counts"].push_back(
+        {{"faults", faults}, {"runs", count.runs}, {"failed", count.failed}});
   const OrdinaryRun& worst = *estimate.find_worst();
   json["worst_run"] = {{"seed", worst.seed}, {"outcome", outcome_name(worst.outcome.kind())}};
   for (std::size_t i = 0; i < kMeasureTexts.size(); ++i) {

@@ -102,11 +102,27 @@ scenario::TimeRange get_latency(const ClusterOptions& options) {
   return {sim::microseconds(100), sim::milliseconds(1)};
 }
 
+// Returns the time from the start of an atomic migration until its snapshot begins to arrive. The
+// model has no messages for the connections and their handshakes.
+// SOURCE: Redis 8.8.0, asmSyncWithSource; Valkey 9.1.0, proceedWithSlotMigration; the times are
+// from 80 trials on each, see docs/reference/results.md.
+sim::Duration sample_snapshot_delay(node::AtomicMigration kind, scenario::TimeRange latency,
+                                    sim::Random& random) {
+  constexpr sim::Duration kFork = sim::milliseconds(3);
+  constexpr sim::Duration kCronPeriod = sim::milliseconds(100),
+                          kShortestWait = sim::milliseconds(43);
+  const std::uint64_t round_trip_us = latency.min.us + latency.max.us;
+  if (kind == node::AtomicMigration::by_target) return {6 * round_trip_us + kFork.us};
+  // Valkey does not fork while its ACK is unsent, and tries again only in the next tick.
+  return {2 * round_trip_us + std::max(random.below(kCronPeriod.us) + kFork.us, kShortestWait.us)};
+}
+
 // A server writes to its replicas and clients first, and then to one link of the cluster bus after
 // the other. After a start, it accepts commands before it has connected to its peers.
 // SOURCE: a trace of the system calls of Redis 8.8.0; see docs/reference/results.md.
 sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing,
-                               const sim::Message& message, sim::Random& random) {
+                               node::AtomicMigration migrations, const sim::Message& message,
+                               sim::Random& random) {
   const auto sample = [&](scenario::Delay delay) -> sim::Duration {
     const auto [min, max] = timing ? timing->get(delay) : scenario::TimingSpec().get(delay);
     return {min == max ? min.us : random.between(min.us, max.us)};
@@ -119,9 +135,37 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
   } else if (timing && typeid(message) == typeid(protocol::JobMessage)) {
     const auto& job = static_cast<const protocol::JobMessage&>(message);
     if (job.kind == protocol::JobMessage::Kind::snapshot)
-      time.wait.us = job.writes.size() * sample(scenario::Delay::snapshot_key).us;
+      time.wait.us =
+          sample_snapshot_delay(migrations, timing->get(scenario::Delay::latency), random).us +
+          job.writes.size() * sample(scenario::Delay::snapshot_key).us;
   }
   return time;
+}
+
+// Returns the part of a MIGRATE that a message between nodes causes; see scenario::KeyTimes.
+sim::Duration compute_work_time(const ClusterOptions& options, const sim::Process& receiver,
+                                const sim::Message& message) {
+  if (!options.timing) return {};
+  const auto& node = static_cast<const node::Node&>(receiver);
+  const auto get_times = [&](const std::string& key) {
+    const scenario::KeyTimes times = options.timing->sample_key_times(key, options.seed);
+    // SOURCE: Valkey 8.0, the default of lazyfree-lazy-server-del.
+    const bool frees_lazily = node.settings().dialect.descends_from(protocol::Release::valkey_8_0);
+    return frees_lazily ? scenario::KeyTimes{times.dump, times.restore + times.removal, {}} : times;
+  };
+  if (typeid(message) == typeid(protocol::Command)) {
+    const protocol::Args& args = static_cast<const protocol::Command&>(message).args;
+    if (is_call_of(args, "RESTORE-ASKING", /*min_operands=*/1)) return get_times(args[1]).restore;
+  } else if (typeid(message) == typeid(protocol::ReplicatedCommand)) {
+    const auto& command = static_cast<const protocol::ReplicatedCommand&>(message);
+    if (command.is_restore) return get_times(command.key).restore;
+  } else if (typeid(message) == typeid(protocol::ReplyMessage)) {
+    const auto& migration = node.state().memory.migration;
+    if (migration && !migration->copy &&
+        !static_cast<const protocol::ReplyMessage&>(message).reply.is_error())
+      return get_times(migration->keys.front()).removal;
+  }
+  return {};
 }
 
 }  // namespace
@@ -153,12 +197,15 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
   world_ = std::make_unique<sim::World>(std::move(compiled.system));
   std::vector<sim::PlannedEvent> plan;  // An event that is never due keeps the clock running.
   if (options.timing) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
-  const auto send_time = std::bind_front(sample_send_time, std::cref(options_.timing));
+  const auto send_time = std::bind_front(sample_send_time, std::cref(options_.timing),
+                                         get_node(*world_, nodes().front()).settings().migrations);
+  const auto work_time = std::bind_front(compute_work_time, std::cref(options_));
   driver_ = std::make_unique<sim::TimedDriver>(
       *world_, sim::TimedOptions{.seed = options.seed,
                                  .latency_min = get_latency(options).min,
                                  .latency_max = get_latency(options).max,
                                  .send_time = send_time,
+                                 .work_time = work_time,
                                  .max_events = UINT64_MAX,
                                  .auto_recover = false,
                                  .plan = plan});
@@ -180,8 +227,10 @@ void SimulatedCluster::collect_replies() {
     const std::string& name = world_->system().name(event.node);
     if (event.node_exited) {
       calls_.fail_node(name);
+    } else if (!event.reply) {
+      calls_.complete_all({name, event.connection}, std::nullopt);
     } else if (event.solicited) {
-      calls_.complete_all({name, event.connection}, event.reply);
+      calls_.complete_oldest({name, event.connection}, *event.reply);
     }
   }
   if (!options_.timing) return;
@@ -190,17 +239,13 @@ void SimulatedCluster::collect_replies() {
 }
 
 CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args,
-                                    std::uint32_t connection) {
+                                    std::uint32_t connection, sim::Duration work) {
   collect_replies();  // so that an earlier reply or exit cannot complete the new call
   const ConnectionKey key = resolve_connection(node, connection);
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = key.second;  // its current number; see `reopened_`
-  if (options_.timing && status(node) == sim::Status::paused) {
-    unread_[find_actor(node)].push_back(std::move(command));
-  } else {
-    post(find_actor(node), std::move(command));
-  }
+  post(find_actor(node), std::move(command), work);
   return calls_.add(key);
 }
 
@@ -225,7 +270,10 @@ void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connect
   post(find_actor(node), std::move(closed));
 }
 
-void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
+void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message, sim::Duration work) {
+  SIM_ASSERT(options_.timing || work.us == 0);
+  if (options_.timing && world_->system().is_alive(world_->environment(), node))
+    return driver_->queue_call(external_client_, node, std::move(message), work);
   const sim::TraceLevel level = options_.observer ? sim::TraceLevel::notes : sim::TraceLevel::none;
   report_event(driver_->call(external_client_, node, std::move(message), level));
 }
@@ -279,7 +327,7 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
   return until && until();
 }
 
-void SimulatedCluster::inject(const sim::Fault& fault) {
+sim::Action SimulatedCluster::prepare_fault(const sim::Fault& fault, std::size_t count) {
   if (!sim::is_modelled(fault.kind)) {
     throw FaultError(scenario::fault_keyword(fault) + " needs server binaries; add --server");
   }
@@ -294,7 +342,8 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
     check_process_fault(fault, world_->environment().status[index(target)]);
   }
   const std::optional<sim::Action> action = sim::find_action(*world_, fault);
-  if (!action)
+  if (!action ||
+      (!fault.recovery && world_->environment().faults_used[action->rule()] + count > 254))
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
   report_role_changes();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
@@ -303,22 +352,24 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
     driver_->discard_unsent(target);
     const sim::Fault stop{.kind = sim::FaultKind::pause, .actor = fault.actor};
     if (const auto pause = sim::find_action(*world_, stop)) report_event(driver_->take(*pause));
-    advance(get_latency(options_).max);
   }
-  report_event(driver_->take(*action));
-  if (is_process_fault(fault.kind)) {
-    for (sim::MessagePtr& command : std::exchange(unread_[target], {})) {
-      if (!is_killed) post(target, std::move(command));
-    }
+  return *action;
+}
+
+void SimulatedCluster::inject_together(const std::vector<sim::Fault>& faults) {
+  const std::vector<sim::Action> actions =
+      map_to_vector(faults, [&](const auto& fault) { return prepare_fault(fault, faults.size()); });
+  const bool is_killed = faults.front().kind == sim::FaultKind::crash && !faults.front().recovery;
+  if (is_killed && options_.timing) advance(get_latency(options_).max);
+  for (const sim::Action action : actions) report_event(driver_->take(action));
+  for (const sim::Fault& fault : faults) {
+    if (fault.kind == sim::FaultKind::crash && fault.recovery && listener_ != nullptr)
+      listener_->on_event({NodeEvent::Kind::start, fault.actor});
   }
-  if (fault.kind != sim::FaultKind::crash) return;
-  if (fault.recovery) {
-    if (listener_ != nullptr) listener_->on_event({NodeEvent::Kind::start, fault.actor});
-  } else {
-    advance(kDrainTime);  // The peers of the crashed node detect the closed connections.
-    collect_replies();
-    calls_.fail_node(fault.actor);
-  }
+  if (!is_killed) return;
+  advance(kDrainTime);  // The peers of a crashed node detect the closed connections.
+  collect_replies();
+  for (const sim::Fault& fault : faults) calls_.fail_node(fault.actor);
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {

@@ -32,8 +32,8 @@ struct ClusterOptions {
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
   std::optional<std::uint64_t> unix_time_ms = {};
   // Set for a timed run. As with TCP, a message then still arrives if its sender is killed after
-  // the write, or when a partition heals. The clock also runs while no node has a timer or a
-  // message, and take_events() returns nothing.
+  // the write, or when a partition heals. A node does one thing at a time. The clock also runs
+  // while no node has a timer or a message, and take_events() returns nothing.
   std::optional<scenario::TimingSpec> timing = {};
 };
 
@@ -64,8 +64,8 @@ class SimulatedCluster final : public Cluster {
   SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
-  CallId send_async(const std::string& node, protocol::Args args,
-                    std::uint32_t connection = 0) override;
+  CallId send_async(const std::string& node, protocol::Args args, std::uint32_t connection = 0,
+                    sim::Duration work = {}) override;
   CallResult poll(CallId call) override;
   std::uint64_t count_completed_calls() override;
   void disconnect(const std::string& node, std::uint32_t connection) override;
@@ -80,13 +80,14 @@ class SimulatedCluster final : public Cluster {
   std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;
   // Supports crashes, pauses and symmetric partitions, at most 254 of each in the cluster's life.
-  void inject(const sim::Fault& fault) override;
+  void inject(const sim::Fault& fault) override { inject_together({fault}); }
+  void inject_together(const std::vector<sim::Fault>& faults) override;
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
   bool wait_until_stable(sim::Duration limit) override;
 
   // Sends a message without waiting. Any reply appears in take_events(), immediately or later.
-  // REQUIRES: the node is up.
-  void post(sim::ActorId node, sim::MessagePtr message);
+  // REQUIRES: the node is up. `work` is as for send_async().
+  void post(sim::ActorId node, sim::MessagePtr message, sim::Duration work = {});
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
   sim::Instant now() const override { return driver_->now(); }
@@ -105,6 +106,8 @@ class SimulatedCluster final : public Cluster {
   sim::ActorId external_client() const { return external_client_; }
 
  private:
+  // Validates and announces one of `count` simultaneous faults. Returns its action. Takes no time.
+  sim::Action prepare_fault(const sim::Fault& fault, std::size_t count);
   static constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // for messages in flight
 
   sim::ActorId find_actor(const std::string& node) const { return nodes()[node_index(node)]; }
@@ -125,8 +128,6 @@ class SimulatedCluster final : public Cluster {
   std::shared_ptr<std::vector<ClientEvent>> events_;
   std::size_t collected_events_ = 0;
   CallTable calls_;
-  // In a timed run, the commands that wait in the sockets of a paused node.
-  std::map<sim::ActorId, std::vector<sim::MessagePtr>> unread_;
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;
   std::uint32_t next_reopened_ = 0xC0000000;  // far above the numbers that callers use

@@ -107,7 +107,8 @@ void ProcessCluster::collect_replies() {
 
 // Like a connection pool, this function replaces an idle connection that the server has closed.
 CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
-                                  std::uint32_t connection) {
+                                  std::uint32_t connection, sim::Duration work) {
+  SIM_ASSERT(work.us == 0);
   find_setup(node);  // throws unless `node` names a node
   collect_replies();
   const ConnectionKey key{node, connection};

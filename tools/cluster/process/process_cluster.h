@@ -53,8 +53,8 @@ class ProcessCluster final : public Cluster {
   sim::Instant now() const override { return simulation_.now(); }
   std::optional<sim::Instant> next_due() const override { return simulation_.next_due(); }
   // Calls on one connection may be pipelined.
-  CallId send_async(const std::string& node, protocol::Args args,
-                    std::uint32_t connection = 0) override;
+  CallId send_async(const std::string& node, protocol::Args args, std::uint32_t connection = 0,
+                    sim::Duration work = {}) override;
   CallResult poll(CallId call) override;
   std::uint64_t count_completed_calls() override;
   void disconnect(const std::string& node, std::uint32_t connection) override;

@@ -26,6 +26,16 @@ bool writes_nodes_conf(const oper::Command& command) {
       [&](const char* name) { return equals_ignore_case(command.args[1].text, name); });
 }
 
+// Returns the keys of a MIGRATE, and none for any other command.
+std::vector<std::string> list_migrated_keys(const oper::Command& command) {
+  std::vector<std::string> keys;
+  if (!equals_ignore_case(command.args[0].text, "MIGRATE")) return keys;
+  for (const oper::CommandArg& arg : command.args) {
+    if (arg.kind == oper::CommandArg::Kind::key && !arg.text.empty()) keys.push_back(arg.text);
+  }
+  return keys;
+}
+
 }  // namespace
 
 ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
@@ -55,25 +65,33 @@ sim::Duration ActorGroup::sample_random_pause(Member& member) {
 
 // A server sends nothing about a command until it has executed it and written nodes.conf. So that
 // time passes before the command takes effect, and a crash within it leaves no trace of the
-// command. The model's calls take no time, so the round trip is part of the pause too.
+// command.
+CommandTime ActorGroup::sample_command_time(const Member& member) {
+  const scenario::TimingSpec& timing = context_.scenario.timing;
+  sim::Duration fixed = sample_uniformly(random_, timing.get(scenario::Delay::command));
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  if (op == nullptr || !op->is_running()) return {fixed, fixed};
+  const std::optional<oper::Command>& command = op->plan()[op->phase()].send;
+  if (command && writes_nodes_conf(*command))
+    fixed = fixed + sample_uniformly(random_, timing.get(scenario::Delay::config_write));
+  CommandTime time{fixed, fixed};
+  for (const std::string& key : command ? list_migrated_keys(*command) : op->state().keys) {
+    const scenario::KeyTimes parts = timing.sample_key_times(key, context_.request.seed);
+    time = {time.receiver + parts.dump, time.total + parts.dump + parts.restore + parts.removal};
+  }
+  return time;
+}
+
+// The model's calls have no latency, so the round trip is part of the pause.
 sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
-  const auto sample_delay = [&](scenario::Delay delay) {
-    return sample_uniformly(random_, context_.scenario.timing.get(delay));
-  };
-  sim::Duration pause = sample_delay(scenario::Delay::command);
-  if (context_.request.ordinary->adds_latency) pause = pause + context_.sample_round_trip(random_);
+  sim::Duration pause = context_.request.ordinary->is_model ? context_.sample_round_trip(random_)
+                                                            : sim::microseconds(1);
   const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
   if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
-  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
-  if (op != nullptr && op->phase() < op->plan().size()) {
-    const std::optional<oper::Command>& command = op->plan()[op->phase()].send;
-    if (command && writes_nodes_conf(*command))
-      pause = pause + sample_delay(scenario::Delay::config_write);
-    pause.us += op->state().keys.size() * sample_delay(scenario::Delay::key).us;
-  }
   // Polls become rarer, so that waiting is cheap and takes at most a quarter longer than it must.
-  if (member.sent.empty() && member.repeated_steps == 0)
-    member.last_new_command = context_.cluster.now();
+  if (member.actor->phase() > member.phase) member.repeated_steps = 0;
+  member.phase = std::max(member.phase, member.actor->phase());
+  if (member.repeated_steps == 0) member.last_new_command = context_.cluster.now();
   if (++member.repeated_steps > kStepsBeforeBackoff)
     pause.us += (context_.cluster.now() - member.last_new_command).us / 4;
   return pause;
@@ -83,12 +101,29 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
                                std::function<void()> take) {
   if (!step.fair && !context_.request.takes_optional_steps) return;
   Member& member = members_.at(id);
+  const bool is_ordinary = context_.request.ordinary.has_value();
+  const bool is_poll = is_ordinary && members_.contains(step.peer);
+  if (is_poll) {
+    member.poll = take;
+  } else if (std::exchange(member.poll, {})) {
+    member.repeated_steps = 0;
+  }
   const sim::Duration pause =
-      context_.request.ordinary ? sample_ordinary_pause(member) : sample_random_pause(member);
-  context_.loop.schedule(pause, [this, &member, take] {
-    if (handlers_.before_step) handlers_.before_step(member.name);  // It may disable the step.
+      is_ordinary ? sample_ordinary_pause(member) : sample_random_pause(member);
+  const CommandTime time = is_ordinary && !is_poll ? sample_command_time(member) : CommandTime();
+  context_.loop.schedule(pause, [this, &member, take, time] {
+    // It may disable the step.
+    if (handlers_.before_step) handlers_.before_step(member.name, time.receiver);
+    step_time_ = time;
     take();
   });
+}
+
+// Like the next line of a script, an operator starts as soon as the one that it waits for ends.
+void ActorGroup::wake_waiting_operators() {
+  for (const auto& [id, member] : members_) {
+    if (member.poll) context_.loop.schedule({}, member.poll);
+  }
 }
 
 void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
@@ -109,13 +144,21 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
     on_reply(is_lost ? std::nullopt : reply);
     if (!args.empty()) handlers_.on_client_reply({name, args, is_lost ? std::nullopt : reply});
     handlers_.after_reply();
+    wake_waiting_operators();
   };
   if (member.sent.size() == kMaxRememberedCommands) member.sent.clear();
   if (context_.request.ordinary && member.sent.emplace(node, command.args).second) {
     last_new_command_ = member.last_new_command = context_.cluster.now();
     member.repeated_steps = 0;
   }
-  context_.call(member.name, name, command.args, connection, std::move(on_result));
+  longest_command_ = std::max(longest_command_, step_time_.total);
+  if (!context_.request.ordinary || context_.request.ordinary->is_model)
+    return context_.call(member.name, name, command.args, connection, std::move(on_result),
+                         step_time_);
+  // A binary computes in no virtual time, so it gets the command that much later.
+  context_.loop.schedule(step_time_.total, [=, this, &member] {
+    context_.call(member.name, name, command.args, connection, on_result);
+  });
 }
 
 bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {

@@ -1,5 +1,5 @@
 // Runs the model's operators and clients against a cluster. The pauses between their steps are
-// random, or with RunRequest::ordinary, the times that the nodes need for their commands.
+// random, or with RunRequest::ordinary, those of the network, and their commands then take time.
 #pragma once
 
 #include <map>
@@ -23,12 +23,14 @@ class ActorGroup final : private cluster::ActorHost {
     // For ordinary timing. An actor that only repeats itself is polling or retrying.
     std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
     sim::Instant last_new_command = {};
-    unsigned repeated_steps = 0;  // since then
+    unsigned repeated_steps = 0;      // since then
+    std::function<void()> poll = {};  // asks now whether another operator has got far enough
   };
   using Members = std::map<sim::ActorId, Member>;
 
   struct Handlers {
-    std::function<void(const std::string&)> before_step = {};  // optional; gets the actor's name
+    // Optional. Gets the actor's name, and the least time until the step takes effect.
+    std::function<void(const std::string&, sim::Duration)> before_step = {};
     std::function<void()> after_reply = {};  // an actor has processed a reply or a failed call
     cluster::ExchangeHandler on_client_reply = {};  // optional; precedes `after_reply`
   };
@@ -40,6 +42,7 @@ class ActorGroup final : private cluster::ActorHost {
   void update() { driver_.schedule_enabled_steps(); }
   bool is_idle() const { return driver_.is_idle(); }
   sim::Instant last_new_command() const { return last_new_command_; }  // with ordinary timing
+  sim::Duration longest_command() const { return longest_command_; }   // likewise; see CommandTime
 
   const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
   Member& find_member(const std::string& name);  // REQUIRES: it exists
@@ -54,6 +57,8 @@ class ActorGroup final : private cluster::ActorHost {
 
   sim::Duration sample_random_pause(Member& member);
   sim::Duration sample_ordinary_pause(Member& member);
+  CommandTime sample_command_time(const Member& member);  // of its next command
+  void wake_waiting_operators();
 
   RunContext& context_;
   Members members_;
@@ -61,6 +66,8 @@ class ActorGroup final : private cluster::ActorHost {
   sim::Duration max_pause_;
   Handlers handlers_;
   sim::Instant last_new_command_ = {};
+  sim::Duration longest_command_ = {};
+  CommandTime step_time_ = {};  // of the step that is being taken
   cluster::ActorDriver driver_;
 };
 

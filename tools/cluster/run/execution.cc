@@ -2,6 +2,7 @@
 
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
+#include "sim/time/time_text.h"
 
 namespace slotlab::run {
 namespace {
@@ -110,7 +111,7 @@ Execution::Execution(RunContext& context, const sim::World& model, sim::Duration
     : context_(context),
       actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
               context.make_random("pauses"), max_actor_pause,
-              {.before_step = [this](const std::string& actor) { before_step(actor); },
+              {.before_step = std::bind_front(&Execution::before_step, this),
                .after_reply = [this] { record_progress(); },
                .on_client_reply =
                    [this](const cluster::Exchange& exchange) {
@@ -144,7 +145,8 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
     const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
     const auto makes_progress = [&] {
       return traffic_ && !traffic_->has_exceeded_limit() && !actors_.is_idle() &&
-             (context_.cluster.now() - actors_.last_new_command()).us < limit.us / 2;
+             (context_.cluster.now() - actors_.last_new_command()).us <
+                 limit.us / 2 + actors_.longest_command().us;
     };
     do {
       context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
@@ -167,10 +169,10 @@ void Execution::record_progress() {
   sample(checks);
 }
 
-void Execution::before_step(const std::string& actor) {
+void Execution::before_step(const std::string& actor, sim::Duration work) {
   if (step_times_.contains(actor))  // It is one of the scenario's operators.
-    record_phase(actor).last_command = context_.elapsed();
-  faults_.before_step(actor);
+    record_phase(actor).last_command = context_.elapsed() + work;
+  faults_.before_step(actor, work);
 }
 
 void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
@@ -197,6 +199,8 @@ std::optional<cluster::Evidence> Execution::observe_end(
     context_.advance(time);
     return !context_.must_stop();
   };
+  // The destination of a MIGRATE can still be busy after a timeout, and its replica after that.
+  if (actors_.longest_command() > kSlowCommand) advance({2 * actors_.longest_command().us});
   const cluster::Quiescence state =
       context_.monitor.await_quiescence({.advance = advance,
                                          .is_healthy = [&] { return is_healthy(observe()); },
@@ -221,6 +225,7 @@ RunOutcome Execution::summarize() const {
     outcome.achieved.insert({Goal::goal_evaluated, goal});
   for (const std::string& goal : history_.samples.reached)
     outcome.achieved.insert({Goal::state_reached, goal});
+  outcome.fault_count = faults_.count();
   for (const auto& [rule, fault] : faults_.injected()) {
     outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
     outcome.operations.emplace_back(scenario::fault_keyword(fault));
@@ -230,6 +235,13 @@ RunOutcome Execution::summarize() const {
 
 RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
   if (!end && context_.must_stop()) return summarize();
+  if (actors_.longest_command() > kSlowCommand && !context_.request.ordinary->is_model) {
+    RunOutcome outcome = summarize();
+    outcome.unchecked = {"a command takes over " + sim::to_text(kSlowCommand) +
+                         ", and only model nodes can be busy; omit --server"};
+    outcome.is_complete = false;
+    return outcome;
+  }
   const EndVerdict verdict =
       end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
   for (const RunViolation& violation : verdict.violations) {

@@ -41,7 +41,7 @@ class Execution {
   bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
 
  private:
-  void before_step(const std::string& actor);
+  void before_step(const std::string& actor, sim::Duration work);
   void sample(const std::vector<scenario::CheckSpec>& checks);
   StepTimes& record_phase(const std::string& actor);
 

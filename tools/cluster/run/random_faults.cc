@@ -88,7 +88,7 @@ void RandomFaults::on_step() {
   ++steps_;
 }
 
-void RandomFaults::before_step(const std::string& actor) {
+void RandomFaults::before_step(const std::string& actor, sim::Duration work) {
   if (!contains(context_.scenario.operators, Sourced<std::string>{actor},
                 &scenario::OperatorSpec::name))
     return;
@@ -104,7 +104,13 @@ void RandomFaults::before_step(const std::string& actor) {
                                op.phase() == injection.window.last && !op.plan()[op.phase()].move;
     const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
                            contains(list_fault_targets(context_.scenario, rule), actor);
-    if (closes_window || (is_target && is_last_step)) inject(injection);
+    if (!closes_window && !(is_target && is_last_step)) continue;
+    // A fault that concerns an operator could not hold back a command that has been sent.
+    if (work.us == 0 || is_target || contains(rule.actors, Sourced<std::string>{actor})) {
+      inject(injection);
+    } else {
+      schedule({work.us - 1}, [this, &injection] { inject(injection); });
+    }
   }
 }
 
@@ -137,7 +143,7 @@ void RandomFaults::trigger(Injection& injection) {
            [this, &injection] { inject(injection); });
 }
 
-// Returns one fault or, if the rule names two groups of nodes, one for each link between them.
+// Returns one fault for each node of a target, or for each link between two sides.
 std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
   const scenario::FaultSpec& rule = injection.rule;
   std::vector<std::string> targets = list_fault_targets(context_.scenario, rule);
@@ -156,6 +162,12 @@ std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const 
   const scenario::FaultSyntax& syntax = scenario::fault_syntax(rule.kind);
   if (syntax.targets_pairs() || syntax.has_delay()) {  // only a delay fault uses the value
     fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
+  }
+  if (!rule.groups.empty()) {
+    return map_to_vector(sample(injection.random, rule.groups), [&](const std::string& node) {
+      fault.actor = node;
+      return fault;
+    });
   }
   if (!syntax.targets_pairs()) return {fault};  // not a fault of a link
   if (rule.any) {
@@ -196,7 +208,9 @@ void RandomFaults::send_command(const InjectedFault& injection) {
   context_.call(kFaultCaller, fault.actor, scenario::make_fault_command(fault.kind),
                 context_.loop.allocate_connection(), [this, injection](const auto& reply) {
                   --scheduled_;
-                  if (reply && !reply->is_error()) injected_.push_back(injection);
+                  if (!reply || reply->is_error()) return;
+                  injected_.push_back(injection);
+                  ++count_;
                 });
 }
 
@@ -217,10 +231,16 @@ void RandomFaults::inject(Injection& injection) {
   if (std::exchange(injection.is_done, true)) return;
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
   const sim::Duration duration = sample_length(injection);
-  for (const sim::Fault& fault : choose_faults(injection)) {
-    if (!scenario::fault_syntax(rule.kind).command.empty()) return send_command({rule, fault});
-    const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
-    if (!is_injected) continue;
+  std::vector<sim::Fault> faults = choose_faults(injection);
+  if (faults.empty()) return;
+  if (!scenario::fault_syntax(rule.kind).command.empty()) return send_command({rule, faults[0]});
+  const auto inject_one = [&](const sim::Fault& fault) {
+    return targets_actor ? inject_into_actor(fault) : context_.inject(fault);
+  };
+  faults = cluster::is_process_fault(rule.kind) ? context_.inject_together(faults)
+                                                : filter_to_vector(faults, inject_one);
+  if (!faults.empty()) ++count_;
+  for (const sim::Fault& fault : faults) {
     injected_.push_back({rule, fault});
     // An abort or a lost reply has no recovery.
     if (rule.recovers && !targets_actor)

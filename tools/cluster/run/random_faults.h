@@ -31,13 +31,16 @@ class RandomFaults {
 
   // Triggers the injections that are due. Call it at the start and after each actor or script step.
   void on_step();
-  // Injects the faults for which it would be too late after the next step of `actor`.
-  void before_step(const std::string& actor);
+  // Injects the faults for which it would be too late after the next step of `actor`, which takes
+  // effect after `work`.
+  void before_step(const std::string& actor, sim::Duration work);
   // Triggers the injections that were planned for a step that the run has not reached.
   void trigger_remaining();
   // Returns true if no injection or recovery is scheduled.
   bool is_idle() const { return scheduled_ == 0; }
   const std::vector<InjectedFault>& injected() const { return injected_; }
+  // Returns how many injections have had an effect, each on any number of nodes or links.
+  std::uint64_t count() const { return count_; }
   bool is_permanent(const sim::Fault& fault) const;  // It was injected by a rule without recovery.
 
  private:
@@ -65,6 +68,7 @@ class RandomFaults {
   ActorGroup& actors_;
   std::list<Injection> injections_;  // a list, because scheduled tasks refer to its elements
   std::vector<InjectedFault> injected_;
+  std::uint64_t count_ = 0;
   std::uint64_t steps_ = 0;    // calls of on_step() so far
   std::size_t scheduled_ = 0;  // pending injections and recoveries
 };

@@ -184,7 +184,7 @@ void RunContext::advance(sim::Duration time, const std::function<bool()>& until)
 
 void RunContext::call(const std::string& caller, const std::string& node,
                       const protocol::Args& args, std::uint32_t connection,
-                      cluster::ReplyHandler handler) {
+                      cluster::ReplyHandler handler, CommandTime time) {
   if (request.records) {
     protocol::Args shown = args;
     std::ranges::replace(shown, std::string(), std::string("\"\""));
@@ -195,7 +195,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   const bool is_client = clients != sim::kNoActor && caller == compiled.system->name(clients);
   const scenario::KeyWrite write = scenario::classify_write(args, connections_[{node, connection}]);
   const NodeBefore before = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
-  loop.call(node, args, connection, cluster::kCommandTimeout, [=, this](const auto& reply) {
+  auto on_result = [=, this](const auto& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
       trace({sim::EventKind::reply, caller, node, {text}},
@@ -206,7 +206,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
     track_writes({node, args, reply}, before);
     connections_[{node, connection}].record_reply(args, reply && reply->is_error());
     handler(reply);
-  });
+  };
+  loop.call(node, args, connection, cluster::kCommandTimeout + time.total, std::move(on_result),
+            time.receiver);
 }
 
 RunContext::NodeBefore RunContext::before_send(const std::string& node, const protocol::Args& args,
@@ -288,18 +290,21 @@ void RunContext::record_fault(const sim::Fault& fault) {
   if (persists) active_faults_.push_back(fault);
 }
 
-bool RunContext::apply(const sim::Fault& fault) {
+bool RunContext::apply(const std::vector<sim::Fault>& faults) {
+  const sim::Fault& fault = faults.front();
   // Operators are not hosts of the simulation. Their partitions exist only in active_faults_.
   const bool is_peer_operator = !fault.peer.empty() && !is_node(fault.peer);
   const bool involves_operator = !is_node(fault.actor) || is_peer_operator;
   if (involves_operator && fault.kind != sim::FaultKind::partition) return false;
   try {
-    if (!involves_operator) cluster.inject(fault);
+    if (!involves_operator) cluster.inject_together(faults);
   } catch (const cluster::FaultError&) {
     return false;
   }
-  record_fault(fault);
-  last_fault_by_node_[fault.actor] = last_fault_by_node_[fault.peer] = cluster.now();
+  for (const sim::Fault& each : faults) {
+    record_fault(each);
+    last_fault_by_node_[each.actor] = last_fault_by_node_[each.peer] = cluster.now();
+  }
   return true;
 }
 
@@ -311,17 +316,32 @@ bool RunContext::inject(const sim::Fault& fault) {
   sim::Fault single = fault;
   for (const std::string& peer : peers) {
     single.peer = peer;
-    if (peer != fault.actor && apply(single)) applied = true;
+    if (peer != fault.actor && apply({single})) applied = true;
   }
-  if (!applied) return false;
+  if (applied) report_injection({fault}, begin);
+  return applied;
+}
+
+std::vector<sim::Fault> RunContext::inject_together(std::vector<sim::Fault> faults) {
+  std::erase_if(faults, [&](const sim::Fault& fault) {
+    return !cluster::is_applicable(fault, cluster.status(fault.actor));
+  });
+  const sim::Instant begin = cluster.now();
+  if (faults.empty() || !apply(faults)) return {};
+  report_injection(faults, begin);
+  return faults;
+}
+
+void RunContext::report_injection(const std::vector<sim::Fault>& faults, sim::Instant begin) {
+  sim::Fault fault = faults.front();
+  fault.actor = join(map_to_vector(faults, &sim::Fault::actor), "+");
   last_fault_ = cluster.now();
   trace({.kind = sim::EventKind::control,
          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
         describe_injection(fault));
   if (request.records && request.ordinary) events_.back().at = begin;
-  on_injection(fault);
+  for (const sim::Fault& each : faults) on_injection(each);
   on_fault_();
-  return true;
 }
 
 void RunContext::recover(sim::Fault fault) {

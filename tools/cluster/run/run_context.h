@@ -55,6 +55,15 @@ class DirectWrites {
 
 using cluster::is_call_of;
 
+// The time that nodes spend on a command under ordinary conditions.
+struct CommandTime {
+  sim::Duration receiver;  // before the command takes effect
+  sim::Duration total;     // For MIGRATE, this includes all parts of scenario::KeyTimes.
+};
+
+// A longer command delays the timers of a server, which tick at this interval.
+inline constexpr sim::Duration kSlowCommand = sim::milliseconds(100);
+
 class RunContext {
  public:
   RunContext(const scenario::Scenario& run_scenario, const scenario::CompiledScenario& model,
@@ -80,13 +89,15 @@ class RunContext {
 
   // Sends a command, and passes it and its reply to the monitor, the recorder and the trace.
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
-            std::uint32_t connection, cluster::ReplyHandler handler);
+            std::uint32_t connection, cluster::ReplyHandler handler, CommandTime time = {});
   // For a client that does not use call(): passes a reply to the monitor and the recorder.
   void observe_reply(const cluster::Exchange& exchange);
 
   // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
   // network fault without a peer applies to all peers.
   bool inject(const sim::Fault& fault);
+  // Crashes or pauses different nodes at one instant. Returns the faults that were possible.
+  std::vector<sim::Fault> inject_together(std::vector<sim::Fault> faults);
   void recover(sim::Fault fault);
   const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
   std::optional<sim::Instant> last_fault() const { return last_fault_; }  // or recovery
@@ -147,7 +158,9 @@ class RunContext {
   void track_writes(const cluster::Exchange& exchange, const NodeBefore& before);
   bool is_member(const std::string& node);  // false while it is outside the tested cluster
   void update_node_timeout(const std::string& option, const std::string& value);
-  bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
+  // Injects simultaneous faults, each with at most one peer, without recording an event.
+  bool apply(const std::vector<sim::Fault>& faults);
+  void report_injection(const std::vector<sim::Fault>& faults, sim::Instant begin);
 
   DirectWrites direct_writes_{cluster, monitor.history()};
   std::vector<sim::TraceEvent> events_;

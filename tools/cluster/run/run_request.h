@@ -83,7 +83,7 @@ struct TrafficSpec {            // see traffic.h
 
 // Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
 struct OrdinaryTiming {
-  bool adds_latency = false;              // to commands, because the cluster's calls take no time
+  bool is_model = false;                  // Its calls have no latency, and its nodes can be busy.
   std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
   std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
   TrafficSpec traffic = {};
@@ -144,6 +144,7 @@ struct RunOutcome {
   std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
   std::set<Goal> achieved;
   std::vector<std::string> operations;  // the kind of each one that has started
+  std::uint64_t fault_count = 0;        // see RandomFaults::count()
   sim::Duration duration;               // virtual time
   // By operator and phase. The last element is for the time after its last completed step.
   std::map<std::string, std::vector<StepTimes>> step_times;

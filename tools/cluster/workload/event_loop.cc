@@ -11,8 +11,9 @@ void EventLoop::schedule(sim::Duration delay, std::function<void()> task) {
 }
 
 void EventLoop::call(const std::string& node, protocol::Args args, std::uint32_t connection,
-                     std::optional<sim::Duration> timeout, ReplyHandler on_reply) {
-  const CallId id = cluster_.send_async(node, std::move(args), connection);
+                     std::optional<sim::Duration> timeout, ReplyHandler on_reply,
+                     sim::Duration work) {
+  const CallId id = cluster_.send_async(node, std::move(args), connection, work);
   calls_.push_back({id, std::move(on_reply)});
   if (!timeout) return;
   calls_.back().timeout = timers_.emplace(cluster_.now() + *timeout, [this, id, node, connection] {

@@ -27,7 +27,7 @@ class EventLoop {
   // Sends a command. If `timeout` elapses first, the connection is closed and the call fails.
   // REQUIRES: as for Cluster::send_async().
   void call(const std::string& node, protocol::Args args, std::uint32_t connection,
-            std::optional<sim::Duration> timeout, ReplyHandler on_reply);
+            std::optional<sim::Duration> timeout, ReplyHandler on_reply, sim::Duration work = {});
   std::size_t pending_calls() const { return calls_.size(); }
   void deliver_replies();  // of the complete calls; run() does this itself
 

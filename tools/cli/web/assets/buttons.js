@@ -11,10 +11,11 @@ import { app, shows } from "./state.js";
 // Returns [label, console command] for each fault or recovery of `node` that is allowed now.
 export function listFaults(node, cluster) {
   const byStatus = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
-  const isAllowed = (kind) => app.info.allows_all_faults ||
-    app.current.allowed_faults.some((each) => each.kind === kind && each.node === node.name);
-  const kinds = byStatus[node.status].filter(isAllowed);
-  const faults = kinds.map((kind) => [capitalize(kind), `${kind} ${node.name}`]);
+  const listTargets = (kind) => app.info.allows_all_faults ? [node.name] // or "A+B1"
+    : app.current.allowed_faults.filter((each) => each.kind === kind).map((each) => each.node)
+      .filter((target) => target.split("+").includes(node.name));
+  const faults = byStatus[node.status].flatMap((kind) => [...new Set(listTargets(kind))].map(
+    (name) => [capitalize(name === node.name ? kind : `${kind} ${name}`), `${kind} ${name}`]));
   if (!app.info.allows_all_faults) return faults; // only the sandbox does, and offers partitions
   for (const { name } of cluster.nodes.filter((peer) => peer !== node)) {
     faults.push(hasPair(cluster.partitions, node.name, name)

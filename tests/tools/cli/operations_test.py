@@ -1,0 +1,117 @@
+"""Tests the commonest reasons why a reshard stops, and the built-in operations.
+
+The expected results are those of ordinary servers; see tests/bench/real_reshards.json. Each
+assertion is true of every run, unless it says otherwise.
+"""
+
+import json
+
+import pytest
+
+from harness import ROOT, SEED, Slotlab
+
+RUNS = 10
+SECOND = 1_000_000
+
+
+@pytest.fixture(name="slotlab", scope="module")
+def slotlab_with_timed_runs(slotlab):
+    return Slotlab(slotlab.path, makes_timed_runs=True)
+
+
+def check(slotlab, *args):
+    """Returns the exit status and the timed runs."""
+    result = slotlab.run("check", *args, "--delays", 0, "--runs", RUNS, "--seed", SEED, "--json")
+    return result.returncode, json.loads(result.stdout)["timed_runs"]
+
+
+def move_one_key(times, timeout_ms=15000, replicas=1):
+    return f"""title: t
+cluster: {{masters: 3, replicas: {replicas}, keys: {{7: 1}}}}
+operator: {{migrate: 7, from: A, to: B}}
+servers: {{node-timeout-ms: {timeout_ms}}}
+timed-runs: {{{times}}}
+"""
+
+
+@pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
+@pytest.mark.parametrize("work", ["key", "config-write"])
+def test_clients_wait_for_a_busy_node(slotlab, write_file, dialect, work):
+    _, runs = check(slotlab, write_file(move_one_key(f"{work}: 1s")), "--dialect", dialect)
+    assert runs["outcomes"]["done"]["runs"] == RUNS and runs["extent"]["failovers"]["runs"] == 0
+    assert 0.9 * SECOND < runs["extent"]["unavailable_us"]["median"] < 2.5 * SECOND
+
+
+@pytest.mark.parametrize("work", ["key", "config-write"])
+def test_a_node_that_is_busy_for_long_is_replaced(slotlab, write_file, work):
+    status, runs = check(slotlab, write_file(move_one_key(f"{work}: 15s", timeout_ms=1000)))
+    assert runs["extent"]["failovers"]["runs"] == runs["stopped_runs"] == RUNS
+    assert status != 0
+
+
+def test_migrate_times_out_only_if_the_destination_is_too_slow(slotlab, write_file):
+    """The timeout of 60 s does not cover the work of the source."""
+    _, runs = check(slotlab, write_file(move_one_key("key: 100s", 600_000, replicas=0)))
+    assert runs["outcomes"]["done"]["runs"] == RUNS
+    _, runs = check(slotlab, write_file(move_one_key("key: 200s", 600_000, replicas=0)))
+    assert "IOERR" in runs["stop"]
+
+
+def test_valkey_cannot_replicate_step_4_to_a_busy_replica(slotlab, write_file):
+    status, runs = check(slotlab, write_file(move_one_key("key: 6s")), "--dialect", "valkey-9")
+    assert status != 0 and "step 4: NOREPLICAS" in runs["stop"]
+
+
+def test_a_slow_command_is_unchecked_on_a_binary(slotlab, write_file):
+    status, runs = check(slotlab, write_file(move_one_key("key: 101ms")), "--server", "redis-server")
+    assert status == 3 and runs["runs"] == 0 and "100ms" in runs["unchecked"]
+
+
+def test_a_new_master_is_not_ready_at_once(slotlab, write_file):
+    """With a single other master, gossip cannot take as long as the delay."""
+    text = """title: t
+cluster: {A: {slots: [0-16383]}, D: {joined: false}}
+operators:
+  move: {migrate: 7, from: A, to: D, wait-for: join}
+  join:
+    retries: unlimited
+    steps:
+      - {step: meet, to: A, send: CLUSTER MEET D}
+      - {step: a, to: A, send: CLUSTER NODES, until: master D}
+      - {step: d, to: D, send: CLUSTER NODES, until: owner 7 A}
+"""
+    status, runs = check(slotlab, write_file(text))
+    assert status == 3 and runs["stopped_runs"] == RUNS and "CLUSTERDOWN" in runs["stop"]
+    text += '      - {step: ok, to: D, send: CLUSTER INFO, until: "contains cluster_state:ok"}\n'
+    status, runs = check(slotlab, write_file(text))
+    assert status == 0 and runs["extent"]["duration_us"]["median"] > 5 * SECOND
+
+
+@pytest.mark.parametrize("dialect, least, most", [("redis-8", 5, 13), ("valkey-9", 44, 140)])
+def test_an_atomic_migration_has_a_fixed_cost(slotlab, dialect, least, most):
+    _, runs = check(slotlab, "--atomic", "--crash", "none", "--masters", 3, "--dialect", dialect)
+    assert least <= runs["extent"]["duration_us"]["median"] / 1000 <= most
+
+
+def test_the_last_slot_of_valkey_does_not_stay_open(slotlab, write_file):
+    path = write_file("""title: t
+dialect: valkey-9
+cluster: {A: {slots: [0]}, A1: {replica-of: A}, B: {slots: [1-16383]}, B1: {replica-of: B}}
+operator: {migrate: 0, from: A, to: B}
+""")
+    text = " ".join(slotlab.run("check", path, "--no-frequency", "--delays", 0).stdout.split())
+    assert "only with masters" in text and "open" not in text
+
+
+@pytest.mark.large_sample
+@pytest.mark.parametrize("name, status", [
+    ("add-a-shard", 0), ("remove-a-shard", 0), ("rolling-failover", 1), ("zone-loss", 1)])
+def test_builtin_operation(slotlab, name, status):
+    runs = slotlab.json("check", f"operations/{name}", "--runs", RUNS, status=status)["timed_runs"]
+    assert status == 1 or runs["outcomes"]["done"]["runs"] == RUNS
+
+
+def test_a_suite_checks_an_edited_copy_of_an_operation(slotlab, write_file, tmp_path):
+    write_file((ROOT / "scenarios/demo/right-order.yaml").read_text())
+    write_file("title: mine\n", "operations/add-a-shard.yaml")
+    assert slotlab.run("check", tmp_path).returncode == 2

@@ -28,6 +28,7 @@ nav:
       - howto/test-a-tool.md
       - howto/clients/README.md
       - howto/migrate-under-failover.md
+      - howto/interrupted-reshard.md
   - Findings: findings.md
   - Handover: handover.md
   - Reference:

@@ -82,14 +82,16 @@ slotlab_test_unit(sim_tests sim/*.cc EXCLUDE ${unsupported})
 slotlab_test_unit(node_tests models/node/*.cc)
 slotlab_test_unit(model_tests models/*.cc EXCLUDE models/node/*.cc)
 slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc EXCLUDE ${unsupported})
-slotlab_test_unit(property_tests properties/*.cc)
+slotlab_test_unit(property_tests properties/*.cc EXCLUDE properties/recovery_test.cc)
+slotlab_test_unit(recovery_tests properties/recovery_test.cc)
+target_compile_options(recovery_tests PRIVATE $<$<CONFIG:Release>:-O2>)  # It has its own search.
 if(SLOTLAB_SIMULATES_PROCESSES)
   target_compile_definitions(tool_tests PRIVATE SLOTLAB_SIMULATES_PROCESSES)
 endif()
 slotlab_test_program(sim_test UNITS sim_tests LIBRARIES ${model_libraries} slotlab_process)
 slotlab_test_program(models_test UNITS node_tests model_tests LIBRARIES ${model_libraries})
 slotlab_test_program(tools_test UNITS tool_tests LIBRARIES ${all_libraries} slotlab_api)
-slotlab_test_program(properties_test UNITS property_tests LIBRARIES ${all_libraries})
+slotlab_test_program(properties_test UNITS recovery_tests property_tests LIBRARIES ${all_libraries})
 
 set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories.*)
 slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
@@ -120,10 +122,12 @@ slotlab_gtest(worst_outcome_test properties_test WorstOutcome.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=10)
 slotlab_gtest(worst_outcome_huge_test properties_test WorstOutcome.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=200)
+slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS slow)
+slotlab_gtest(recovery_search_huge_test properties_test RecoveryHuge.* LABELS slow huge)
 slotlab_gtest(soundness_test properties_test
-  -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*
+  -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*:Recovery.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
-slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
+slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*-Recovery*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)
 
 add_subdirectory(lint)

@@ -39,9 +39,11 @@ struct NodeSettings {
   bool has_writers = true;
   // Some nodes do not know each other, so merged heartbeats must gossip about all nodes.
   bool partial_membership = false;
-  std::uint8_t streams = 1;             // 1 or 2 FIFO streams per ordered pair of nodes
-  bool failure_detection = false;       // enables PFAIL, FAIL and automatic elections
-  bool timed_guards = false;            // enables guards that compare clocks (timed driver)
+  std::uint8_t streams = 1;        // 1 or 2 FIFO streams per ordered pair of nodes
+  bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
+  bool timed_guards = false;       // enables guards that compare clocks (timed driver)
+  // If set, GETKEYSINSLOT has a random order, like the hash table of a server.
+  std::optional<std::uint64_t> key_order_seed = {};
   bool power_loss = false;              // track the synced and written nodes.conf separately
   bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/node/failover/detection.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 
@@ -24,6 +25,7 @@ void enable_pings(const NodeState& state, const NodeSettings& settings, EnabledS
                           .guard = sim::Guard::can_send,
                           .peer = settings.directory[peer].actor,
                           .stream = protocol::kOutbound,
+                          .is_periodic = true,
                           .delay_min = sim::Duration{period.us / 10 * 9},
                           .delay_max = sim::Duration{period.us / 10 * 11}};
     if (!has_link(state, peer)) {  // reconnect and ping on the next tick
@@ -77,11 +79,6 @@ std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings
 }
 
 }  // namespace
-
-sim::Duration compute_ping_period(const NodeState& state, const NodeSettings& settings) {
-  return std::min(sim::seconds(state.config.nodes.size() - 1),
-                  sim::Duration{settings.node_timeout.us / 2});
-}
 
 std::vector<TimerHandler> heartbeat_steps() {
   return {{StepKind::heartbeat, enable_heartbeats, send_heartbeat, format_heartbeat_step},

@@ -14,9 +14,4 @@ std::vector<TimerHandler> heartbeat_steps();
 // SOURCE: Redis 7.0.15, clusterCron and clusterLinkConnectHandler in src/cluster.c.
 void ping_all_peers(Context& context);
 
-// Returns the time between two PINGs to a peer. A server pings one peer per second, and any that
-// has been silent for half the node timeout. The model combines both rules into one timer per peer.
-// SOURCE: Redis 7.0.15, clusterCron.
-sim::Duration compute_ping_period(const NodeState& state, const NodeSettings& settings);
-
 }  // namespace slotlab::node

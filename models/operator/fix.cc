@@ -1,4 +1,4 @@
-// Models `redis-cli --cluster fix` for one slot in any state.
+// Models `redis-cli --cluster fix`.
 // SOURCE: redis-cli 7.0.15, clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage and
 // clusterManagerFixMultipleSlotOwners in src/redis-cli.c; redis-trib.rb 3.0.7, fix_open_slot.
 #include <algorithm>
@@ -162,6 +162,31 @@ void fix_multiple_owners(const Tool& tool, Planner& planner,
   }
 }
 
+// Finds the open slots, and then those that no reachable master claims. The real tool gives each
+// empty one of the latter to a random master. Here the first master gets them, a range at a time.
+void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+  std::vector<protocol::Slot>& found = planner.plan().found_slots;
+  protocol::SlotRanges unassigned = tool.all_slots;
+  for (const NodeSnapshot& snapshot : snapshots) {
+    for (const auto& [node, own] : snapshot.table) {
+      unassigned = subtract_ranges(std::move(unassigned), own.slots);
+      for (const auto& [slot, peer] : own.migrating) append_if_absent(found, slot);
+      for (const auto& [slot, peer] : own.importing) append_if_absent(found, slot);
+    }
+  }
+  const protocol::SlotRanges suspects = intersect_ranges(
+      tool.slots_with_keys, tool.search_multiple_owners ? tool.all_slots : unassigned);
+  append_range(found, list_slots(subtract_ranges(suspects, protocol::join_slots(found))));
+  const std::size_t owner = planner.masters().front();
+  for (const auto [first, last] : subtract_ranges(unassigned, protocol::join_slots(found))) {
+    planner.send(owner, {"MULTI"});
+    for (const char* command : {"DELSLOTSRANGE", "ADDSLOTSRANGE"})
+      planner.send(owner, {"CLUSTER", command, slot_arg(first), slot_arg(last)});
+    planner.send(owner, {"CLUSTER", "BUMPEPOCH"});
+    planner.send(owner, {"EXEC"});
+  }
+}
+
 }  // namespace
 
 void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
@@ -169,8 +194,10 @@ void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot
     return planner.fail("no master is reachable");
   }
   const bool open = std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open);
-  const bool owned = std::ranges::any_of(snapshots, &NodeSnapshot::owns);
-  if (!open && owned) {
+  if (tool.finds_slots) {
+    find_slots(tool, planner, snapshots);
+    if (planner.empty()) return;
+  } else if (!open && std::ranges::any_of(snapshots, &NodeSnapshot::owns)) {
     if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
     return;
   }
@@ -179,6 +206,8 @@ void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot
   if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
     return planner.fail("a master is unreachable, so fixing is unsafe");
   }
+  planner.plan().has_missed_master = has_unreachable_master && !planner.is_redis_trib();
+  if (tool.finds_slots) return;
   if (!open) return fix_coverage(tool, planner);
   fix_open_slot(tool, planner, snapshots);
 }

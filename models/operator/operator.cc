@@ -47,13 +47,14 @@ Operator::Operator(Plan plan, OperatorConfig config)
     : config_(std::make_shared<const OperatorConfig>(std::move(config))) {
   for (const Step& step : plan) check_step(step, config_->binding);
   set_plan(std::move(plan));
-  if (config_->tool) probe_plan_ = plan_;
+  if (config_->tool) tool_ = {config_, &*config_->tool};
   while (state_.finished < plan_->steps.size() && current_step().only_if) ++state_.finished;
   if (state_.finished == plan_->steps.size()) state_.progress = Progress::done;
 }
 
 void Operator::set_plan(Plan plan) {
   BoundPlan bound;
+  bound.is_probe = config_->tool && !state_.planned;
   std::map<std::string_view, std::uint32_t> indices;  // by label
   for (std::uint32_t i = 0; i < plan.size(); ++i) {
     if (!indices.emplace(plan[i].label.value, i).second)
@@ -167,12 +168,13 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
   state_.waiting = false;
   if (response->reply.is_error()) {
     on_reply_error(response->reply.text, effects);
+    state_.is_error_unmodelled = is_refused() && response->reply.is_unmodelled;
   } else if (current_step().move) {
     on_move_reply(response->reply, effects);
   } else {
-    if (probe_plan_ && !state_.planned) {
-      record_probe_reply(*config_->tool, state_.finished, response->reply.text,
-                         response->reply.number, state_.snapshots);
+    if (tool_ && !state_.planned) {
+      record_probe_reply(*tool_, state_.finished, response->reply.text, response->reply.number,
+                         state_.snapshots);
     }
     on_command_reply(response->reply, effects);
   }
@@ -202,9 +204,11 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
 
 // Computes the tool's plan from the completed probes and starts it.
 void Operator::start_tool_plan() {
-  ToolPlan tool_plan = compute_plan(*config_->tool, state_.snapshots);
+  ToolPlan tool_plan = compute_plan(*tool_, state_.snapshots);
+  if (tool_plan.probes_again) return restart_probing();
   state_.finished = 0;
   state_.planned = true;
+  state_.has_missed_master |= tool_plan.has_missed_master;
   idle_reason_ =
       tool_plan.error.empty() ? tool_plan.idle_reason : "it stops with \"" + tool_plan.error + '"';
   if (!tool_plan.error.empty()) {
@@ -213,16 +217,25 @@ void Operator::start_tool_plan() {
     return;
   }
   set_plan(std::move(tool_plan.steps));
-  if (plan_->steps.empty()) end(Progress::done);
+  append_range(state_.found_slots, tool_plan.found_slots);
+  if (plan_->steps.empty()) finish_plan();
 }
 
-// A controller probes again after every step, successful or not, until no work is left. Returns
-// false if this operator is not a controller or is still probing.
-bool Operator::restart_probing() {
-  if (!probe_plan_ || config_->tool->kind != ToolKind::controller || !state_.planned) return false;
-  plan_ = probe_plan_;
-  state_ = OperatorState{};
-  return true;
+void Operator::restart_probing() {
+  state_.finished = 0;
+  state_.planned = false;
+  set_plan(make_probe_steps(*tool_));
+  state_.snapshots.clear();
+  state_.dependency_met = true;  // as when the first probe was sent
+}
+
+void Operator::finish_plan() {
+  if (state_.begun_slots == state_.found_slots.size()) return end(Progress::done);
+  auto next = std::make_shared<Tool>(*tool_);
+  next->finds_slots = false;
+  next->slot = state_.found_slots[state_.begun_slots++];
+  tool_ = std::move(next);
+  restart_probing();
 }
 
 // The step alternates between GETKEYSINSLOT and MIGRATE, and ends when no key is listed.
@@ -250,8 +263,6 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
                  .text = config_->binding.replace_ids_with_names(error)});
   } else if (policy == OnError::retry && consume_retry()) {
     effects.note("will retry");
-  } else if (restart_probing()) {
-    effects.note("probes the cluster again");
   } else {
     state_.error = error;
     end(Progress::refused);
@@ -276,10 +287,6 @@ void Operator::on_missing_reply(sim::Effects& effects) {
       effects.note("no reply; will resend the command");
       return;
     case OnNoReply::stop:
-      if (restart_probing()) {
-        effects.note("no reply; probes the cluster again");
-        return;
-      }
       effects.note("no reply; aborts");
       end(Progress::aborted);
       return;
@@ -321,7 +328,7 @@ void Operator::record_result(const StepResult& result) {
 
 void Operator::finish_step(const StepResult& result) {
   record_result(result);
-  const bool may_ignore = !probe_plan_ && current_step().error_policy.on_error == OnError::proceed;
+  const bool may_ignore = !tool_ && current_step().error_policy.on_error == OnError::proceed;
   state_.succeeded_step.reset();
   if (may_ignore && result.status == StepResult::Status::ok)
     state_.succeeded_step = state_.finished;
@@ -336,10 +343,10 @@ void Operator::finish_step(const StepResult& result) {
   state_.dependency_met = false;
   state_.keys.clear();
   if (state_.finished < plan_->steps.size()) return;
-  if (probe_plan_ && !state_.planned) {
+  if (tool_ && !state_.planned) {
     start_tool_plan();
-  } else if (!restart_probing()) {
-    end(Progress::done);
+  } else {
+    finish_plan();
   }
 }
 
@@ -403,8 +410,7 @@ sim::Fact Operator::make_progress_fact() const {
       return make_fact("aborted", fmt::format("aborted after step {}",
                                               plan_->steps[state_.finished - 1u].label.value));
     case Progress::refused:
-      if (probe_plan_ == plan_ && state_.planned)
-        return make_fact("refused", "refused to run: " + format_error());
+      if (plan_->is_probe) return make_fact("refused", "refused to run: " + format_error());
       return make_fact("refused", fmt::format("step {} refused: {}", current_step().label.value,
                                               format_error()));
     case Progress::running:

@@ -46,10 +46,15 @@ struct OperatorState {
   bool dependency_met = false;  // the dependency of the current step is satisfied
   // The last executed step, if it has OnError::proceed and has succeeded.
   std::optional<std::uint32_t> succeeded_step;
+  std::vector<protocol::Slot> found_slots;  // see ToolPlan
+  std::uint32_t begun_slots = 0;            // of those; the tool is working on the last
+  bool is_error_unmodelled = false;         // see protocol::Reply
+  bool has_missed_master = false;           // A fix has found a master unreachable.
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
-                    keys, epochs, error, snapshots, planned, dependency_met, succeeded_step);
+                    keys, epochs, error, snapshots, planned, dependency_met, succeeded_step,
+                    found_slots, begun_slots, is_error_unmodelled, has_missed_master);
   }
   bool operator==(const OperatorState&) const = default;
 };
@@ -125,7 +130,8 @@ class Operator final : public sim::Actor {
   void record_result(const StepResult& result);
   void finish_step(const StepResult& result);
   void start_tool_plan();
-  bool restart_probing();
+  void restart_probing();
+  void finish_plan();
   void end(Progress outcome);
   void on_reply_error(const std::string& error, sim::Effects& effects);
   void on_move_reply(const protocol::Reply& reply, sim::Effects& effects);
@@ -140,12 +146,13 @@ class Operator final : public sim::Actor {
     // Step indices: from a step to the steps whose `only_if` refers to it.
     std::multimap<std::uint32_t, std::uint32_t> dependents;
     bool records_epochs = false;
+    bool is_probe = false;  // from make_probe_steps()
   };
   void set_plan(Plan plan);
 
   std::shared_ptr<const OperatorConfig> config_;
   std::shared_ptr<const BoundPlan> plan_;
-  std::shared_ptr<const BoundPlan> probe_plan_;  // kept for restarts; null unless this is a tool
+  std::shared_ptr<const Tool> tool_;  // that of `config_`, with the slot that it is working on
   OperatorState state_;
   std::string idle_reason_;  // It affects no later event, and so is not a part of the state.
 };

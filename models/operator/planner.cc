@@ -2,11 +2,12 @@
 
 namespace slotlab::oper {
 
-void Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
-                   std::vector<std::string> ignored_errors) {
+Step& Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
+                    std::vector<std::string> ignored_errors) {
   Step& step = plan_.steps.emplace_back(make_command_step(tool_.nodes[node].name, std::move(args)));
   step.error_policy = {.on_error = on_error, .on_no_reply = OnNoReply::stop};
   step.ignored_errors = std::move(ignored_errors);
+  return step;
 }
 
 void Planner::setslot(std::size_t node, const char* action, std::size_t other, OnError on_error,
@@ -48,17 +49,22 @@ void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   setslot(to, "IMPORTING", from);
   setslot(from, "MIGRATING", to);
   migrate_keys(from, to, tool_.replace || (fixing && is_redis_trib()));
+  announce_owner(from, to, fixing ? OnError::proceed : OnError::stop);
+}
+
+void Planner::announce_owner(std::size_t from, std::size_t to, OnError at_source) {
   if (is_redis_trib()) {  // notifies every master, in list order
     for (const std::size_t master : masters()) setslot(master, "NODE", to);
     return;
   }
   std::vector<std::string> ignored_errors = {"ERR Please use SETSLOT only with masters."};
-  if (tool_.version == ToolVersion::valkey_cli_8_0) {
-    ignored_errors.insert(ignored_errors.end(), {"ERR Please use SETSLOT only with primaries.",
-                                                 "UNBLOCKED", "NOREPLICAS"});
-  }
+  const bool is_valkey_cli = tool_.version == ToolVersion::valkey_cli_8_0;
+  if (is_valkey_cli || tool_.kind == ToolKind::resume)
+    ignored_errors.insert(ignored_errors.end(),
+                          {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED"});
+  if (is_valkey_cli) ignored_errors.emplace_back("NOREPLICAS");
   setslot(to, "NODE", to);
-  setslot(from, "NODE", to, fixing ? OnError::proceed : OnError::stop, ignored_errors);
+  setslot(from, "NODE", to, at_source, ignored_errors);
   for (const std::size_t master : masters()) {
     if (master != from && master != to) setslot(master, "NODE", to);
   }
@@ -88,7 +94,8 @@ void Planner::move_slots(const std::vector<SlotMove>& moves) {
 std::vector<std::size_t> Planner::masters() const {
   std::vector<std::size_t> out;
   for (std::size_t i = 0; i < snapshots_.size(); ++i) {
-    if (snapshots_[i].replied && snapshots_[i].master) out.push_back(i);
+    const bool is_alone = tool_.kind == ToolKind::resume && snapshots_[i].table.size() == 1;
+    if (snapshots_[i].replied && snapshots_[i].master && !is_alone) out.push_back(i);
   }
   return out;
 }

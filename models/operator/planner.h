@@ -17,8 +17,9 @@ class Planner {
   Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
       : tool_(tool), snapshots_(snapshots), slot_(tool.slot) {}
 
-  void send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
-            std::vector<std::string> ignored_errors = {});
+  void select_slot(protocol::Slot slot) { slot_ = slot; }  // for the following steps
+  Step& send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
+             std::vector<std::string> ignored_errors = {});
   void setslot(std::size_t node, const char* action, std::size_t other,
                OnError on_error = OnError::stop, std::vector<std::string> ignored_errors = {});
   void set_stable(std::size_t node);
@@ -28,6 +29,8 @@ class Planner {
   void set_owner(std::size_t node);
   // Like set_owner(), for a slot that no node claims.
   void cover(std::size_t node);
+  // Appends SETSLOT NODE for the destination, the source and the other masters.
+  void announce_owner(std::size_t from, std::size_t to, OnError at_source = OnError::stop);
   // Appends a complete slot migration, including the SETSLOT commands. If `fixing`, an error from
   // the final SETSLOT NODE on the source is ignored.
   void move_slot(std::size_t from, std::size_t to, bool fixing);
@@ -40,6 +43,7 @@ class Planner {
   // before changing anything, so finish() then returns its error and no steps.
   std::uint16_t key_count(std::size_t node);
   bool is_redis_trib() const { return tool_.version == ToolVersion::redis_trib_3_0; }
+  ToolPlan& plan() { return plan_; }
   bool empty() const { return plan_.steps.empty(); }
   void fail(std::string message) { plan_.error = std::move(message); }
   void do_nothing(std::string reason) { plan_.idle_reason = std::move(reason); }
@@ -57,6 +61,8 @@ class Planner {
 
 // Plans `--cluster fix`. Defined in fix.cc.
 void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
+// Plans the procedure of docs/howto/interrupted-reshard.md. Defined in resume.cc.
+void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
 // Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
 void plan_multi_slot(const Tool& tool, Planner& planner,
                      const std::vector<NodeSnapshot>& snapshots);

@@ -1,4 +1,4 @@
-// Probing, and planning for single-slot reshards and controllers.
+// Probing, and planning for single-slot reshards.
 #include "models/operator/tool.h"
 
 #include <algorithm>
@@ -35,6 +35,31 @@ void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeS
   }
 }
 
+ListedNode parse_listed_node(const Tool& tool, protocol::NodeColumns columns) {
+  ListedNode node{columns.has_flag("master"), columns.has_flag("fail"),
+                  find_node_index(tool, columns.master_id)};
+  while (!columns.slots.empty()) {
+    const auto column = protocol::parse_slot_column(protocol::take_column(columns.slots));
+    if (!column) continue;
+    if (column->kind == protocol::SlotColumn::Kind::owned) {
+      node.slots.push_back(column->range);
+    } else {
+      (column->kind == protocol::SlotColumn::Kind::migrating ? node.migrating : node.importing)
+          .emplace(column->range.first, find_node_index(tool, column->peer));
+    }
+  }
+  if (!node.slots.empty()) node.epoch = read_number<std::uint64_t>(columns.epoch).value_or(0);
+  return node;
+}
+
+std::string parse_version(std::string_view info) {
+  std::string version;
+  for (const std::string_view line : split(info, '\n')) {
+    if (line.starts_with("redis_version:") || line.starts_with("valkey_version:")) version = line;
+  }
+  return version;
+}
+
 // Parses the "myself" line of a CLUSTER NODES reply. The first reply also supplies the list of
 // other masters.
 void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& text,
@@ -44,9 +69,13 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
     protocol::NodeColumns columns = protocol::split_node_line(line);
     if (columns.link_state.empty()) continue;
     const bool master = columns.has_flag("master");
-    if (!columns.has_flag("myself")) {
-      const std::uint8_t other = first ? find_node_index(tool, columns.id) : kNoNodeIndex;
-      if (other != kNoNodeIndex) snapshots[other].listed = master;
+    const bool is_own = columns.has_flag("myself");
+    const auto index = is_own ? static_cast<std::uint8_t>(node) : find_node_index(tool, columns.id);
+    if (index == kNoNodeIndex) continue;
+    if (tool.kind == ToolKind::resume || (tool.finds_slots && is_own))
+      snapshots[node].table[index] = parse_listed_node(tool, columns);
+    if (!is_own) {
+      if (first) snapshots[index].listed = master;
       continue;
     }
     snapshots[node].replied = true;
@@ -70,31 +99,20 @@ void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeSnap
   planner.move_slots({{tool.slot, tool.from, tool.to}});
 }
 
-void plan_controller(const Tool& tool, Planner& planner,
-                     const std::vector<NodeSnapshot>& snapshots) {
-  const std::size_t to = tool.to, from = tool.from;
-  if (!snapshots[to].replied || !snapshots[to].master) {
-    return planner.fail("the target is unreachable or not a master");
-  }
-  if (snapshots[to].owns) {
-    for (const std::size_t each : planner.masters()) {
-      const NodeSnapshot& other = snapshots[each];
-      if (!planner.empty() || (!other.is_slot_open() && (each == to || !other.owns))) continue;
-      planner.setslot(each, "NODE", to);
-    }
-  } else if (snapshots[to].importing_from == kNoNodeIndex) {
-    planner.setslot(to, "IMPORTING", from);
-  } else if (snapshots[from].replied && snapshots[from].owns &&
-             snapshots[from].migrating_to == kNoNodeIndex) {
-    planner.setslot(from, "MIGRATING", to);
-  } else if (snapshots[from].replied && snapshots[from].keys.value_or(0) > 0) {
-    planner.migrate_keys(from, to, tool.replace);
-  } else {
-    planner.setslot(to, "NODE", to);
-  }
+}  // namespace
+
+void ListedNode::encode(sim::Encoder& out) const {
+  const auto ends =
+      map_to_vector(slots, [](auto range) { return std::pair(range.first, range.last); });
+  sim::encode(out, std::tie(master, failed, replica_of, epoch, ends, migrating, importing));
 }
 
-}  // namespace
+std::string format_tool_name(const ToolOptions& tool) {
+  const std::string kind = kToolKindNames[static_cast<std::size_t>(tool.kind)];
+  return tool.kind == ToolKind::resume
+             ? kind
+             : kind + " " + kToolVersionNames[static_cast<std::size_t>(tool.version)];
+}
 
 Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::SlotRange>& ranges,
                            const std::string& from, const std::string& to) {
@@ -129,7 +147,11 @@ Plan make_probe_steps(const Tool& tool) {
       step.error_policy = kContinueOnFailure;
     };
     probe("view", {"CLUSTER", "NODES"});
-    if (!tool.selects_slots()) probe("keys", {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(tool.slot)});
+    if (tool.kind == ToolKind::resume) {
+      probe("version", {"INFO", "server"});
+    } else if (tool.names_slot()) {
+      probe("keys", {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(tool.slot)});
+    }
   }
   return steps;
 }
@@ -137,10 +159,12 @@ Plan make_probe_steps(const Tool& tool) {
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
                         std::int64_t number, std::vector<NodeSnapshot>& snapshots) {
   snapshots.resize(tool.nodes.size());
-  if (tool.selects_slots()) {
+  if (!tool.names_slot() && tool.kind != ToolKind::resume) {
     parse_cluster_nodes(tool, probe, text, snapshots);
   } else if (probe % 2 == 0) {
     parse_cluster_nodes(tool, probe / 2, text, snapshots);
+  } else if (tool.kind == ToolKind::resume) {
+    snapshots[probe / 2].version = parse_version(text);
   } else {
     snapshots[probe / 2].keys =
         static_cast<std::uint16_t>(std::clamp<std::int64_t>(number, 0, 1000));
@@ -154,8 +178,8 @@ ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots) {
     plan_multi_slot(tool, planner, snapshots);
   } else if (tool.kind == ToolKind::reshard) {
     plan_reshard(tool, planner, snapshots);
-  } else if (tool.kind == ToolKind::controller) {
-    plan_controller(tool, planner, snapshots);
+  } else if (tool.kind == ToolKind::resume) {
+    plan_resume(tool, planner, snapshots);
   } else {
     plan_fix(tool, planner, snapshots);
   }

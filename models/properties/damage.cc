@@ -548,6 +548,7 @@ Outcome DamageMonitor::measure_outcome(const sim::SystemView& view) const {
     for (const NodeHistory& node : nodes_) {
       if (claims(node.state->config, slot)) claimed[name(node)].push_back(range);
     }
+    outcome.has_open_slot |= is_open_on_any(slot);
     const std::optional<Violation> unserved = check_service(roles_, view, slot);
     if (!unserved) continue;
     const bool is_refused = unserved->kind == Violation::Kind::refusing_owner;

@@ -41,6 +41,7 @@ struct Outcome {
   protocol::SlotRanges unwritable_slots = {};      // For a new key, ASK leads nowhere.
   std::vector<SlotKeys> keys = {};  // ascending; only the slots with damaged or refused keys
   bool is_unfinished = false;
+  bool has_open_slot = false;  // on a running node
   // The outcome that its permanent damage alone would give the run; at most kind().
   OutcomeKind permanent = OutcomeKind::done;
 
@@ -49,6 +50,7 @@ struct Outcome {
   std::uint64_t count_unreadable_keys() const;                  // including the refused ones
   protocol::SlotRanges list_down_slots() const;                 // in which there is an outage
   SlotKeys keys_of(protocol::Slot slot) const;
+  bool needs_recovery() const { return has_open_slot || !list_down_slots().empty(); }
   bool damages_slots_or_keys() const;  // apart from errors for new keys, and CLUSTERDOWN
   // Appends the keys of a slot, unless all are served. REQUIRES: the slots ascend.
   void add_keys(const SlotKeys& in_slot);
@@ -60,7 +62,7 @@ struct Outcome {
   }
   auto members() {  // for serialization
     return std::tie(unowned_slots, down_master, refused_slots, refusing_masters, unwritable_slots,
-                    keys, is_unfinished, permanent);
+                    keys, is_unfinished, has_open_slot, permanent);
   }
 };
 

@@ -175,11 +175,21 @@ bool awaits_end(const sim::SystemView& view, const oper::Operator& op, sim::Acto
 }
 
 // Whether another operator has waited for the end of this one, and finished on one of its slots.
+// The same tool can run again. One that only repairs must have got to the last slot.
 bool has_finished_recovery(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
   if (get_operator(view, id).is_running()) return false;
   return any_operator(roles, view, [&](const oper::Operator& other) {
     if (!other.is_done() || !awaits_end(view, other, id, roles.operators.size())) return false;
-    const std::set<protocol::Slot> slots = list_named_slots(get_operator(view, id));
+    const std::optional<oper::Tool>&first = get_operator(view, id).config().tool,
+          &second = other.config().tool;
+    const auto tie_arguments = [](const oper::Tool& tool) {
+      return std::tie(static_cast<const oper::ToolOptions&>(tool), tool.slot, tool.to, tool.sources,
+                      tool.weights);
+    };
+    if (first && second && tie_arguments(*first) == tie_arguments(*second))
+      return !other.plan().empty() || second->kind == oper::ToolKind::rebalance;
+    std::set<protocol::Slot> slots = list_named_slots(get_operator(view, id));
+    if (second && second->is_recovery() && !slots.empty()) slots = {*slots.rbegin()};
     return std::ranges::any_of(list_named_slots(other),
                                [&](protocol::Slot slot) { return slots.contains(slot); });
   });

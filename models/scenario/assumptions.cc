@@ -125,13 +125,6 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
     rules.emplace_back("atomic migration timeout on a live link");
     rules.emplace_back("failed server assertions");
   }
-  const bool runs_fix = std::ranges::any_of(scenario.operators, [](const auto& op) {
-    return op.tool && op.tool->kind == oper::ToolKind::fix;
-  });
-  if (runs_fix && (layout.dialect.descends_from(protocol::Release::redis_8) ||
-                   layout.dialect.descends_from(protocol::Release::valkey_8_0))) {
-    rules.emplace_back("changes to --cluster fix after redis-cli 7.0.15");
-  }
   return rules;
 }
 

@@ -9,6 +9,7 @@
 #include "models/client/client.h"
 #include "models/node/node.h"
 #include "models/operator/operator.h"
+#include "models/protocol/key_slot.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/budgets.h"
@@ -16,6 +17,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
+#include "models/scenario/script.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -228,7 +230,7 @@ std::set<std::string> list_left_shards(const Scenario& scenario, protocol::Slot 
   };
   for (const OperatorSpec& op : scenario.operators) {
     // A tool reports its own failure, and may move the slot anywhere.
-    if (op.tool && (op.tool->selects_slots() || op.tool->slot.value == slot)) return {};
+    if (op.selects_slots() || (op.names_slot() && op.tool->slot.value == slot)) return {};
     list_after(op);
   }
   if (passed.size() == 1) return {};
@@ -335,6 +337,47 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout,
   return std::make_shared<const client::ClientsSpec>(std::move(spec));
 }
 
+// Returns the index of each node's initial master, or of the master that a step gives it.
+std::vector<std::uint8_t> list_shards(const SystemLayout& layout) {
+  const Scenario& scenario = *layout.scenario;
+  std::map<std::string, std::string> masters;
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.send && step.send->args.back().is_node() &&
+          find_command_action(*step.send) == "REPLICATE" &&
+          scenario.node(step.to.value)->slots.empty())
+        masters[step.to.value] = step.send->args.back().text;
+    }
+  }
+  return map_to_vector(scenario.node_names(), [&](const std::string& node) {
+    return static_cast<std::uint8_t>(
+        layout.actors.at(find_initial_shard(scenario, find_or_default(masters, node, node))));
+  });
+}
+
+void add_recovery_arguments(const SystemLayout& layout, oper::Tool& tool) {
+  const Scenario& scenario = *layout.scenario;
+  if (tool.kind == oper::ToolKind::fix) {
+    std::set<protocol::Slot> with_keys;
+    for (const auto& [slot, count] : count_keys(scenario)) with_keys.insert(slot);
+    for (const std::string& key : list_client_keys(scenario))
+      with_keys.insert(protocol::key_slot(key));
+    tool.slots_with_keys = protocol::join_slots({with_keys.begin(), with_keys.end()});
+    for (protocol::SlotClass slot = 0; slot < layout.slots.count(); ++slot)
+      tool.all_slots.push_back(layout.slots.range(slot));
+    tool.all_slots = protocol::join_slots(list_slots(tool.all_slots));
+    return;
+  }
+  tool.shards = list_shards(layout);
+  if (tool.names_slot()) tool.moves = {{tool.slot, tool.shards[tool.from], tool.shards[tool.to]}};
+  std::set<protocol::Slot> known;
+  for (std::size_t i = 0; tool.finds_slots && i < scenario.operators.size(); ++i) {
+    for (const oper::SlotMove& move : list_planned_moves(scenario, scenario.operators[i])) {
+      if (known.insert(move.slot).second) tool.moves.push_back(move);
+    }
+  }
+}
+
 oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   oper::Tool tool{spec};
   const bool falls_back = spec.version == oper::ToolVersion::redis_cli_8_10 &&
@@ -348,6 +391,10 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
     if (name == spec.to) tool.to = number;
     if (contains(spec.sources, name)) tool.sources.push_back(number);
     tool.weights.push_back(spec.get_weight(name.value));
+  }
+  if (tool.is_recovery()) {
+    add_recovery_arguments(layout, tool);
+    return tool;
   }
   // A tool moves the lowest slots first, so an omitted slot has moved if the next higher one has.
   for (const NodeSpec& node : layout.scenario->nodes) {
@@ -423,6 +470,13 @@ sim::Window make_window(const Scenario& scenario, const WindowSpec& spec, sim::A
   return window;
 }
 
+std::shared_ptr<const oper::Operator> build_operator(const Scenario& scenario,
+                                                     const OperatorSpec& spec,
+                                                     const std::string& dialect) {
+  SIM_ASSERT(!has_ranges(scenario));
+  return make_operator(make_layout(scenario, dialect, /*live=*/nullptr), spec, {});
+}
+
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   if (scenario.script) {
     throw InputError(
@@ -437,6 +491,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
   if (live != nullptr) settings.served = live->served;
+  if (live != nullptr) settings.key_order_seed = live->key_order_seed;
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "models/operator/operator.h"
 #include "models/properties/registry.h"
 #include "models/scenario/scenario.h"
 #include "sim/property/property.h"
@@ -32,6 +33,7 @@ struct LiveOptions {
   std::shared_ptr<const node::ServedSettings> served = {};
   // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
   bool retransmits = false;
+  std::optional<std::uint64_t> key_order_seed = {};  // see node::NodeSettings
 };
 
 struct BuildOptions {
@@ -59,6 +61,10 @@ struct CompiledScenario {
 // REQUIRES: the scenario has no ranges; see ranges.h.
 // ERRORS: throws InputError if `options.dialect` is unknown.
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {});
+// Compiles an additional operator for that system.
+std::shared_ptr<const oper::Operator> build_operator(const Scenario& scenario,
+                                                     const OperatorSpec& spec,
+                                                     const std::string& dialect);
 
 // Returns a range of the number of steps that the operator, `actor`, has completed: "after step i"
 // starts at i + 1, and "before step j" ends at j.

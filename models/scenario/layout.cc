@@ -191,7 +191,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
       for (const NodeSpec& node : scenario.nodes) {
         for (const Slot slot : list_owned_slots(node)) named.push_back({slot, slot});
       }
-    } else if (op.tool) {
+    } else if (op.names_slot()) {
       named.push_back({op.tool->slot.value, op.tool->slot.value});
     }
   }

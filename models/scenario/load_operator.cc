@@ -195,7 +195,8 @@ void read_tool_name(const Value& value, ToolSpec& tool) {
     for (std::size_t v = 0; v < std::size(oper::kToolVersionNames); ++v) {
       const auto version = static_cast<oper::ToolVersion>(v);
       if (oper::is_atomic(version) && !can_be_atomic) continue;
-      names.push_back(fmt::format("{} {}", oper::kToolKindNames[k], oper::kToolVersionNames[v]));
+      if (kind == oper::ToolKind::resume && version != ToolSpec().version) continue;
+      names.push_back(oper::format_tool_name({kind, version}));
       tools.emplace_back(kind, version);
     }
   }
@@ -253,6 +254,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   ToolSpec tool;
   read_tool_name(name, tool);
   if (oper::is_atomic(tool.version)) reject_keys(map, {"replace"}, "this tool sends no MIGRATE");
+  if (tool.kind == oper::ToolKind::resume) reject_keys(map, {"replace"}, "resume always replaces");
   map.read_flag("replace", tool.replace);
   if (tool.kind != oper::ToolKind::fix) {
     reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},
@@ -272,13 +274,22 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
     check_selectable_slots(name, scenario);
     return tool;
   }
-  const Value slot = map.require("slot");
-  tool.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
-               .at = slot.at()};
+  tool.finds_slots = tool.is_recovery() && !map.find("slot");
+  if (!tool.finds_slots) {
+    const Value slot = map.require("slot");
+    tool.slot = {static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)), slot.at()};
+  }
   if (tool.kind == oper::ToolKind::fix) {
     reject_keys(map, {"from", "to"}, "not allowed; fix selects the source and target");
     map.read_flag("with-unreachable-masters", tool.unreachable_masters);
     map.read_flag("search-multiple-owners", tool.search_multiple_owners);
+    return tool;
+  }
+  if (tool.finds_slots) {
+    if (!map.find("wait-for"))
+      name.fail("resume needs 'wait-for', or else 'slot', 'from' and 'to'");
+    reject_keys(map, {"from", "to"},
+                "requires 'slot'; without it, resume has the moves of the other operators");
     return tool;
   }
   tool.from = read_reference(map.require("from"), nodes, "node");

@@ -221,7 +221,7 @@ std::vector<oper::SlotMove> plan_moves(const Scenario& scenario, const OperatorS
       moves.push_back({slot, std::exchange(owners[slot], oper::kNoNodeIndex), to});  // only once
     }
   };
-  if (op.tool && op.tool->kind != oper::ToolKind::fix)
+  if (op.names_slot() && op.tool->kind != oper::ToolKind::fix)
     add({op.tool->slot.value, op.tool->slot.value}, op.tool->to.value);
   for (const oper::Step& step : op.steps) {
     for (const auto& [range, node] : list_assignments(step))
@@ -374,7 +374,7 @@ SlotRanges list_moved_slots(const Scenario& scenario) {
     for (const oper::Step& step : op.steps) {
       if (!op.slots) append_range(moved, list_step_moves(step));
     }
-    if (op.tool && !op.selects_slots()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
+    if (op.names_slot()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
     if (!op.selects_slots()) continue;
     std::optional<oper::SlotMove> next;  // the move that would extend the last range
     for (oper::SlotMove move : list_planned_moves(scenario, op)) {

@@ -105,7 +105,7 @@ struct ViewSpec {
 // A tool that plans its own steps.
 struct ToolSpec : oper::ToolOptions {
   Sourced<protocol::Slot> slot;
-  Sourced<std::string> from, to;                               // reshard and controller only
+  Sourced<std::string> from, to;                               // reshard and resume only
   std::vector<Sourced<std::string>> sources;                   // reshard: non-empty if count > 0
   std::vector<std::pair<std::string, std::uint16_t>> weights;  // rebalance, by node
   std::uint16_t get_weight(const std::string& node) const;     // 1 unless it is stated
@@ -122,6 +122,7 @@ struct OperatorSpec {
   // If set, the steps name the first of these slots, and are repeated for each; see ranges.h.
   std::optional<Sourced<protocol::SlotRange>> slots = {};
   bool selects_slots() const { return tool && tool->selects_slots(); }
+  bool names_slot() const { return tool && tool->names_slot(); }
   bool operator==(const OperatorSpec&) const = default;
 };
 

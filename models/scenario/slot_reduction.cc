@@ -85,8 +85,10 @@ void visit_batches(auto& scenario, const auto& visit) {
   for (auto& op : scenario.operators) {
     if (op.selects_slots()) {
       visit(op.tool->batch, map_to_vector(list_planned_moves(scenario, op), &oper::SlotMove::slot));
-    } else if (op.tool) {
+    } else if (op.names_slot()) {
       visit(op.tool->batch, std::vector{op.tool->slot.value});
+    } else if (op.tool) {
+      visit(op.tool->batch, map_to_vector(count_keys(scenario), &KeyCounts::value_type::first));
     }
     for (auto& step : op.steps) {
       if (step.move) visit(step.move->batch, std::vector{step.move->slot.value});
@@ -126,7 +128,7 @@ struct References {
 References find_references(const Scenario& scenario, const properties::GoalOperands& goal) {
   References found;
   for (const OperatorSpec& op : scenario.operators) {
-    if (op.tool && !op.selects_slots()) found.slots.set(op.tool->slot.value);
+    if (op.names_slot()) found.slots.set(op.tool->slot.value);
     if (op.slots) append_if_absent(found.step_ranges, op.slots->value);
     for (const oper::Step& step : op.steps) {
       if (!op.slots) found.add_step(step);

@@ -178,16 +178,15 @@ std::string format_step(const oper::Step& step) {
 }
 
 void add_tool(const ToolSpec& tool, MapWriter& map) {
-  map.add("tool", fmt::format("{} {}", oper::kToolKindNames[static_cast<std::size_t>(tool.kind)],
-                              oper::kToolVersionNames[static_cast<std::size_t>(tool.version)]));
+  map.add("tool", format_tool_name(tool));
   if (tool.kind == oper::ToolKind::rebalance) {
     MapWriter weights;
     for (const auto& [node, weight] : tool.weights) weights.add(format_scalar(node), weight);
     map.add_map("weights", weights);
     if (tool.threshold != ToolSpec().threshold) map.add("threshold", tool.threshold);
     map.add_flag("use-empty-masters", tool.use_empty_masters);
-  } else if (tool.kind == oper::ToolKind::fix) {
-    map.add("slot", tool.slot.value);
+  } else if (tool.kind == oper::ToolKind::fix || tool.finds_slots) {
+    if (tool.names_slot()) map.add("slot", tool.slot.value);
   } else if (tool.count > 0) {
     map.add("slots", tool.count);
     map.add("from", format_name_list(tool.sources));

@@ -10,10 +10,11 @@ constexpr auto by_code = [](const auto& timer) { return timer.enabled.code; };
 
 }  // namespace
 
-StepTimers::StepTimers(const World& world, Duration retry_min, Random random,
+StepTimers::StepTimers(const World& world, Duration retry_min, bool random_phases, Random random,
                        EventSchedule& event_schedule)
     : world_(world),
       retry_min_(retry_min),
+      random_phases_(random_phases),
       random_(random),
       schedule_(event_schedule),
       actors_(world.system().actor_count()) {}
@@ -21,8 +22,11 @@ StepTimers::StepTimers(const World& world, Duration retry_min, Random random,
 void StepTimers::arm(Timer& timer, ActorId id, Duration min_delay, Instant now) {
   SIM_ASSERT(timer.enabled.delay_min <= timer.enabled.delay_max,
              "invalid delay range for step " + std::to_string(timer.enabled.code));
-  const Duration delay = std::max(
-      min_delay, random_duration(random_, timer.enabled.delay_min, timer.enabled.delay_max));
+  const bool has_random_phase = random_phases_ && timer.enabled.is_periodic &&
+                                !contains(actors_[index(id)].taken, timer.enabled.code);
+  const Duration least = has_random_phase ? Duration{} : timer.enabled.delay_min;
+  const Duration delay =
+      std::max(min_delay, random_duration(random_, least, timer.enabled.delay_max));
   timer.ends_block = world_.process(id).is_blocked();
   arm_at(timer, id, saturating_add(now, delay));
 }

@@ -15,7 +15,8 @@ namespace slotlab::sim {
 class StepTimers {
  public:
   // `retry_min` is the minimum delay before retrying a step whose link was full.
-  StepTimers(const World& world, Duration retry_min, Random random, EventSchedule& event_schedule);
+  StepTimers(const World& world, Duration retry_min, bool random_phases, Random random,
+             EventSchedule& event_schedule);
 
   // Arms the timers of newly enabled steps and cancels those of disabled steps.
   void refresh(ActorId id, Instant now);
@@ -62,6 +63,7 @@ class StepTimers {
 
   const World& world_;
   Duration retry_min_;
+  bool random_phases_;  // see TimedOptions
   Random random_;
   EventSchedule& schedule_;
   std::vector<Timers> actors_;

@@ -30,6 +30,7 @@ struct QueuedCall {
 // What an actor is doing, and what waits for it.
 struct Activity {
   bool is_blocked = false, is_silent = false;  // as last seen
+  std::optional<Instant> paused_since = {};
   Instant busy_until = {};
   Instant next_input = {};  // just after that, so that the expired timers come first
   std::deque<QueuedCall> calls = {};
@@ -59,7 +60,8 @@ class TimedDriver::Impl {
       : options_(validate_options(options)),
         world_(world),
         links_(world, options_, stream("latency"), schedule_),
-        steps_(world, std::max(options.latency_min, microseconds(1)), stream("steps"), schedule_),
+        steps_(world, std::max(options.latency_min, microseconds(1)), options.random_phases,
+               stream("steps"), schedule_),
         faults_(world, options_, stream("faults"), stream("recoveries"), schedule_) {
     for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
       schedule(schedule_, options_.plan[i].at,
@@ -97,7 +99,7 @@ class TimedDriver::Impl {
   void discard_unsent(ActorId sender) {
     for (LinkId id = 0; id < world_.system().link_count(); ++id) {
       if (world_.system().spec().links[id].from != sender) continue;
-      world_.truncate_link(id, links_.count_sent(id, now_));
+      world_.truncate_link(id, count_sent(id));
       links_.sync(id, now_);
     }
   }
@@ -172,6 +174,11 @@ class TimedDriver::Impl {
     SIM_ASSERT(false, "invalid kind of scheduled event");
   }
 
+  std::size_t count_sent(LinkId link) const {
+    const ActorId from = world_.system().spec().links[link].from;
+    return links_.count_sent(link, activities_[index(from)].paused_since.value_or(now_));
+  }
+
   bool is_busy(ActorId id) const { return activities_[index(id)].busy_until > now_; }
 
   void start_work(ActorId id, Duration work) {
@@ -188,6 +195,8 @@ class TimedDriver::Impl {
     // If the receiver has been paused, the message waits until sync_all() reschedules it.
     const Action deliver = Action::make(ActionKind::deliver, link);
     if (!world_.is_enabled(deliver)) return std::nullopt;
+    const ActorId from = world_.system().spec().links[link].from;  // The same holds for its sender.
+    if (activities_[index(from)].paused_since && count_sent(link) == 0) return std::nullopt;
     const ActorId to = world_.system().spec().links[link].to;
     const Activity& activity = activities_[index(to)];
     if (options_.work_time && !links_.is_started(link) && activity.next_input <= now_) {
@@ -282,7 +291,12 @@ class TimedDriver::Impl {
 
   // A change of the environment can affect any link, step or fault rule.
   void refresh_all_timers() {
-    for (std::uint8_t a = 0; a < activities_.size(); ++a) schedule_call(ActorId{a});
+    for (std::uint8_t a = 0; a < activities_.size(); ++a) {
+      std::optional<Instant>& since = activities_[a].paused_since;
+      since = world_.environment().status[a] == Status::paused ? std::optional(since.value_or(now_))
+                                                               : std::nullopt;
+      schedule_call(ActorId{a});
+    }
     links_.sync_all(now_);
     steps_.refresh_all(now_);
     faults_.refresh_all(now_);

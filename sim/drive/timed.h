@@ -58,6 +58,9 @@ struct TimedOptions {
   std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.
   // Optional. Returns the work that a message on a link is for its receiver.
   std::function<Duration(const Process& receiver, const Message&)> work_time = {};
+  // A periodic step that becomes enabled is already at a random point of its period. Otherwise all
+  // such steps occur in bursts.
+  bool random_phases = false;
   Duration horizon = seconds(60);  // Virtual time limit, inclusive.
   std::uint64_t max_events = 10'000'000;
   // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 namespace slotlab::sim {
 
@@ -51,5 +52,11 @@ class Random {
   std::uint64_t seed_;
   Xoshiro256 engine_;
 };
+
+// Fisher-Yates, since std::shuffle differs between standard libraries.
+void shuffle_items(auto& items, Random& random) {
+  for (std::size_t i = items.size(); i > 1; --i)
+    std::swap(items[i - 1], items[static_cast<std::size_t>(random.below(i))]);
+}
 
 }  // namespace slotlab::sim

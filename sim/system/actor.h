@@ -77,6 +77,7 @@ struct EnabledStep {
   std::uint8_t stream = 0;
   bool fair = true;                 // weak fairness: eventually taken if it stays enabled
   std::uint8_t budget = kNoBudget;  // index into SystemSpec::step_budgets
+  bool is_periodic = false;         // see TimedOptions::random_phases
   // The timed driver takes the step after a delay sampled uniformly from this range, measured from
   // the time at which the step became enabled.
   Duration delay_min{};

@@ -12,6 +12,7 @@ import binascii
 import collections
 import concurrent.futures as futures
 import contextlib
+import hashlib
 import itertools
 import json
 import math
@@ -29,8 +30,8 @@ from statistics import mean, median
 from time import monotonic as now
 
 Cell = collections.namedtuple(
-    "Cell", "dialect method slots keys traffic timeout victim control fields join",
-    defaults=(None, False, 0, None))
+    "Cell", "dialect method slots keys traffic timeout victim control fields join fault recovery",
+    defaults=(None, False, 0, None, "crash", None))
 REDIS, VALKEY = "redis-8", "valkey-9"
 # These cells compare the share of trials with damage.
 DAMAGE_CELLS = {
@@ -55,9 +56,22 @@ OUTCOME_CELLS = {
     "Redis, new master, no wait": Cell(REDIS, "six", 20, 1, 0, 15000, join="known"),
     "Redis, new master, wait": Cell(REDIS, "six", 20, 1, 0, 15000, join="ready"),
 }
-CELLS = DAMAGE_CELLS | OUTCOME_CELLS
+# These require full coverage, and recover each trial that ends with an outage or an open slot.
+DIALECTS = {"Redis": REDIS, "Valkey": VALKEY}
+RECOVERY_CELLS = {
+    f"{name}, {fault} of {victim}, resume":
+        Cell(DIALECTS[name], "six", 30, 100, 1000, 1500, victim, fault=fault, recovery="resume")
+    for name, fault, victim in itertools.product(DIALECTS, ("crash", "failover"), "AB")
+} | {
+    f"{name}, crash of {victim}, fix":
+        Cell(DIALECTS[name], "six", 10, 500, 0, 1500, victim, recovery="fix")
+    for name, victim in (("Redis", "A"), ("Redis", "B"), ("Valkey", "A"))
+}
+CELLS = DAMAGE_CELLS | OUTCOME_CELLS | RECOVERY_CELLS
+GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/howto/interrupted-reshard.md"
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
 MAX_DIFFERENCE, MAX_MISSES, MAX_WAIT_RATIO = 0.15, 2, 2
+MIN_REPAIRED, MAX_FIX_DIFFERENCE = 0.95, 0.2
 SLOW_TIMEOUT = 60  # s, for a reply and for the MIGRATE of a slow key, as in the model's operator
 CLIENT_TIMEOUT = 2  # s, as in the model's traffic
 STABLE_TIME = 6  # s, longer than a master waits before it leaves CLUSTERDOWN
@@ -173,7 +187,8 @@ def own_ranges(link):
 
 def start_node(cell, server, stack, port):
     settings = f"""--port {port} --bind 127.0.0.1 --cluster-enabled yes
-        --cluster-node-timeout {cell.timeout} --cluster-require-full-coverage no
+        --cluster-node-timeout {cell.timeout} --enable-debug-command local
+        --cluster-require-full-coverage {"yes" if cell.recovery else "no"}
         --repl-diskless-sync-delay 0 --repl-ping-replica-period 1""".split()
     directory = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
     command = [server, *settings, "--save", "", "--dir", directory]
@@ -296,14 +311,14 @@ def next_command(cell, versions):
     return slot, ("SET", name, str(versions[name]))
 
 
-def run_traffic(cell, end):
-    """An open loop over a pool of connections.
+def run_traffic(cell, end, entry="A", earlier=()):
+    """An open loop over a pool of connections, which continues the `earlier` writes.
 
     Returns the rate, the longest wait for a reply in seconds, and the writes that may count.
     """
-    owner, idle, busy = [PORT["A"]] * cell.slots, collections.defaultdict(list), {}
-    versions, writes, count = collections.Counter(), collections.defaultdict(dict), 0
-    waits = [0]
+    owner, idle, busy = [PORT[entry]] * cell.slots, collections.defaultdict(list), {}
+    writes, count, waits = collections.defaultdict(dict, earlier), 0, [0]
+    versions = collections.Counter({k: max(map(int, v), default=0) for k, v in writes.items()})
 
     def send(port, asking, slot, words, hops):
         with contextlib.suppress(OSError):
@@ -363,30 +378,32 @@ def measure_unavailability(end):
     return max(longest, now() - last)
 
 
-def crash(pid, end):
-    """Returns the time of the crash, or None if the procedure has ended."""
+def inject_fault(cell, pid, end):
+    """Returns the time of the fault, or None if the procedure has ended."""
     if end.value < math.inf:
         return None
     instant = now()
+    if cell.fault == "failover":
+        return instant if Link(PORT[f"{cell.victim}1"])("CLUSTER", "FAILOVER") == "OK" else None
     os.kill(pid, 9)
     end.value = instant + 0.02
     return instant
 
 
 def run_procedure(cell, ids, pid, delay):
-    """Runs the operators, the traffic and the crash, each in a process of its own."""
+    """Runs the operators, the traffic and the fault, each in a process of its own."""
     begin, end = now() + 0.05, FORK.RawValue("d", math.inf)
     operators = [spawn(begin, operate, cell, *move, ids, end) for move in moves(cell)]
     traffic = spawn(begin, run_traffic, cell, end) if cell.traffic else lambda: (0, 0, {})
     probe = spawn(begin, measure_unavailability, end) if cell.fields else None
-    killer = spawn(begin + delay, crash, pid, end) if delay else lambda: None
+    killer = spawn(begin + delay, inject_fault, cell, pid, end) if delay else lambda: None
     try:
         errors, ends, times = zip(*[result() for result in operators])
     finally:
         end.value = min(end.value, now() + 0.02)
     (rate, longest, writes), killed = traffic(), killer()
     error = errors[0] or errors[-1]
-    require(not delay or (killed and killed < ends[0]), f"before the crash: {error or 'the end'}")
+    require(not delay or (killed and killed < ends[0]), f"before the fault: {error or 'the end'}")
     record = {"stop": error, "seconds": max(ends) - begin, "rate": rate}
     if not errors[0]:
         record["times"] = {k: (sorted(v)[len(v) // 10], mean(v)) for k, v in times[0].items()}
@@ -456,7 +473,9 @@ def stable_views(node):
         previous, views = views, [{w[0]: (w[3], w[8:]) for w in map(str.split, text.splitlines())}
                                   for text in texts if not isinstance(text, Error)]
         is_syncing = any("link_status:down" in n("INFO", "replication") for n in node.values())
-        if views != previous or is_syncing or any("fail" in text for text in texts):
+        is_misjudged = any(("fail" in line) == any(f":{n.port}@" in line for n in node.values())
+                           for text in texts for line in text.splitlines())
+        if views != previous or is_syncing or is_misjudged:
             since = now()
         return now() > since + STABLE_TIME
 
@@ -464,35 +483,97 @@ def stable_views(node):
     return views
 
 
+def digest(value):
+    """Returns DEBUG DIGEST-VALUE of a string. SOURCE: xorObjectDigest in src/debug.c."""
+    result = bytes(20)
+    for part in (bytes(4), value.encode()):
+        mixed = bytes(a ^ b for a, b in zip(result, hashlib.sha1(part).digest()))
+        result = hashlib.sha1(mixed).digest()
+    return result.hex()
+
+
+def find_masters(node):
+    return {name: link for name, link in node.items() if link("ROLE")[0] == "master"}
+
+
 def judge_outcome(cell, node, writes, stop):
-    """Returns the outcome as docs/reference/results.md defines it, and the replaced masters."""
+    """Returns a record with the outcome as docs/reference/results.md defines it.
+
+    `node` has the running nodes. A recovery is done if nothing is open, down or lost.
+    """
     views, links = stable_views(node), {link.port: link for link in node.values()}
-    present = {name: link for name, link in node.items() if link("ROLE")[0] == "master"}
+    present = find_masters(node)
     replaced = [name for name in masters(cell) if name not in present]
     ((_, target, slots),) = moves(cell)
     valid = {key(slot, n): {"0"} for slot in slots for n in range(cell.keys)}
-    valid |= valid_values(cell, writes, [PORT[name] for name in replaced])
+    valid |= valid_values(cell, writes, [PORT[name] for name in replaced if cell.fault == "crash"])
     reads = {("GET", name): values for name, values in valid.items()}
     if cell.fields:
         del reads["GET", key(0, 0)]
         reads["HLEN", key(0, 0)] = {str(cell.fields)}
 
-    def is_stored(link, read):  # A master that refuses the read only shows that it has the key.
-        reply = link(*read, asking=True)
+    def is_stored(link, read):
+        if read[0] == "GET":  # DEBUG also sees the keys that a master hides or does not serve.
+            return link("DEBUG", "DIGEST-VALUE", read[1])[0] in map(digest, reads[read])
+        reply = link(*read, asking=True)  # The digest of a large hash could cause a failover.
         return link("KEYS", read[1]) if isinstance(reply, Error) else reply in reads[read]
 
-    if not all(any(is_stored(link, read) for link in present.values()) for read in reads):
-        return "data loss", replaced
+    def is_writable(name):  # The key must not stay, because `fix` counts keys.
+        return request(links, "SET", name, 0) == "OK" and request(links, "DEL", name) == "1"
+
+    unreadable = [read for read, values in reads.items() if request(links, *read) not in values]
+    lost = [read for read in unreadable if not any(is_stored(n, read) for n in present.values())]
     owned = {name: set().union(*own_ranges(link)) for name, link in present.items()}
     probed = {*slots, *(max(each) for each in owned.values() if each)}
-    if (len(set().union(*owned.values())) < 16384
-            or any(request(links, *read) not in values for read, values in reads.items())
-            or any(request(links, "SET", key(slot, "probe"), 0) != "OK" for slot in probed)):
-        return "outage", replaced
+    is_down = (len(set().union(*owned.values())) < 16384 or unreadable != lost
+               or not all(is_writable(key(slot, "probe")) for slot in probed))
+    is_open = any(part[0] == "[" for view in views for _, parts in view.values() for part in parts)
     is_moved = any(name[0] == target and each >= set(slots) for name, each in owned.items())
     is_agreed = all(view == views[0] for view in views)  # An open slot is in only one view.
     is_flat = all(master == "-" or views[0][master][0] == "-" for master, _ in views[0].values())
-    return "done" if is_moved and is_agreed and is_flat and not stop else "unfinished", replaced
+    is_done = not is_open if cell.recovery else is_moved and is_agreed and is_flat and not stop
+    outcome = "data loss" if lost else "outage" if is_down else "done" if is_done else "unfinished"
+    return {"outcome": outcome, "replaced": "+".join(replaced) or "none",
+            "all_keys_readable": not unreadable, "is_interrupted": is_down or is_open}
+
+
+def recover(cell, server, node):
+    """Runs `fix` or the script of the guide on a stable cluster. Returns the exit status."""
+    def join(names):
+        return " ".join(f"127.0.0.1:{PORT[name]}" for name in names)
+
+    tool, present = server.removesuffix("server") + "cli", sorted(find_masters(node))
+    command = [tool, "--cluster", "fix", join("C"), "--cluster-fix-with-unreachable-masters"]
+    if cell.recovery == "resume":
+        if [name[0] for name in present] != list("ABC"):
+            return "a precondition does not hold"
+        command = ["bash", "-c", GUIDE.read_text().split("```bash\n")[1].split("```")[0]]
+    inputs = {"CLI": tool, "S": join(present[:1]), "D": join(present[1:2]),
+              "OTHER_MASTERS": join(present[2:]), "REPLICAS": join(node.keys() - present),
+              "SLOTS": " ".join(map(str, range(cell.slots)))}
+    return subprocess.run(["timeout", "120", *command], env=os.environ | inputs, input=b"yes\n" * 3,
+                          stdout=subprocess.DEVNULL, check=False).returncode
+
+
+def judge_recovery(cell, server, node, writes):
+    """Judges before and after the recovery. The traffic starts again shortly before it."""
+    if cell.fault == "crash":
+        del node[cell.victim]
+        require(wait(lambda: f"{cell.victim}1" in find_masters(node)), "no failover")
+    before = judge_outcome(cell, node, writes, None)
+    require(before["replaced"] in (cell.victim, "none"), "unplanned failover")
+    require(before["is_interrupted"], f"not interrupted: {before['outcome']}")
+    end = FORK.RawValue("d", math.inf)
+    traffic = spawn(0, run_traffic, cell, end, "C", writes) if cell.traffic else lambda: (0, 0, {})
+    time.sleep(0.2)
+    try:
+        record = {"before": before["outcome"], "status": recover(cell, server, node)}
+    finally:
+        end.value = now()
+    try:
+        return record | judge_outcome(cell, node, traffic()[2], None)
+    except (Discard, OSError):  # The recovery may be the cause, so the trial counts.
+        return record | {"outcome": "no outcome", "all_keys_readable": False}
 
 
 def trial(cell, server, port, delay):
@@ -511,8 +592,9 @@ def trial(cell, server, port, delay):
                 record, writes = run_procedure(cell, ids, processes[cell.victim or "A"].pid, delay)
                 record.update(load=os.getloadavg()[0], delay=delay)
             if cell in OUTCOME_CELLS.values():
-                outcome, replaced = judge_outcome(cell, node, writes, record["stop"])
-                record.update(outcome=outcome, replaced="+".join(replaced) or "none")
+                record |= judge_outcome(cell, node, writes, record["stop"])
+            elif delay and cell.recovery:
+                record |= judge_recovery(cell, server, node, writes)
             elif delay or not cell.victim:
                 record["outcome"] = judge_damage(cell, node, writes)
             return record
@@ -564,6 +646,13 @@ def summarize(name, records):
         "median_seconds": round(median(durations(records) or [0]), 3),
         "median_commands_per_second": round(median([r["rate"] for r in done] or [0])),
     }
+    if name in RECOVERY_CELLS:
+        result |= {
+            "outcomes_before": collections.Counter(r["before"] for r in done),
+            "statuses": collections.Counter(r["status"] for r in done),
+            "repaired": sum(r["outcome"] == "done" and r["before"] != "data loss" for r in done),
+            "all_keys_readable": sum(r["all_keys_readable"] for r in done),
+        }
     if CELLS[name].fields:
         result["replaced_masters"] = collections.Counter(r["replaced"] for r in done)
         for field in ("migrate_seconds", "longest_wait_seconds", "unavailable_seconds"):
@@ -630,10 +719,12 @@ def scenario(cell, table):
         "dialect": cell.dialect,
         "cluster": {"masters": 3, "replicas": 1},
         "servers": {"node-timeout-ms": cell.timeout, "persist-keys": False,
-                    "require-full-coverage": False},
+                    "require-full-coverage": bool(cell.recovery)},
         "timed-runs": {"keys": cell.keys, "batch": BATCH, "traffic": cell.traffic, **table},
     }
-    if cell.victim:
+    if cell.fault == "failover":
+        result["faults"] = [{"failover": cell.victim}]
+    elif cell.victim:
         result["faults"] = [{"crash": cell.victim, "restart": "never"}]
     if cell.method == "at-once":
         result["cluster"] = {"A": {"epoch": 3, "slots": ["0-5460"]},
@@ -662,15 +753,15 @@ def scenario(cell, table):
     return result | {"operator": {**repeat, **stop, "steps": each}}
 
 
-def run_model(program, cell, table):
-    """Returns the report of the timed runs."""
+def run_model(program, cell, table, part="timed_runs"):
+    """Returns a part of the report."""
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory) / "cell.yaml"
         path.write_text(json.dumps(scenario(cell, table), indent=2))
         runs = "60" if cell.slots >= 1000 else "100"
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
-    return json.loads(output)["timed_runs"]
+    return json.loads(output)[part]
 
 
 def interval(k, n):
@@ -684,6 +775,11 @@ def interval(k, n):
     return shares[0], shares[-1]
 
 
+def is_close(share, k, n, difference):
+    low, high = interval(k, n)
+    return low <= share <= high or round(abs(share - k / n), 9) <= difference
+
+
 def compare_damage(program, results, cells):
     # judge_damage() creates no key, and reads only in the moving slots.
     parts = ("slots_without_owner", "keys_lost", "keys_unreadable", "writes_lost")
@@ -694,7 +790,7 @@ def compare_damage(program, results, cells):
         model = run_model(program, cell, results["conditions"])
         damaged, runs = max(model["extent"][part]["runs"] for part in parts), model["runs"]
         (low, high), share = interval(k, n), damaged / runs
-        is_miss = not low <= share <= high and round(abs(share - k / n), 9) > MAX_DIFFERENCE
+        is_miss = not is_close(share, k, n, MAX_DIFFERENCE)
         is_error = damaged > 0 if cell.control else damaged == 0 and 5 * k >= n
         misses, errors = misses + is_miss, errors + is_error
         note = "  WRONG" if is_error else "  differs" if is_miss else ""
@@ -729,9 +825,32 @@ def compare_outcomes(program, results, cells):
     return not errors
 
 
+def compare_recoveries(program, results, cells):
+    """Counts repairs of runs without an earlier loss, or for `fix` runs with all keys readable."""
+    errors = 0
+    print(f"{'Cell':<30}{'Real servers':>15}{'Model':>15}")
+    for name, cell in cells.items():
+        real = results["cells"][name]
+        model = run_model(program, cell, results["conditions"], "recovery")
+        if cell.recovery == "resume":
+            k, n = real["repaired"], real["trials"] - real["outcomes_before"].get("data loss", 0)
+            good, runs = model["resume"]["outcomes"]["done"], model["runs"] - model["lost_before"]
+            agrees = n > 0 and runs > 0 and min(k / n, good / runs) >= MIN_REPAIRED
+        else:
+            k, n = real["all_keys_readable"], real["trials"]
+            good, runs = model["fix"]["all_keys_readable"], model["runs"]
+            agrees = runs > 0 and is_close(good / runs, k, n, MAX_FIX_DIFFERENCE)
+        errors += not agrees
+        print(f"{name:<30}{f'{k} of {n}':>15}{f'{good} of {runs}':>15}"
+              f"{'' if agrees else '  WRONG'}", flush=True)
+    print(f"{len(cells) - errors} of {len(cells)} cells agree")
+    return not errors
+
+
 def compare(program, names):
     results, agrees = json.loads(RESULTS.read_text()), True
-    for function, group in ((compare_damage, DAMAGE_CELLS), (compare_outcomes, OUTCOME_CELLS)):
+    for function, group in ((compare_damage, DAMAGE_CELLS), (compare_outcomes, OUTCOME_CELLS),
+                            (compare_recoveries, RECOVERY_CELLS)):
         if cells := {name: group[name] for name in names if name in group}:
             agrees &= function(program, results, cells)
     return 0 if agrees else 1

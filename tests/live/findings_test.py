@@ -209,7 +209,7 @@ def test_workaround_needs_the_final_poll(slotlab, write_file):
 
 @pytest.mark.parametrize("databases", [[0], [0, 1]], ids=["trigger", "control"])
 def test_workaround_moves_each_database(slotlab, write_file, databases):
-    """The commands of "Complete the migration", with a key in each of two databases."""
+    """Why docs/howto/interrupted-reshard.md moves the keys of each database."""
     moves = "".join(f"""
   - {{to: S, send: SELECT {db}}}
   - {{to: S, send: CLUSTER GETKEYSINSLOT 3300 100, assert: is b}}

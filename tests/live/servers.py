@@ -82,7 +82,7 @@ class Node:
             connection = socket.create_connection(("127.0.0.1", self.port), timeout=120)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.streams.own = connection.makefile("rwb")
-        args = [str(token).encode() for token in args]
+        args = [token if isinstance(token, bytes) else str(token).encode() for token in args]
         self.streams.own.write(b"*%d\r\n" % len(args))
         self.streams.own.write(b"".join(b"$%d\r\n%s\r\n" % (len(token), token) for token in args))
         self.streams.own.flush()

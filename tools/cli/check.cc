@@ -98,6 +98,7 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
                     .servers = options.server.get(),
                     .wants = select_evidence(options, detail)};
   if (question.wants.frequency && detail != Detail::verdict) {
+    question.wants.recoveries = detail == Detail::full;
     question.wants.alternatives = {
         given.file.empty() ? std::optional(options.variation) : std::nullopt,
         /*varies_server=*/detail == Detail::full, options.seed.value_or(1)};

@@ -12,6 +12,7 @@
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
+#include "sim/random/random.h"
 
 namespace slotlab::node {
 
@@ -135,6 +136,24 @@ Reply count_keys_in_slot(Context& context, const Args& args) {
   return Reply::integer(static_cast<std::int64_t>(keys_in_slot(context, *slot).size()));
 }
 
+// Returns `count` keys in a random order, which is kept so that a migration takes linear time.
+// REQUIRES: the slot has that many, and at least one.
+std::vector<std::string> sample_keys(Context& context, Slot slot, std::size_t count) {
+  const Keys& stored = context.state.keys[*context.settings.slots.find_class(slot)];
+  std::vector<std::string>& order = context.memory().shuffled_keys;
+  const auto is_stored = [&](const std::string& key) {
+    return stored.contains(key) && protocol::key_slot(key) == slot;
+  };
+  while (!order.empty() && !is_stored(order.back())) order.pop_back();
+  const auto length = static_cast<std::ptrdiff_t>(count);
+  if (order.size() < count || !std::all_of(order.end() - length, order.end(), is_stored)) {
+    order = keys_in_slot(context, slot);
+    sim::Random random = sim::Random(*context.settings.key_order_seed).stream(order.front());
+    sim::shuffle_items(order, random);
+  }
+  return {order.rbegin(), order.rbegin() + length};
+}
+
 Reply get_keys_in_slot(Context& context, const Args& args) {
   const auto slot = read_number<std::int64_t>(args[2]);
   if (!slot) return not_an_integer();
@@ -144,8 +163,10 @@ Reply get_keys_in_slot(Context& context, const Args& args) {
     return err("Invalid slot or number of keys");
   }
   std::vector<Reply> keys;
-  for (std::string& name : keys_in_slot(context, *slot, *count))
-    keys.push_back(Reply::bulk(std::move(name)));
+  std::vector<std::string> names = keys_in_slot(context, *slot, *count);
+  if (context.settings.key_order_seed && !names.empty())
+    names = sample_keys(context, static_cast<Slot>(*slot), names.size());
+  for (std::string& name : names) keys.push_back(Reply::bulk(std::move(name)));
   return Reply::array(std::move(keys));
 }
 

@@ -166,4 +166,9 @@ void process_gossip(Context& context, NodeId sender, const protocol::Packet& pac
   drop_omitted_reports(context, sender, packet);
 }
 
+sim::Duration compute_ping_period(const NodeState& state, const NodeSettings& settings) {
+  return std::min(sim::seconds(state.config.nodes.size() - 1),
+                  sim::Duration{settings.node_timeout.us / 2});
+}
+
 }  // namespace slotlab::node

@@ -35,4 +35,9 @@ void clear_failure_if_needed(Context& context, NodeId node);
 // SOURCE: Redis 7.0.15, clusterProcessGossipSection.
 void process_gossip(Context& context, NodeId sender, const protocol::Packet& packet);
 
+// Returns the time between two PINGs to a peer. A server pings one peer per second, and any that
+// has been silent for half the node timeout. The model combines both rules into one timer per peer.
+// SOURCE: Redis 7.0.15, clusterCron.
+sim::Duration compute_ping_period(const NodeState& state, const NodeSettings& settings);
+
 }  // namespace slotlab::node

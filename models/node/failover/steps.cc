@@ -11,7 +11,6 @@
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/failover/replica_migration.h"
-#include "models/node/heartbeat_timers.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/protocol/rules.h"

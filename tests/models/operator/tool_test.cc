@@ -181,16 +181,6 @@ TEST(Reshard, RejectsOpenSlot) {
   EXPECT_FALSE(compute_plan(make_tool(ToolKind::reshard), open_slot(1, 0)).error.empty());
 }
 
-TEST(Controller, PlansOneStepAtATime) {
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
-  snapshots[kA].owns = true;
-  snapshots[kA].keys = 1;
-  const Tool tool = make_tool(ToolKind::controller);
-  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"B IMPORTING A"}));
-  EXPECT_EQ(format_steps(compute_plan(tool, open_slot(1, 0))), (Lines{"A MIGRATE to B"}));
-  EXPECT_EQ(format_steps(compute_plan(tool, open_slot(0, 1))), (Lines{"B NODE B"}));
-}
-
 TEST(Probe, ParsesMyselfLine) {
   const Tool tool = make_tool(ToolKind::fix);
   std::vector<NodeSnapshot> snapshots;

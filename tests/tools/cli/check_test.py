@@ -74,6 +74,7 @@ CHECK_KEYS = [
     "extent",
     "counterexamples",
     "unsearched",
+    "recovery",
 ]
 PROPERTY_KEYS = [
     "name",

@@ -187,9 +187,7 @@ def test_fix_repairs_each_slot_of_a_range_after_the_procedure(slotlab, write_fil
     assert list_failures(slotlab, path, *args) == {"stops 1,2": "OUTAGE"}
     slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)
     path = write_file(REASSIGNED_RANGE.replace("5 6", "5 13"))
-    slotlab.expect_error("up to 8 slots", "crash-points", path, *args, "--repair", "fix")
-    path = write_file(REASSIGNED_RANGE.split("    - ")[0] + "    - {step: 1, to: A, send: PING}\n")
-    slotlab.expect_error("names a slot", "crash-points", path, *args, "--repair", "fix")
+    slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)
 
 
 def test_unreached_steps(slotlab, write_file):

@@ -22,7 +22,7 @@ from harness import HANG_SECONDS, ROOT, make_workspace, mask_text
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
 # These take minutes, so they get a smaller search and no timed runs.
-SLOW = re.compile(r"slotlab crash-points$|.* operations/.*")
+SLOW = re.compile(r"slotlab crash-points$|.* check operations/.*")
 
 
 def list_documents():

@@ -132,7 +132,8 @@ def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
     args = ("--atomic", "--dialect", dialect, "--crash", "none", "--runs", 1, "--keys", 50_000)
     result = estimate(slotlab, *args, status=0)
     assert "a key of a snapshot 2us" in result["conditions"]
-    assert 100_000 < result["extent"]["duration_us"]["median"] < 150_000
+    fixed_us = 130_000 if dialect == "valkey-9" else 0  # Its timer, and the poll that follows.
+    assert 100_000 < result["extent"]["duration_us"]["median"] < 150_000 + fixed_us
 
 
 def test_damage_in_a_timed_run_is_the_verdict(slotlab):

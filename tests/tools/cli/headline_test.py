@@ -62,11 +62,11 @@ def test_trace_of_generated_failures_has_their_headline(slotlab, pytestconfig, t
 
 
 def test_reports_of_generated_questions_fit_one_screen(timed, pytestconfig, tmp_path):
-    reports = {14: [], 30: []}
+    reports = {16: [], 32: []}
     for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 4)):
         dialect, args = generate_question(seed, tmp_path, masters=(None, 3, 4, 12))
         text = timed.run("check", *args, "--dialect", dialect, "--delays", 1, "--runs", 20).stdout
-        reports[14 if text.startswith(("NO FAILURE FOUND", "PASS")) else 30].append(text)
+        reports[16 if text.startswith(("NO FAILURE FOUND", "PASS")) else 32].append(text)
     for limit, texts in reports.items():
         long = [text for text in texts if count_rows(text) > limit]
         assert len(long) <= max(3, len(texts) // 10), "\n".join(long)
@@ -178,11 +178,6 @@ def test_safer_alternative_is_what_its_option_gives(timed):
     timed.expect(1, "Safer Use atomic migration (--atomic)", *question, "--runs", 40)
     args = ("check", "--slots", "0-99", "--crash", "B", "--runs", 60)
     timed.expect(1, "rarer, but can hit all 100 slots", *args)
-
-
-def test_interrupted_reshard_has_a_warning_about_fix(timed):
-    question = "check --failover B --dialect valkey-9 --runs 10 --delays 1".split()
-    timed.expect(1, "If it stops, do not run --cluster fix", *question)
 
 
 def test_finding_has_its_workaround(slotlab):

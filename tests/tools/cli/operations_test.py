@@ -63,7 +63,8 @@ def test_valkey_cannot_replicate_step_4_to_a_busy_replica(slotlab, write_file):
 
 
 def test_a_slow_command_is_unchecked_on_a_binary(slotlab, write_file):
-    status, runs = check(slotlab, write_file(move_one_key("key: 101ms")), "--server", "redis-server")
+    path = write_file(move_one_key("key: 101ms"))
+    status, runs = check(slotlab, path, "--server", "redis-server")
     assert status == 3 and runs["runs"] == 0 and "100ms" in runs["unchecked"]
 
 
@@ -87,10 +88,24 @@ operators:
     assert status == 0 and runs["extent"]["duration_us"]["median"] > 5 * SECOND
 
 
+def test_gossip_about_a_new_master_is_faster_than_its_delay(slotlab, write_file):
+    """Redis 8.8.0 stops in 10 of 10 runs."""
+    text = (ROOT / "scenarios/operations/add-a-shard.yaml").read_text()
+    text = text.replace("- {step: ready", "# ").replace("slots: 100", "slots: 1")
+    assert check(slotlab, write_file(text), "--traffic", 0)[1]["stopped_runs"] >= RUNS // 2
+
+
 @pytest.mark.parametrize("dialect, least, most", [("redis-8", 5, 13), ("valkey-9", 44, 140)])
 def test_an_atomic_migration_has_a_fixed_cost(slotlab, dialect, least, most):
     _, runs = check(slotlab, "--atomic", "--crash", "none", "--masters", 3, "--dialect", dialect)
     assert least <= runs["extent"]["duration_us"]["median"] / 1000 <= most
+
+
+def test_a_paused_source_sends_no_snapshot(slotlab):
+    """Otherwise it hands over when it resumes, in a fifth of the runs. Redis 8.8.0 seldom does."""
+    args = "--atomic --pause A --masters 3 --delays 0 --runs 400 --traffic 100 --json".split()
+    runs = json.loads(slotlab.run("check", *args, "--seed", SEED).stdout)["timed_runs"]
+    assert runs["outcomes"]["data loss"]["runs"] < 40
 
 
 def test_the_last_slot_of_valkey_does_not_stay_open(slotlab, write_file):

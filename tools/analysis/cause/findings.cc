@@ -93,7 +93,7 @@ std::string name_chain(const Chain& chain) {
 
 std::string describe_workaround(int finding) {
   static const std::vector<std::pair<std::set<int>, const char*>> kWorkarounds = {
-      {{1, 5, 14}, "Do not run fix; move the remaining keys, and complete the migration"},
+      {{1, 5, 14}, "Do not run fix; follow docs/howto/interrupted-reshard.md"},
       {{2, 3}, "Upgrade every node before you move slots"},
       {{4}, "Before CLUSTER FAILOVER, wait for master_link_status:up on the replica"},
       {{6, 12, 13, 15, 18}, "Run one migration at a time"},

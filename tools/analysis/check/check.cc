@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/scenario/ranges.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
@@ -271,6 +272,26 @@ frequency::RecordedRun record_timed_run(const CheckResult& result,
   return run;
 }
 
+// Whether one operator moves slots, and the scenario has no recovery of its own.
+bool has_one_migration(const scenario::Scenario& scenario) {
+  const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
+  const auto migrates = [&](const auto& op) { return !list_planned_moves(scenario, op).empty(); };
+  return std::ranges::none_of(scenario.operators, recovers) &&
+         std::ranges::count_if(scenario.operators, migrates) == 1;
+}
+
+// A counterexample has a target of its own, with its epochs, its node IDs and any added client.
+frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisContext& context) {
+  const frequency::Estimate& estimate = *result.estimate;
+  const SearchOptions& options = result.question.search;
+  const auto shown = result.verdict.seed ? std::nullopt : find_reported_property(*result.search);
+  if (!shown || estimate.count([](auto& run) { return run.outcome.needs_recovery(); }) > 0)
+    return frequency::try_recoveries(result.target(), estimate, nullptr, options, context);
+  return frequency::try_recoveries(find_run_target(result.target(), *result.search, *shown), {},
+                                   &*result.search->search.properties[*shown].run, options,
+                                   context);
+}
+
 }  // namespace
 
 CheckResult answer_question(Question question, const AnalysisContext& context) {
@@ -309,6 +330,10 @@ CheckResult answer_question(Question question, const AnalysisContext& context) {
   const frequency::OrdinaryRun* const run = select_timed_run(result);
   if (run && (wants.any_example || (wants.example && result.verdict.seed)))
     result.example = record_timed_run(result, *run);
+
+  // What does the next command do?
+  if (run && wants.recoveries && !asked.servers && has_one_migration(asked.target->whole()))
+    result.recoveries = recover_runs(result, context);
 
   // Would another method or server do better?
   if (run && wants.alternatives && !asked.servers && result.fixes.empty() &&

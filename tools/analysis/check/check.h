@@ -56,6 +56,7 @@ struct WantedEvidence {
   bool frequency = false;        // timed runs even if an earlier stage has found a failure
   bool example = false;          // see CheckResult, if a timed run decides the verdict
   bool any_example = false;      // also if none does
+  bool recoveries = false;       // only on the model
   std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
 
@@ -92,6 +93,7 @@ struct CheckResult {
   // The worst timed run, if possible with the outcome of the verdict. It has no events if the
   // budget ended before it.
   std::optional<frequency::RecordedRun> example = {};
+  frequency::Recoveries recoveries = {};
   std::vector<Alternative> alternatives = {};
 
   const CheckTarget& target() const { return question.target.value(); }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <set>
 #include <utility>
 
 #include "models/operator/operator.h"
@@ -13,6 +12,7 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
+#include "tools/analysis/search/recovery.h"
 #include "tools/analysis/search/variation.h"
 
 namespace slotlab::crash_points {
@@ -60,12 +60,12 @@ void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string
     if (!next) break;
     world.take(*next);
   }
-  const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
-  if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
-    throw InputError(fmt::format("'{}' {}, expected a fixed sequence of steps", scenario.file,
-                                 has_fixed_plan
-                                     ? "has a tool that plans no steps or waits for another actor"
-                                     : "has a controller, which replans at each step"));
+  if (!tool().state().planned || !tool().is_running() ||
+      tool().state().found_slots.size() > tool().state().begun_slots) {
+    throw InputError(
+        fmt::format("'{}' has a tool that plans no steps, plans several times or waits for another "
+                    "actor, expected a fixed sequence of steps",
+                    scenario.file));
   }
   spec.steps = tool().plan();
   spec.tool.reset();
@@ -117,33 +117,20 @@ scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
 }
 
 void add_repair(RepairKind kind, scenario::Scenario& scenario) {
-  std::set<protocol::Slot> slots;
   for (oper::Step& step : scenario.operators.front().steps) {
     oper::OnNoReply& on_no_reply = step.error_policy.on_no_reply;
     if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
   }
-  protocol::SlotRanges ranges;
-  append_range(ranges, scenario::list_step_slots(scenario.operators.front().steps));
-  if (const auto& repeated = scenario.operators.front().slots) ranges.push_back(repeated->value);
-  for (const protocol::SlotRange range : ranges) {
-    if (range.size() > 8)  // Each slot needs an operator, which the search must interleave.
-      throw InputError("--repair allows ranges of up to 8 slots");
-    for (protocol::Slot slot = range.first; slot <= range.last; ++slot) slots.insert(slot);
-  }
-  if (slots.empty()) throw InputError("--repair: no step of the procedure names a slot");
-  Sourced<std::string> previous = scenario.operators.front().name;
-  for (const protocol::Slot slot : slots) {
-    scenario::OperatorSpec& repair = scenario.operators.emplace_back();
-    repair.name.value = fmt::format("fix-{}", slot);
-    repair.fair = true;  // it does not idle forever between two commands
-    repair.wait_for = std::exchange(previous, repair.name);
-    scenario::ToolSpec& tool = repair.tool.emplace();
-    tool.kind = oper::ToolKind::fix;
-    tool.version = select_tool_version(scenario.dialects.front().value);
-    tool.slot.value = slot;
-    tool.replace = kind == RepairKind::fix_replace;
-    tool.unreachable_masters = kind == RepairKind::fix_unreachable;
-  }
+  scenario::OperatorSpec repair =
+      make_recovery(oper::ToolKind::fix, scenario.dialects.front().value);
+  while (contains(scenario.operators, repair.name, &scenario::OperatorSpec::name) ||
+         scenario.node(repair.name.value))
+    repair.name.value += "-again";
+  repair.fair = true;  // it does not idle forever between two commands
+  repair.wait_for = scenario.operators.front().name;
+  repair.tool->replace = kind == RepairKind::fix_replace;
+  repair.tool->unreachable_masters = kind == RepairKind::fix_unreachable;
+  scenario.operators.push_back(std::move(repair));
   scenario.title += ", followed by --cluster fix";
 }
 

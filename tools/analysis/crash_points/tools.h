@@ -31,9 +31,8 @@ enum class RepairKind : std::uint8_t {
 inline constexpr std::array<const char*, 3> kRepairNames = {"fix", "fix-replace",
                                                             "fix-unreachable"};
 
-// Adds operators that repair the slots of the procedure in turn, once it has ended for any reason.
+// Adds an operator that runs fix once the procedure has ended for any reason.
 // The procedure then stops at a command that gets no reply, instead of waiting.
-// ERRORS: throws InputError if no step names a slot, or one names a range of more than 8 slots.
 // REQUIRES: `scenario` is a result of make_procedure_scenario().
 void add_repair(RepairKind kind, scenario::Scenario& scenario);
 

@@ -18,8 +18,9 @@ namespace slotlab::frequency {
 namespace {
 
 // The result of a task on a thread or a rank. Errors are values, so that all ranks stop together.
+template <class Run>
 struct RunResult {
-  OrdinaryRun run = {};
+  Run run = {};
   std::optional<sim::StopCause> stopped_by = {};
   std::string error = {};
   auto members() { return std::tie(run, stopped_by, error); }
@@ -47,11 +48,57 @@ unsigned limit_threads(unsigned threads, const OperationSize& size) {
       std::min<std::uint64_t>(threads, kMaxKeysInMemory / (size.keys + 1)));
 }
 
-std::string describe_progress(std::uint64_t done, std::uint64_t runs, double seconds) {
-  const std::string count = format_number(done) + " of " + format_count(runs, "timed run");
+std::string describe_progress(std::uint64_t done, std::uint64_t runs, const char* noun,
+                              double seconds) {
+  const std::string count = format_number(done) + " of " + format_count(runs, noun);
   if (done == 0) return count;
   const double left = seconds * static_cast<double>(runs - done) / static_cast<double>(done);
   return fmt::format("{}, about {} left", count, format_seconds(std::ceil(left)));
+}
+
+struct Sample {
+  const TimedScenario& timed;
+  const SearchOptions& search;
+  const AnalysisContext& context;
+  std::uint64_t runs = 0;
+  const char* noun = "";  // for the progress line
+  bool is_pinned = false;
+  std::optional<sim::StopCause> earlier_stop = {};  // of this rank
+};
+
+// Passes make(0), make(1) and so on to `add`, in this order. Returns why it has ended early, if so.
+std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, const auto& add) {
+  const sim::Workers workers{limit_threads(sample.search.threads, sample.timed.size()),
+                             sample.context.communicator, sample.is_pinned};
+  const auto run_one = [&](std::uint64_t number) {
+    RunResult<decltype(make(number))> result{.stopped_by = sample.earlier_stop};
+    if (result.stopped_by) return result;
+    try {
+      result.stopped_by = sim::run_within(sample.search.budget, [&] { result.run = make(number); });
+    } catch (const InputError& error) {
+      result.error = error.what();
+    }
+    return result;
+  };
+  // Only the calling thread reports progress, so the runs are made in batches.
+  const os::Stopwatch stopwatch;
+  const std::uint64_t max_batch =
+      std::clamp<std::uint64_t>(8000 / estimate_work(sample.timed), 1, 32) * workers.count();
+  for (std::uint64_t done = 0; done < sample.runs;) {
+    sample.context.on_progress(
+        describe_progress(done, sample.runs, sample.noun, stopwatch.seconds()));
+    const auto wanted = std::clamp<std::uint64_t>(done, workers.count(), max_batch);
+    const auto count = static_cast<std::size_t>(std::min(wanted, sample.runs - done));
+    const auto task = [&](std::size_t i) { return run_one(done + i); };
+    for (const auto& each : sim::run_batch(workers, count, task)) {
+      if (!each.error.empty()) throw InputError(each.error);
+      // The later runs that have ended are the short ones, and so no fair sample.
+      if (each.stopped_by) return each.stopped_by;
+      add(each.run);
+    }
+    done += count;
+  }
+  return std::nullopt;
 }
 
 void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& estimate) {
@@ -132,47 +179,59 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
                             const SearchOptions& search, const AnalysisContext& context) {
   const TimedScenario timed(target);
   Estimate estimate{timed.with_ranges(), options.backend.server, timed.size()};
-  const std::uint64_t work = estimate_work(timed);
-  const std::uint64_t runs = options.runs.value_or(select_run_count(work, options.backend));
+  const std::uint64_t runs =
+      options.runs.value_or(select_run_count(estimate_work(timed), options.backend));
   SIM_ASSERT(runs <= kMaxRuns);
-  context.on_progress(describe_progress(0, runs, 0));
+  context.on_progress(describe_progress(0, runs, "timed run", 0));
   const std::optional<sim::StopCause> pilot_stop =
       sim::run_within(search.budget, [&] { estimate.pilot = make_pilot(timed, options.backend); });
-  const sim::Workers workers{limit_threads(search.threads, timed.size()), context.communicator,
-                             /*is_pinned=*/!options.backend.server.empty()};
-  const auto run_one = [&](std::uint64_t number) -> RunResult {
-    RunResult result{.stopped_by = pilot_stop};
-    if (pilot_stop) return result;
-    try {
-      result.stopped_by = sim::run_within(search.budget, [&] {
-        result.run = run_ordinary(timed, options.backend, estimate.pilot, options.seed + number);
-      });
-    } catch (const InputError& error) {
-      result.error = error.what();
-    }
-    return result;
+  const auto make = [&](std::uint64_t number) {
+    return run_ordinary(timed, options.backend, estimate.pilot, options.seed + number);
   };
-  // Only the calling thread reports progress, so the runs are made in batches.
-  std::optional<sim::StopCause> stop;
-  const os::Stopwatch stopwatch;
-  const std::uint64_t max_batch = std::clamp<std::uint64_t>(8000 / work, 1, 32) * workers.count();
-  for (std::uint64_t done = 0; done < runs && !stop;) {
-    context.on_progress(describe_progress(done, runs, stopwatch.seconds()));
-    const auto wanted = std::clamp<std::uint64_t>(done, workers.count(), max_batch);
-    const auto count = static_cast<std::size_t>(std::min(wanted, runs - done));
-    const auto task = [&](std::size_t i) { return run_one(done + i); };
-    for (const RunResult& each : sim::run_batch(workers, count, task)) {
-      if (!each.error.empty()) throw InputError(each.error);
-      stop = each.stopped_by;
-      if (stop) break;  // The later runs that have ended are the short ones, and so no fair sample.
-      add_run(each.run, search.fail_on, estimate);
-    }
-    done += count;
-  }
+  const auto add = [&](const OrdinaryRun& run) { add_run(run, search.fail_on, estimate); };
+  const std::optional<sim::StopCause> stop = make_runs(
+      {timed, search, context, runs, "timed run", !options.backend.server.empty(), pilot_stop},
+      make, add);
   if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
     estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";
   return estimate;
+}
+
+Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
+                          const sim::Run* counterexample, const SearchOptions& search,
+                          const AnalysisContext& context) {
+  SIM_ASSERT(estimate.server.empty());
+  std::array tools = {make_recovery(oper::ToolKind::resume, target.dialect),
+                      make_recovery(oper::ToolKind::fix, target.dialect)};
+  tools[0].tool->awaits_stability = false;
+  tools[1].tool->unreachable_masters = true;
+  const auto interrupted =
+      filter_to_vector(estimate.runs, [](auto& run) { return run.outcome.needs_recovery(); });
+  Recoveries result;
+  if (interrupted.empty() && counterexample) {
+    result.stopped_by = sim::run_within(search.budget, [&] {
+      const RecoveredRun resumed = recover_counterexample(target, *counterexample, tools[0]);
+      if (resumed.before.needs_recovery())
+        result.runs = {{resumed, recover_counterexample(target, *counterexample, tools[1])}};
+    });
+  }
+  if (interrupted.empty()) return result;
+  result.first_seed = interrupted.front().seed;
+  const TimedScenario timed(target);
+  // Two recoveries cost as much as two or three runs, so a large operation gets fewer of them too.
+  const std::uint64_t affordable =
+      std::max<std::uint64_t>(estimate.runs.size(), select_run_count(estimate_work(timed), {})) / 4;
+  const auto make = [&](std::uint64_t i) {
+    const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
+    return Recoveries::Run{
+        recover_ordinary(timed, estimate.pilot, run, tools[0], /*records=*/i == 0),
+        recover_ordinary(timed, estimate.pilot, run, tools[1], /*records=*/i == 0)};
+  };
+  const auto runs = std::min<std::uint64_t>({kMaxRecoveredRuns, affordable, interrupted.size()});
+  result.stopped_by = make_runs({timed, search, context, runs, "recovered run"}, make,
+                                [&](const auto& run) { result.runs.push_back(run); });
+  return result;
 }
 
 Interval compute_interval(std::uint64_t count, std::uint64_t runs) {

@@ -58,6 +58,25 @@ struct Estimate {
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context = {});
 
+inline constexpr std::uint64_t kMaxRecoveredRuns = 30;
+
+// What the next command does to the runs that end with a slot that is open or down.
+struct Recoveries {
+  struct Run {
+    RecoveredRun resume, fix;
+    auto members() { return std::tie(resume, fix); }
+  };
+  std::vector<Run> runs = {};                    // The first has its commands.
+  std::optional<std::uint64_t> first_seed = {};  // unset if it is the counterexample
+  std::optional<sim::StopCause> stopped_by = {};
+};
+
+// Continues the first such runs of `estimate`, or else `counterexample`, which may be null.
+// REQUIRES: both belong to the model of `target`.
+Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
+                          const sim::Run* counterexample, const SearchOptions& search,
+                          const AnalysisContext& context = {});
+
 // The uncertainty of a frequency that is estimated from independent runs.
 
 struct Interval {

@@ -4,17 +4,16 @@
 
 #include "models/operator/operator.h"
 #include "models/properties/violation_text.h"
+#include "models/protocol/node_names.h"
 #include "models/protocol/reason_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/server_options.h"
-#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/violation.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
@@ -137,25 +136,15 @@ struct StartedRun {
   run::Execution execution;
 };
 
-// Describes the first operator that has not finished, or returns "".
+// Describes the first operator that was refused, or else that has not finished, or returns "".
 std::string describe_stop(const StartedRun& run) {
+  std::string first;
   for (std::size_t i = 0; i < run.context.scenario.operators.size(); ++i) {
     const oper::Operator& op = run.get_operator(i);
-    if (op.is_done()) continue;
-    std::string place = "before its first step";
-    if (op.phase() < op.plan().size()) {  // A user does not know the numbers of a tool's steps.
-      const oper::Step& step = op.plan()[op.phase()];
-      place = !op.config().tool
-                  ? "at step " + step.base_label()
-                  : "at " + (step.move ? "MIGRATE"
-                                       : abbreviate_command(map_to_vector(
-                                             step.send->args, &oper::CommandArg::text)));
-    }
-    if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
-    if (op.is_refused()) return place + ", after an unexpected reply";
-    return place + (op.is_running() ? ", where it waits forever" : ", where it gives up");
+    if (op.is_refused()) return slotlab::describe_stop(op);
+    if (first.empty()) first = slotlab::describe_stop(op);
   }
-  return {};
+  return first;
 }
 
 // Operators that wait for no other can meet in any way. The longest starts at once, and each other
@@ -211,43 +200,52 @@ auto measure_extent(const StartedRun& run, const RunOutcome& outcome,
   return extent;
 }
 
-RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
-                     std::uint64_t seed, bool records) {
-  SeedSetup setup(timed, backend, seed);
+// Operators that wait for each other are one procedure. Others may well stop each other.
+bool is_one_procedure(const scenario::Scenario& scenario) {
+  return list_independent_operators(scenario).size() <= 1;
+}
+
+// Adds the instants of the starts and the faults to `setup`. Returns what is then known of the run.
+OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& setup) {
+  const std::uint64_t seed = setup.request.seed;
   const std::vector<scenario::OperatorSpec>& operators = setup.scenario.operators;
   run::OrdinaryTiming& timing = *setup.request.ordinary;
   timing.starts = plan_starts(timed, setup, pilot);
   OrdinaryRun run{.seed = seed};
-  const bool has_faults = !run::list_fault_rules(setup.scenario).empty();
-  // Operators that wait for each other are one procedure. Others may well stop each other.
-  const bool is_one_procedure = list_independent_operators(setup.scenario).size() <= 1;
-  if (has_faults) {
-    std::optional<RunOutcome> own_run;
-    if (!pilot.shared_run) {
-      StartedRun first(setup);
-      first.execution.finish_work();
-      own_run = first.execution.summarize();
-      if (is_one_procedure) run.stop_without_faults = describe_stop(first);
-    }
-    const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
-    timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
-    if (!operators.empty())
-      run.step_lengths =
-          timed.sum_step_lengths(without_faults.step_times.at(operators[0].name.value));
+  if (run::list_fault_rules(setup.scenario).empty()) return run;
+  std::optional<RunOutcome> own_run;
+  if (!pilot.shared_run) {
+    StartedRun first(setup);
+    first.execution.finish_work();
+    own_run = first.execution.summarize();
+    if (is_one_procedure(setup.scenario)) run.stop_without_faults = describe_stop(first);
   }
+  const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
+  timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
+  if (!operators.empty())
+    run.step_lengths =
+        timed.sum_step_lengths(without_faults.step_times.at(operators[0].name.value));
+  return run;
+}
+
+RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
+                     std::uint64_t seed, bool records) {
+  SeedSetup setup(timed, backend, seed);
+  OrdinaryRun run = plan_run(timed, pilot, setup);
   setup.request.records = records;
   StartedRun started(setup);
   auto& [context, execution] = started;
   execution.finish_work();
   const std::optional<cluster::Evidence> end = execution.observe_end();
   const RunOutcome outcome = execution.judge(end);
-  for (const PlannedFault& fault : timing.faults) {
+  for (const PlannedFault& fault : setup.request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
   }
   run.fault_count = outcome.fault_count;
   run.stop = describe_stop(started);
-  if (!has_faults && is_one_procedure) run.stop_without_faults = run.stop;
+  if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario))
+    run.stop_without_faults = run.stop;
   run.extent = measure_extent(started, outcome, end);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
   if (!records) return result;
@@ -358,6 +356,40 @@ Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
                          std::uint64_t seed) {
   return run_seed(timed, backend, pilot, seed, /*records=*/false);
+}
+
+RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
+                              const OrdinaryRun& known, const scenario::OperatorSpec& recovery,
+                              bool records) {
+  SeedSetup setup(timed, make_model_backend(), known.seed);
+  plan_run(timed, pilot, setup);
+  setup.request.records = records;
+  oper::OperatorConfig config =
+      build_operator(setup.scenario, recovery, setup.compiled.dialect)->config();
+  config.fair = true;
+  if (config.tool->kind == oper::ToolKind::fix) {  // The order of its nodes decides its ties.
+    sim::Random random = sim::Random(known.seed).stream("fix");
+    shuffle_items(config.tool->nodes, random);
+  }
+  StartedRun started(setup);
+  auto& [context, execution] = started;
+  execution.finish_work();
+  const std::size_t first_event = execution.recover({make_probe_steps(*config.tool), config});
+  RecoveredRun result{known.outcome};
+  for (const sim::TraceEvent& event : std::span(context.events()).subspan(first_event)) {
+    const sim::EventId& id = event.id;
+    if (id.kind != sim::EventKind::command || id.actor != setup.scenario.operators[0].name.value)
+      continue;
+    const std::string text =
+        config.binding.replace_ids_with_names(oper::format_args({id.args.begin(), id.args.end()}));
+    result.commands.push_back(
+        id.peer + "> " +
+        replace_addresses(text, config.tool->nodes, protocol::AddressForm::arguments));
+  }
+  const std::optional<cluster::Evidence> end = execution.observe_end();
+  if (end && !execution.traffic().has_exceeded_limit())
+    result.set_end(end->outcome, started.get_operator(0), timed.with_ranges());
+  return result;
 }
 
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,

@@ -13,6 +13,7 @@
 #include "sim/trace/trace.h"
 #include "tools/analysis/frequency/run_plot.h"
 #include "tools/analysis/frequency/timed_scenario.h"
+#include "tools/analysis/search/recovery.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {
@@ -94,6 +95,11 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::Ru
 // ERRORS: the functions with a backend throw as its cluster does.
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
                          std::uint64_t seed);
+
+// Repeats a run of the model, and continues it with `recovery` under the same traffic.
+RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
+                              const OrdinaryRun& known, const scenario::OperatorSpec& recovery,
+                              bool records);
 
 struct RecordedRun : OrdinaryRun {
   sim::Instant start = {};  // on the cluster's clock; the times of the events count from it

@@ -9,13 +9,6 @@
 namespace slotlab::frequency {
 namespace {
 
-// Fisher-Yates, since std::shuffle differs between standard libraries.
-template <class T>
-void shuffle_items(std::vector<T>& items, sim::Random& random) {
-  for (std::size_t i = items.size(); i > 1; --i)
-    std::swap(items[i - 1], items[static_cast<std::size_t>(random.below(i))]);
-}
-
 scenario::Scenario apply_keys_and_batch(scenario::Scenario scenario) {
   std::optional<std::uint16_t>& batch = scenario.timing.batch;
   if (scenario.timing.keys && !batch) batch = oper::kDefaultBatch;

@@ -51,6 +51,9 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
   const std::size_t earlier_visits = visits_[state_.fingerprint]++;
   const auto is_allowed = [&](const sim::Choice& choice) {
+    if (sole_actor_ && choice.action->kind() == sim::ActionKind::step &&
+        !contains(nodes_, choice.action->actor()))
+      return choice.action->actor() == *sole_actor_;
     if (choice.is_fair) return true;  // This includes the scheduler's default action.
     // Of the optional steps, only those of operators and clients may be taken.
     if (is_fair_only || sim::is_fault(choice.action->kind())) return false;

@@ -31,6 +31,11 @@ class Continuation {
     space_.visit_state(state_.components, visitor);
   }
   void restart();  // Returns to the initial state.
+  // From now on, no other operator or client takes a step.
+  void keep_only(sim::ActorId actor) {
+    sole_actor_ = actor;
+    visits_.clear();
+  }
   void take(sim::Action action) {
     sim::BudgetScope::poll();
     scheduler_.stepper().take(state_, action);
@@ -46,6 +51,7 @@ class Continuation {
 
  private:
   std::vector<sim::ActorId> nodes_;
+  std::optional<sim::ActorId> sole_actor_;
   std::shared_ptr<const sim::System> system_;
   sim::SystemSpace space_;
   sim::WorkMeter meter_;  // required by the scheduler; never read

@@ -19,6 +19,7 @@
 #include "tools/analysis/search/violation.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
+#include "tools/cli/report/recovery_report.h"
 #include "tools/cli/report/verdicts.h"
 #include "tools/cluster/run/random_faults.h"
 
@@ -228,11 +229,6 @@ std::string describe_safer_choice(const CheckResult& check) {
     if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
       best = &each;
   }
-  const auto has_stopped = [](const OrdinaryRun& run) { return !run.stop.empty(); };
-  if (!best && lines.empty() && check.fixes.empty() && check.verdict.answer == Answer::fail &&
-      check.estimate && check.estimate->count(has_stopped) > 0 && check.estimate->size.slots > 0 &&
-      !scenario::starts_atomic_migration(check.estimate->scenario))
-    return "If it stops, do not run --cluster fix, which can delete keys.";
   if (!best) return join(lines, "\n");
   std::string price = "That is safer, not safe.";
   if (best->estimate.max(Measure::lost_keys) > check.estimate->max(Measure::lost_keys))
@@ -467,6 +463,7 @@ std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckR
   return {{"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
           {"Unchecked", check.unsearched.empty() ? "" : make_sentence(check.unsearched)},
           {"Clients", check.estimate ? describe_clients(*check.estimate) : ""},
+          {"Recovery", describe_recoveries(check.recoveries)},
           {"Fix", join(check.fixes, "\n")},
           {"Safer", describe_safer_choice(check)},
           {"Setting", describe_setting(check.target(), check.estimate)}};
@@ -483,7 +480,8 @@ std::string format_estimate_details(const CheckResult& check, const std::string&
                     describe_end(run->outcome, *run->violation), join_with_spaces(run->causes)));
     text += fmt::format("{:11}{} --seed {}\n", "", show_command, run->seed);
   }
-  return text + format_answer_line("Window", describe_fault_window(estimate)) +
+  return text + format_recovery_commands(check.recoveries) +
+         format_answer_line("Window", describe_fault_window(estimate)) +
          format_answer_line("Timing", describe_conditions(estimate));
 }
 
@@ -552,6 +550,7 @@ Json outcomes_to_json(const CheckResult& check) {
   for (const auto& [kind, found] : check.counterexamples)
     json["counterexamples"][outcome_name(kind)] = extent_to_json(found.outcome);
   if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);
+  json["recovery"] = recoveries_to_json(check.recoveries);
   for (const Alternative& each : check.alternatives)
     json["alternatives"].push_back(
         {{"option", each.option},

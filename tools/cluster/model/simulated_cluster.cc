@@ -84,6 +84,7 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}},
                              .retransmits = options.timing.has_value()};
+  if (options.timing) live.key_order_seed = options.seed;
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
         node::ServedSettings{.clock = std::move(clock),
@@ -158,7 +159,8 @@ sim::Duration compute_work_time(const ClusterOptions& options, const sim::Proces
     if (is_call_of(args, "RESTORE-ASKING", /*min_operands=*/1)) return get_times(args[1]).restore;
   } else if (typeid(message) == typeid(protocol::ReplicatedCommand)) {
     const auto& command = static_cast<const protocol::ReplicatedCommand&>(message);
-    if (command.is_restore) return get_times(command.key).restore;
+    if (command.is_restore && command.master == node.state().memory.replicating_from)
+      return get_times(command.key).restore;
   } else if (typeid(message) == typeid(protocol::ReplyMessage)) {
     const auto& migration = node.state().memory.migration;
     if (migration && !migration->copy &&
@@ -206,6 +208,7 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                  .latency_max = get_latency(options).max,
                                  .send_time = send_time,
                                  .work_time = work_time,
+                                 .random_phases = options.timing.has_value(),
                                  .max_events = UINT64_MAX,
                                  .auto_recover = false,
                                  .plan = plan});

@@ -101,6 +101,7 @@ void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
   SlotRanges claimed, accepted;
   for (const NodeSnapshot& node : end.members.nodes) {
     if (!node.view || is_down(node)) continue;
+    outcome.has_open_slot |= !node.view->myself().open_slots().empty();
     append_range(claimed, node.view->myself().slots);
     if (node.view->state_ok) append_range(accepted, node.view->myself().slots);
   }

@@ -53,6 +53,18 @@ ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
   return *member;
 }
 
+void ActorGroup::replace_operators(const oper::Operator& next) {
+  const std::vector<sim::ActorId>& ids = context_.compiled.roles->operators;
+  const auto replace = [&](sim::ActorId id, const oper::Operator& op) {
+    Member& member = members_.at(id);
+    dynamic_cast<oper::Operator&>(*member.actor) = op;
+    member = {member.name, std::move(member.actor)};
+    update();
+  };
+  for (const sim::ActorId id : ids) replace(id, oper::Operator({}, {}));  // cancels their timers
+  replace(ids.front(), next);
+}
+
 sim::Duration ActorGroup::sample_random_pause(Member& member) {
   if (member.phase != member.actor->phase()) member.steps_in_phase = 0;
   member.phase = member.actor->phase();
@@ -89,10 +101,12 @@ sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
   const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
   if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
   // Polls become rarer, so that waiting is cheap and takes at most a quarter longer than it must.
-  if (member.actor->phase() > member.phase) member.repeated_steps = 0;
-  member.phase = std::max(member.phase, member.actor->phase());
+  const std::uint32_t phase = member.actor->phase();
+  if (phase > member.greatest_phase) member.repeated_steps = 0;
+  member.greatest_phase = std::max(member.greatest_phase, phase);
+  const bool has_advanced = phase > std::exchange(member.phase, phase);
   if (member.repeated_steps == 0) member.last_new_command = context_.cluster.now();
-  if (++member.repeated_steps > kStepsBeforeBackoff)
+  if (++member.repeated_steps > kStepsBeforeBackoff && !has_advanced)
     pause.us += (context_.cluster.now() - member.last_new_command).us / 4;
   return pause;
 }

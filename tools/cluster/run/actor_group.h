@@ -23,7 +23,8 @@ class ActorGroup final : private cluster::ActorHost {
     // For ordinary timing. An actor that only repeats itself is polling or retrying.
     std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
     sim::Instant last_new_command = {};
-    unsigned repeated_steps = 0;      // since then
+    unsigned repeated_steps = 0;  // since then
+    std::uint32_t greatest_phase = 0;
     std::function<void()> poll = {};  // asks now whether another operator has got far enough
   };
   using Members = std::map<sim::ActorId, Member>;
@@ -40,6 +41,8 @@ class ActorGroup final : private cluster::ActorHost {
 
   // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
   void update() { driver_.schedule_enabled_steps(); }
+  // Ends all operators, and starts `next` in place of the first.
+  void replace_operators(const oper::Operator& next);
   bool is_idle() const { return driver_.is_idle(); }
   sim::Instant last_new_command() const { return last_new_command_; }  // with ordinary timing
   sim::Duration longest_command() const { return longest_command_; }   // likewise; see CommandTime

@@ -161,7 +161,7 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
 // Also runs after each reply to an operator or a client.
 void Execution::record_progress() {
   for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
-  faults_.on_step();
+  if (!is_recovering_) faults_.on_step();
   if (traffic_) traffic_->update();
   participants_.record_wrong_reads();
   std::vector<scenario::CheckSpec> checks = list_sampled_goals(history_, context_.request);
@@ -172,7 +172,7 @@ void Execution::record_progress() {
 void Execution::before_step(const std::string& actor, sim::Duration work) {
   if (step_times_.contains(actor))  // It is one of the scenario's operators.
     record_phase(actor).last_command = context_.elapsed() + work;
-  faults_.before_step(actor, work);
+  if (!is_recovering_) faults_.before_step(actor, work);
 }
 
 void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
@@ -187,27 +187,41 @@ void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
   history_.samples = add_sample(now, checks);
 }
 
-std::optional<cluster::Evidence> Execution::observe_end(
-    const cluster::SlotRanges& interrupted_slots) {
-  const auto observe = [&] {
-    cluster::Evidence end = context_.monitor.observe_end();
-    end.task = participants_.describe_task(end.members, history_.checks);
-    end.task.interrupted_slots = interrupted_slots;
-    return end;
-  };
+cluster::Evidence Execution::observe(const cluster::SlotRanges& interrupted_slots) {
+  cluster::Evidence end = context_.monitor.observe_end();
+  end.task = participants_.describe_task(end.members, history_.checks);
+  end.task.interrupted_slots = interrupted_slots;
+  return end;
+}
+
+cluster::Quiescence Execution::await_quiescence(const cluster::SlotRanges& interrupted_slots) {
   const auto advance = [&](sim::Duration time) {
     context_.advance(time);
     return !context_.must_stop();
   };
   // The destination of a MIGRATE can still be busy after a timeout, and its replica after that.
   if (actors_.longest_command() > kSlowCommand) advance({2 * actors_.longest_command().us});
-  const cluster::Quiescence state =
-      context_.monitor.await_quiescence({.advance = advance,
-                                         .is_healthy = [&] { return is_healthy(observe()); },
-                                         .is_provisional = context_.request.is_provisional});
+  return context_.monitor.await_quiescence(
+      {.advance = advance,
+       .is_healthy = [&] { return is_healthy(observe(interrupted_slots)); },
+       .is_provisional = context_.request.is_provisional});
+}
+
+std::size_t Execution::recover(const oper::Operator& recovery) {
+  await_quiescence({});
+  const std::size_t start = context_.events().size();
+  is_recovering_ = true;
+  actors_.replace_operators(recovery);
+  finish_work();
+  return start;
+}
+
+std::optional<cluster::Evidence> Execution::observe_end(
+    const cluster::SlotRanges& interrupted_slots) {
+  const cluster::Quiescence state = await_quiescence(interrupted_slots);
   if (traffic_) traffic_->stop();
   if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
-  cluster::Evidence end = observe();
+  cluster::Evidence end = observe(interrupted_slots);
   // A cluster that keeps changing can fail a check, but cannot pass one, and has no outcome.
   if (state == cluster::Quiescence::changing && (traffic_ || is_healthy(end))) return std::nullopt;
   sample(list_sampled_goals(history_, context_.request));

@@ -32,6 +32,10 @@ class Execution {
   // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
   std::optional<cluster::Evidence> observe_end(const cluster::SlotRanges& interrupted_slots = {});
 
+  // Waits as observe_end() does, but keeps the traffic, and then runs `recovery` in place of the
+  // operators. No further fault occurs. Returns its first index in RunContext::events().
+  std::size_t recover(const oper::Operator& recovery);
+
   // The outcome has no events and logs. The first function leaves out the final checks.
   RunOutcome summarize() const;
   RunOutcome judge(const std::optional<cluster::Evidence>& end);
@@ -42,6 +46,8 @@ class Execution {
 
  private:
   void before_step(const std::string& actor, sim::Duration work);
+  cluster::Evidence observe(const cluster::SlotRanges& interrupted_slots);
+  cluster::Quiescence await_quiescence(const cluster::SlotRanges& interrupted_slots);
   void sample(const std::vector<scenario::CheckSpec>& checks);
   StepTimes& record_phase(const std::string& actor);
 
@@ -51,6 +57,7 @@ class Execution {
   RandomFaults faults_;
   Participants participants_;
   std::optional<Traffic> traffic_;
+  bool is_recovering_ = false;
   std::map<std::string, std::vector<StepTimes>> step_times_;  // see RunOutcome
   // By operator, its phase and its last progress. The phase of a tool restarts with each plan.
   std::map<std::string, std::pair<std::size_t, sim::Duration>> phases_;

@@ -12,7 +12,7 @@ lesson: |
   A slot is open only in the views of its source and its destination, so you must ask every master.
   Move the remaining keys first: a source that loses the slot deletes the keys that it still has.
 
-  For a real cluster, follow "Complete the migration" in the findings, which is checked on servers.
+  For a real cluster, follow the guide "After an interrupted reshard", which is checked on servers.
 hide: [state]
 commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ..., CLUSTER SETSLOT ...]
 slot: 11879

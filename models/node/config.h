@@ -42,8 +42,8 @@ struct NodeSettings {
   std::uint8_t streams = 1;        // 1 or 2 FIFO streams per ordered pair of nodes
   bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
   bool timed_guards = false;       // enables guards that compare clocks (timed driver)
-  // If set, GETKEYSINSLOT has a random order, like the hash table of a server.
-  std::optional<std::uint64_t> key_order_seed = {};
+  // If set, the order of GETKEYSINSLOT and the nodes in gossip are random, as on a server.
+  std::optional<std::uint64_t> random_seed = {};
   bool power_loss = false;              // track the synced and written nodes.conf separately
   bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage

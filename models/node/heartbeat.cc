@@ -7,6 +7,7 @@
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication_history.h"
 #include "models/protocol/rules.h"
+#include "sim/random/random.h"
 
 namespace slotlab::node {
 namespace {
@@ -69,10 +70,17 @@ void choose_successors(NodeId from, std::size_t wanted, const Context& context, 
   }
 }
 
+NodeId sample_node(const Context& context) {
+  std::uint64_t source = (*context.settings.random_seed << 32) +
+                         (++context.state.memory.gossip_count << 8) + index(context.me());
+  const auto& nodes = context.state.config.nodes;
+  return nodes.begin()[static_cast<std::ptrdiff_t>(sim::splitmix64(source) % nodes.size())].first;
+}
+
 // Merged heartbeats list the failing nodes, or all nodes if membership is partial. Other heartbeats
-// list the failing nodes plus as many nodes as a server samples randomly. The model picks the
-// sender's successors in the table and the receiver's successor. Every node is thus gossiped to its
-// predecessor, which gossips it to all peers.
+// list the failing nodes plus as many nodes as a server samples randomly. Without a seed, these are
+// the sender's successors in the table and the receiver's successor. Every node is thus gossiped to
+// its predecessor, which gossips it to all peers.
 std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
@@ -87,8 +95,10 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
     choose_successors(context.state.config.me, nodes.size(), context, to, chosen);
   } else if (!merged) {
     const std::size_t wanted = std::max<std::size_t>(3, nodes.size() / 10);
-    choose_successors(context.state.config.me, wanted - 1, context, to, chosen);
-    choose_successors(to, 1, context, to, chosen);
+    const bool is_random = context.settings.random_seed.has_value();
+    choose_successors(is_random ? sample_node(context) : context.me(), wanted - 1, context, to,
+                      chosen);
+    choose_successors(is_random ? sample_node(context) : to, 1, context, to, chosen);
   }
   chosen.erase(context.state.config.me);
   chosen.erase(to);

@@ -194,9 +194,9 @@ struct VolatileState {
   std::vector<protocol::StreamEntry> unapplied;  // received from the master during the pause
   std::uint64_t redirect_offset = 0;             // see handover::can_redirect()
   bool is_out_of_memory = false;                 // maxmemory is 1 byte
-  // The next keys for GETKEYSINSLOT, last first. It is not encoded, since a search has no
-  // NodeSettings::key_order_seed.
-  std::vector<std::string> shuffled_keys;
+  // These two are not encoded, since a search has no NodeSettings::random_seed.
+  std::vector<std::string> shuffled_keys;  // the next keys for GETKEYSINSLOT, last first
+  std::uint64_t gossip_count = 0;          // of the random choices so far
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
                     has_flagged_master, manual, replicating_from, loading, snapshot, attached,

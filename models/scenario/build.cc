@@ -491,7 +491,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
   if (live != nullptr) settings.served = live->served;
-  if (live != nullptr) settings.key_order_seed = live->key_order_seed;
+  if (live != nullptr) settings.random_seed = live->random_seed;
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));

@@ -33,7 +33,7 @@ struct LiveOptions {
   std::shared_ptr<const node::ServedSettings> served = {};
   // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
   bool retransmits = false;
-  std::optional<std::uint64_t> key_order_seed = {};  // see node::NodeSettings
+  std::optional<std::uint64_t> random_seed = {};  // see node::NodeSettings
 };
 
 struct BuildOptions {

@@ -148,7 +148,7 @@ std::vector<std::string> sample_keys(Context& context, Slot slot, std::size_t co
   const auto length = static_cast<std::ptrdiff_t>(count);
   if (order.size() < count || !std::all_of(order.end() - length, order.end(), is_stored)) {
     order = keys_in_slot(context, slot);
-    sim::Random random = sim::Random(*context.settings.key_order_seed).stream(order.front());
+    sim::Random random = sim::Random(*context.settings.random_seed).stream(order.front());
     sim::shuffle_items(order, random);
   }
   return {order.rbegin(), order.rbegin() + length};
@@ -164,7 +164,7 @@ Reply get_keys_in_slot(Context& context, const Args& args) {
   }
   std::vector<Reply> keys;
   std::vector<std::string> names = keys_in_slot(context, *slot, *count);
-  if (context.settings.key_order_seed && !names.empty())
+  if (context.settings.random_seed && !names.empty())
     names = sample_keys(context, static_cast<Slot>(*slot), names.size());
   for (std::string& name : names) keys.push_back(Reply::bulk(std::move(name)));
   return Reply::array(std::move(keys));

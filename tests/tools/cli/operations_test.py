@@ -19,9 +19,9 @@ def slotlab_with_timed_runs(slotlab):
     return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
-def check(slotlab, *args):
+def check(slotlab, *args, runs=RUNS):
     """Returns the exit status and the timed runs."""
-    result = slotlab.run("check", *args, "--delays", 0, "--runs", RUNS, "--seed", SEED, "--json")
+    result = slotlab.run("check", *args, "--delays", 0, "--runs", runs, "--seed", SEED, "--json")
     return result.returncode, json.loads(result.stdout)["timed_runs"]
 
 
@@ -89,10 +89,10 @@ operators:
 
 
 def test_gossip_about_a_new_master_is_faster_than_its_delay(slotlab, write_file):
-    """Redis 8.8.0 stops in 10 of 10 runs."""
+    """Redis 8.8.0 stops in 10 of 10 runs, so in over 69 % of all. The model does in 92 %."""
     text = (ROOT / "scenarios/operations/add-a-shard.yaml").read_text()
     text = text.replace("- {step: ready", "# ").replace("slots: 100", "slots: 1")
-    assert check(slotlab, write_file(text), "--traffic", 0)[1]["stopped_runs"] >= RUNS // 2
+    assert check(slotlab, write_file(text), "--traffic", 0, runs=100)[1]["stopped_runs"] > 69
 
 
 @pytest.mark.parametrize("dialect, least, most", [("redis-8", 5, 13), ("valkey-9", 44, 140)])

@@ -84,7 +84,7 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}},
                              .retransmits = options.timing.has_value()};
-  if (options.timing) live.key_order_seed = options.seed;
+  if (options.timing) live.random_seed = options.seed;
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
         node::ServedSettings{.clock = std::move(clock),

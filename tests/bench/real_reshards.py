@@ -551,8 +551,14 @@ def recover(cell, server, node):
     inputs = {"CLI": tool, "S": join(present[:1]), "D": join(present[1:2]),
               "OTHER_MASTERS": join(present[2:]), "REPLICAS": join(node.keys() - present),
               "SLOTS": " ".join(map(str, range(cell.slots)))}
-    return subprocess.run(["timeout", "120", *command], env=os.environ | inputs, input=b"yes\n" * 3,
-                          stdout=subprocess.DEVNULL, check=False).returncode
+    # Only the judge may use DEBUG, which is off by default. With it, `fix` gets past BUSYKEY.
+    for link in node.values():
+        require(link("ACL", "SETUSER", "default", "-debug") == "OK", "DEBUG is still allowed")
+    result = subprocess.run(["timeout", "120", *command], env=os.environ | inputs,
+                            input=b"yes\n" * 3, stdout=subprocess.DEVNULL, check=False)
+    for link in node.values():
+        link("ACL", "SETUSER", "default", "+debug")
+    return result.returncode
 
 
 def judge_recovery(cell, server, node, writes):

@@ -70,8 +70,17 @@ std::vector<NodeSlots> collect_allocations(const Tool& tool,
   return allocations;
 }
 
+// SOURCE: redis-cli 8.8.0, clusterManagerGetCoveredSlots, which asks only the nodes that it
+// reaches.
+bool covers_all_slots(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  protocol::SlotRanges claimed;
+  for (const NodeSnapshot& node : snapshots)
+    append_range(claimed, protocol::join_slots(node.slots));
+  return subtract_ranges(tool.all_slots, claimed).empty();
+}
+
 std::string explain_empty_plan(const Tool& tool, const std::vector<NodeSlots>& masters) {
-  if (tool.kind == ToolKind::reshard) return "no source is a master with slots";
+  if (tool.kind == ToolKind::reshard) return "no source has slots";
   const auto* empty = find_first_if(masters, [](const auto& each) { return each.slots.empty(); });
   if (empty && !tool.use_empty_masters) {
     return fmt::format("it ignores the empty master {} without 'use-empty-masters: true'",
@@ -131,16 +140,17 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
 
 void plan_multi_slot(const Tool& tool, Planner& planner,
                      const std::vector<NodeSnapshot>& snapshots) {
-  if (std::ranges::any_of(snapshots, &NodeSnapshot::open)) {
+  if (std::ranges::any_of(snapshots, &NodeSnapshot::open) || !covers_all_slots(tool, snapshots)) {
     return planner.fail(
         fmt::format("Please fix your cluster problems before {}",
                     tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
   }
+  const auto is_master = [&](std::uint8_t node) { return snapshots[node].master; };
   std::vector<NodeSlots> allocations = collect_allocations(tool, snapshots);
   std::vector<SlotMove> moves;
   if (tool.kind == ToolKind::rebalance) {
     moves = compute_rebalance_moves(allocations, tool.threshold);
-  } else if (!snapshots[tool.to].replied || !snapshots[tool.to].master) {
+  } else if (!is_master(tool.to) || !std::ranges::all_of(tool.sources, is_master)) {
     return planner.fail("The specified node is not known or not a master");
   } else {
     std::erase_if(allocations, [&](const NodeSlots& entry) {

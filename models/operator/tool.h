@@ -76,7 +76,7 @@ struct Tool : ToolOptions {
   // For a reduced cluster: the slots that it lacks, by the slot with which they change their owner.
   // The tool plans with all slots, and skips the moves of these.
   std::map<protocol::Slot, std::vector<protocol::Slot>> omitted_slots = {};
-  // fix: the slots of the cluster, and those of them that can have keys.
+  // The slots that must have an owner, and for fix those of them that can have keys.
   protocol::SlotRanges all_slots = {}, slots_with_keys = {};
   std::vector<SlotMove> moves = {};       // resume: those that were planned, between shards
   std::vector<std::uint8_t> shards = {};  // resume: indexed by node

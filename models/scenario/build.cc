@@ -398,6 +398,8 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   }
   // A tool moves the lowest slots first, so an omitted slot has moved if the next higher one has.
   for (const NodeSpec& node : layout.scenario->nodes) {
+    if (node.joined)
+      append_range(tool.all_slots, map_to_vector(node.slots, &Sourced<protocol::SlotRange>::value));
     if (node.omitted_slots.empty()) continue;
     const std::vector<protocol::Slot> owned = list_owned_slots(node);
     for (const protocol::Slot slot : protocol::list_slots(node.omitted_slots)) {

@@ -130,3 +130,34 @@ def test_a_suite_checks_an_edited_copy_of_an_operation(slotlab, write_file, tmp_
     write_file((ROOT / "scenarios/demo/right-order.yaml").read_text())
     write_file("title: mine\n", "operations/add-a-shard.yaml")
     assert slotlab.run("check", tmp_path).returncode == 2
+
+
+@pytest.mark.parametrize("tool, error", [
+    ("reshard 7.0, from: [A, C], to: B, slots: 2", "fix your cluster problems before resharding"),
+    ("rebalance 7.0", "fix your cluster problems before rebalancing"),
+])
+def test_a_tool_refuses_a_cluster_with_a_dead_master(slotlab, write_file, tool, error):
+    """So do the tools of Redis 8.8.0 and Valkey 9.1.0, with status 1."""
+    path = write_file(f"""title: t
+cluster: {{A: {{slots: [0-9]}}, A1: {{replica-of: A}}, B: {{slots: [10]}}, C: {{slots: [11-14]}}}}
+operators:
+  first: {{steps: [{{step: 1, to: B, send: PING}}, {{step: 2, to: B, send: PING}}]}}
+  move: {{tool: {tool}, wait-for: first}}
+faults: [{{crash: A, restart: never, between-steps: [1, 2]}}]
+""")
+    text = " ".join(slotlab.output("show", path, "--seed", SEED).split())
+    assert "Unfinished" in text and error in text
+
+
+def test_a_reshard_refuses_a_source_that_has_been_replaced(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3, replicas: 1}
+operators:
+  first:
+    steps:
+      - {step: 1, to: A1, send: CLUSTER FAILOVER}
+      - {step: 2, to: A, send: CLUSTER NODES, until: owner 0 A1, retries: unlimited}
+  move: {tool: reshard 7.0, from: [A, C], to: B, slots: 2, wait-for: first}
+""")
+    status, runs = check(slotlab, path)
+    assert status != 0 and "not a master" in runs["stop"]

@@ -7,6 +7,7 @@
 #include <typeinfo>
 #include <vector>
 
+#include <algorithm>
 #include "models/node/context.h"
 #include "models/node/event_identity.h"
 #include "models/node/step_codes.h"
@@ -104,7 +105,7 @@ struct CommandSpec {
   int max_args = 0;
   protocol::Release since = protocol::Release::redis_3_0;
 
-  bool has(char flag) const { return flags.find(flag) != std::string_view::npos; }
+  bool has(char flag) const { return std::ranges::count(flags, flag) > 0; }
 };
 using ArgKind = CommandSpec::ArgKind;
 

@@ -91,7 +91,7 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   state.config.owner.assign(classes, kNoNode);
   state.config.migrating_to.assign(classes, kNoNode);
   state.config.importing_from.assign(classes, kNoNode);
-  state.keys.resize(classes);
+  state.keys = DataSet(classes);
   state.config.current_epoch = greatest_epoch(cluster);
   for (const auto& [id, node] : cluster.nodes) add_node(state, settings, id, cluster);
   state.memory.replicating_from = mine.master;

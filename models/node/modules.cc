@@ -138,16 +138,19 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   // every field except the epoch, so copy them directly.
   static_assert(offsetof(NodeRecord, config_epoch) == sizeof(std::uint64_t));
   const auto& nodes = state.config.nodes;
-  std::array<bool, 256> owners{};  // indexed by NodeId
+  constexpr std::size_t kSetWords = 4;  // with one bit for each NodeId
   const std::size_t before = out.size();
-  out.resize(before + 2 * nodes.size() + sizeof owners / sizeof(std::uint64_t));
-  std::uint64_t* next = out.data() + before;
+  out.resize(before + 2 * kSetWords + nodes.size());
+  std::uint64_t *const known = out.data() + before, *const owners = known + kSetWords,
+                       *next = owners + kSetWords;
+  const auto insert = [](std::uint64_t* set, NodeId id) {
+    set[protocol::index(id) / 64] |= std::uint64_t{1} << protocol::index(id) % 64;
+  };
   for (const auto& [id, record] : nodes) {
-    *next++ = protocol::index(id);
+    insert(known, id);
     std::memcpy(next++, &record, sizeof(std::uint64_t));
   }
-  for (const auto& [first, node] : state.config.owner.runs()) owners[protocol::index(node)] = true;
-  std::memcpy(next, owners.data(), sizeof owners);
+  for (const auto& [first, node] : state.config.owner.runs()) insert(owners, node);
   out.push_back(settings.node_timeout.us);  // CONFIG SET can change these
   out.push_back(settings.replication_timeout.us);
   out.push_back(settings.replica_validity_factor);

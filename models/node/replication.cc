@@ -254,7 +254,8 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
   // A snapshot omits the slots that await a trim. SOURCE: Redis 8.6.2, rdbSaveDb.
   for (const SlotClass slot : to_list(context.state.jobs.pending_trims)) {
-    for (const auto& [key, value] : std::exchange(data->keys[slot], {})) data->ttl_ms.erase(key);
+    for (const auto& [key, value] : data->keys[slot]) data->ttl_ms.erase(key);
+    data->keys.assign(slot, {});
   }
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().syncing.insert(request.replica);
@@ -274,7 +275,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
 // SOURCE: Redis 7.0.15, readSyncBulkPayload in src/replication.c.
 void reject_snapshot(Context& context, const protocol::SyncData& data) {
   touch_all_watched(context);
-  const auto keys = std::exchange(context.state.keys, std::vector<Keys>(context.slot_classes()));
+  const auto keys = std::exchange(context.state.keys, DataSet(context.slot_classes()));
   record_replaced_keys(context, keys, context.state.keys, Trigger::sync);
   context.state.expires.clear();
   context.memory().history = {};

@@ -76,16 +76,14 @@ std::optional<std::vector<protocol::StreamEntry>> read_backlog(
 
 void save_dump(NodeState& state, const NodeSettings& settings) {
   if (settings.persist_keys || !settings.can_crash) return;
-  state.dump = {
-      .id = state.memory.history.id, .offset = state.memory.offset, .expires = state.expires};
-  for (std::size_t slot = 0; slot < state.keys.size(); ++slot) {
-    if (!state.keys[slot].empty()) state.dump.keys[static_cast<SlotClass>(slot)] = state.keys[slot];
-  }
+  state.dump = {.id = state.memory.history.id,
+                .offset = state.memory.offset,
+                .keys = state.keys,
+                .expires = state.expires};
 }
 
 void load_dump(NodeState& state, const NodeSettings& settings) {
-  std::ranges::fill(state.keys, Keys{});
-  for (const auto& [slot, keys] : state.dump.keys) state.keys[slot] = keys;
+  state.keys = state.dump.keys.size() > 0 ? state.dump.keys : DataSet(state.keys.size());
   state.expires = state.dump.expires;
   if (!state.config.nodes.at(state.config.me).replica || !state.dump.id.is_set() ||
       !settings.dialect.has(Rule::resync_across_failover)) {

@@ -29,7 +29,7 @@ struct History {
 struct SavedSnapshot {
   protocol::ReplicationId id = {};  // unset: there is no file
   std::uint64_t offset = 0;
-  std::map<protocol::SlotClass, std::map<std::string, std::string>> keys = {};
+  protocol::DataSet keys = {};
   std::map<std::string, Expiry> expires = {};
   auto members() const { return std::tie(id, offset, keys, expires); }
   bool operator==(const SavedSnapshot&) const = default;

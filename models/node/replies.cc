@@ -47,9 +47,7 @@ bool is_keyword(std::string_view arg, std::string_view keyword) {
   return equals_ignore_case(arg.substr(0, arg.find('\0')), keyword);
 }
 
-bool has_any_keys(const NodeState& state) {
-  return std::ranges::any_of(state.keys, [](const Keys& keys) { return !keys.empty(); });
-}
+bool has_any_keys(const NodeState& state) { return !state.keys.by_slot().empty(); }
 
 std::string format_dialect_text(const Context& context, ServerString text,
                                 std::initializer_list<std::string_view> arguments) {

@@ -30,7 +30,9 @@
 
 namespace slotlab::node {
 
+using protocol::DataSet;
 using protocol::Epoch;
+using protocol::Keys;
 using protocol::kNoNode;
 using protocol::NodeId;
 using protocol::NodeSet;
@@ -143,9 +145,6 @@ struct PendingSetslot {
   bool operator==(const PendingSetslot&) const = default;
 };
 
-// Maps key names to string values.
-using Keys = std::map<std::string, std::string>;
-
 struct UnloggedDeletion {
   SlotClass slot = 0;
   StoredValue stored;
@@ -211,7 +210,7 @@ struct VolatileState {
 struct NodeState {
   DurableState config;  // the in-memory cluster configuration
   VolatileState memory;
-  std::vector<Keys> keys;                 // indexed by slot class
+  DataSet keys;
   std::map<std::string, Expiry> expires;  // keys with a TTL
   // Keys deleted in memory but not in the AOF. A restart restores them.
   std::map<std::string, UnloggedDeletion> unlogged;

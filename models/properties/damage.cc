@@ -139,7 +139,7 @@ void DamageMonitor::observe_rivals(NodeHistory& promoted) {
 }
 
 void DamageMonitor::observe_loaded_keys(NodeHistory& node) {
-  for (const node::Keys& keys : node.state->keys) {
+  for (const node::Keys& keys : node.state->keys.by_slot()) {
     for (const auto& [key, value] : keys) node.values[key].push_back(value);
   }
 }

@@ -254,7 +254,7 @@ class Parser {
     if (snapshot_ != nullptr) return make_listed_key_test(actor, key);
     const auto value = accept("=") ? std::optional(consume().text) : std::nullopt;
     return [=](const SystemView& v) {
-      return std::ranges::any_of(node_state(v, actor).keys, [&](const node::Keys& slot) {
+      return std::ranges::any_of(node_state(v, actor).keys.by_slot(), [&](const node::Keys& slot) {
         const auto stored = slot.find(key.text);
         return stored != slot.end() && (!value || stored->second == *value);
       });

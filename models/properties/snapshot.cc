@@ -126,7 +126,7 @@ class SnapshotState final : public sim::SystemView {
       config.nodes.at(config.me).shard = find_shard(node->view->myself());
       state.memory.state_ok = node->view->state_ok;
     }
-    state.keys.resize(roles_.slots.count());
+    state.keys = node::DataSet(roles_.slots.count());
     state.written = config;
     return state;
   }

@@ -13,7 +13,7 @@ namespace slotlab::protocol {
 
 // A sequence whose copies share their older entries, so that copying, comparing and encoding take
 // constant time. A search can then afford a command that is repeated without limit. The older
-// entries are compared and encoded by a 128-bit hash.
+// entries are compared and encoded by a 128-bit hash, which is computed when it is first needed.
 class Backlog {
  public:
   std::size_t size() const { return older_count_ + recent_.size(); }
@@ -25,19 +25,15 @@ class Backlog {
   void push_back(StreamEntry entry);
   void keep_last(std::size_t count);  // REQUIRES: count <= size()
 
-  auto members() const { return std::tie(older_count_, older_hash_, recent_); }
-  bool operator==(const Backlog& other) const { return members() == other.members(); }
+  void encode(sim::Encoder& out) const;
+  bool operator==(const Backlog& other) const;
 
  private:
-  struct Block {
-    std::shared_ptr<const Block> previous;
-    std::vector<StreamEntry> entries;
-  };
+  struct Block;
 
   std::shared_ptr<const Block> older_;
   std::uint32_t older_count_ = 0;
-  std::vector<std::uint64_t> older_hash_;  // empty if there are no older entries
-  std::vector<StreamEntry> recent_;        // empty only if the whole backlog is
+  std::vector<StreamEntry> recent_;  // empty only if the whole backlog is
 };
 
 }  // namespace slotlab::protocol

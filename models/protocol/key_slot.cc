@@ -13,11 +13,8 @@ std::uint16_t crc16(std::string_view bytes) {
 }
 
 std::string_view hash_tag(std::string_view key) {
-  const auto open = key.find('{');
-  if (open == std::string_view::npos) return key;
-  const auto close = key.find('}', open + 1);
-  if (close == std::string_view::npos || close == open + 1) return key;
-  return key.substr(open + 1, close - open - 1);
+  const auto open = std::ranges::find(key, '{'), close = std::find(open, key.end(), '}');
+  return close == key.end() || close == open + 1 ? key : std::string_view(open + 1, close);
 }
 
 Slot key_slot(std::string_view key) {

@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "models/protocol/data_set.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/handover.h"
 #include "models/protocol/slot_map.h"
@@ -68,8 +69,8 @@ struct SyncData final : sim::Message {
   NodeId master = kNoNode;
   ReplicationId history;
   std::uint64_t offset = 0;
-  std::vector<std::map<std::string, std::string>> keys;  // indexed by slot class
-  std::map<std::string, std::uint64_t> ttl_ms;           // only keys with an expiry
+  DataSet keys;
+  std::map<std::string, std::uint64_t> ttl_ms;  // only keys with an expiry
   SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
   bool awaits_ack = false;  // Valkey 8.0: the replica is online once it has loaded the snapshot

@@ -5,16 +5,14 @@
 namespace slotlab::protocol {
 
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
-  std::vector<char> is_removed(kSlots);
-  const auto begin = is_removed.begin();
-  for (const SlotRange gap : removed) std::fill(begin + gap.first, begin + gap.last + 1, 1);
+  SlotSet gaps(kSlots);  // with one class for each slot
+  for (const SlotRange gap : removed) gaps.add(gap.first, gap.last + 1u);
   SlotRanges rest;
   for (const SlotRange range : slots) {
-    const auto end = begin + range.last + 1;
-    for (auto first = std::find(begin + range.first, end, 0); first != end;) {
-      const auto next = std::find(first, end, 1);
-      rest.push_back({Slot(first - begin), Slot(next - begin - 1)});
-      first = std::find(next, end, 0);
+    for (std::size_t first = gaps.next_missing(range.first); first <= range.last;) {
+      const std::size_t end = std::min<std::size_t>(gaps.next(first), range.last + 1u);
+      rest.push_back({Slot(first), Slot(end - 1)});
+      first = gaps.next_missing(end);
     }
   }
   return rest;

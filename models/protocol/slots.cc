@@ -38,18 +38,17 @@ std::optional<SlotRange> parse_slot_range(std::string_view text) {
 
 SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
                                    const std::optional<std::vector<SlotRange>>& covered) {
-  std::vector<Slot> starts;  // slots that must start a new class
+  SlotSet starts(kSlots + 1);  // slots that must start a new class
   for (const SlotRange& range : distinguished) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
-    starts.insert(starts.end(), {range.first, static_cast<Slot>(range.last + 1)});
+    starts.add(range.first);
+    starts.add(static_cast<Slot>(range.last + 1));
   }
-  std::ranges::sort(starts);
   SlotClasses classes;
   classes.class_of_.assign(kSlots, kNotCovered);
   for (const SlotRange& range : merge_covered(covered)) {
     for (Slot first = range.first, end; first <= range.last; first = end) {
-      const auto next = std::ranges::upper_bound(starts, first);
-      end = next != starts.end() && *next <= range.last ? *next : static_cast<Slot>(range.last + 1);
+      end = static_cast<Slot>(std::min<std::size_t>(starts.next(first + 1u), range.last + 1u));
       std::fill(classes.class_of_.begin() + first, classes.class_of_.begin() + end,
                 static_cast<std::uint16_t>(classes.ranges_.size()));
       classes.ranges_.push_back({first, static_cast<Slot>(end - 1)});

@@ -15,6 +15,7 @@
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -133,15 +134,14 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
   return cluster;
 }
 
-// A replica without a 'keys' entry starts in sync with its master.
-void add_keys(const SystemLayout& layout, const NodeSpec& spec, node::NodeState& state) {
-  const NodeSpec* source = &spec;
-  if (spec.keys.empty() && spec.replica_of) source = layout.scenario->node(spec.replica_of->value);
-  for (const KeysInSlot& keys : source->keys) {
+node::DataSet make_data_set(const SystemLayout& layout, const NodeSpec& spec) {
+  node::DataSet data(layout.slots.count());
+  for (const KeysInSlot& keys : spec.keys) {
     const auto slot = layout.slots.find_class(keys.slot.value);
     SIM_ASSERT(slot.has_value());
-    for (const auto& name : keys.names) state.keys[*slot][name.value] = client::kInitialValue;
+    for (const auto& name : keys.names) data.set(*slot, name.value, client::kInitialValue);
   }
+  return data;
 }
 
 // Lists the modelled slots, such as "7 plus 3 anchor slots (never migrated)".
@@ -158,13 +158,16 @@ std::string format_modelled_slots(const SystemLayout& layout) {
          format_count(anchors.size(), "anchor slot") + " (never migrated)";
 }
 
+std::vector<SlotRange> sort_owned_ranges(const NodeSpec& node) {
+  std::vector<SlotRange> ranges = map_to_vector(node.slots, &Sourced<SlotRange>::value);
+  std::ranges::sort(ranges);
+  return ranges;
+}
+
 }  // namespace
 
 std::vector<Slot> list_owned_slots(const NodeSpec& node) {
-  std::vector<Slot> slots =
-      protocol::list_slots(map_to_vector(node.slots, &Sourced<SlotRange>::value));
-  std::ranges::sort(slots);
-  return slots;
+  return protocol::list_slots(sort_owned_ranges(node));
 }
 
 std::vector<SlotRange> named_slots(const Scenario& scenario) {
@@ -187,9 +190,15 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
       if (step.send) append_range(named, step.send->slots);
     }
     if (op.selects_slots()) {
-      // It may pick any slot, so each is modelled individually.
+      // Each slot that it may pick is modelled individually. A reshard takes the lowest.
+      const bool takes_lowest =
+          op.tool->kind == oper::ToolKind::reshard && has_predictable_moves(scenario);
       for (const NodeSpec& node : scenario.nodes) {
-        for (const Slot slot : list_owned_slots(node)) named.push_back({slot, slot});
+        const std::size_t end = named.size() + (takes_lowest ? op.tool->count : protocol::kSlots);
+        for (const auto [first, last] : sort_owned_ranges(node)) {
+          for (Slot slot = first; slot <= last && named.size() < end; ++slot)
+            named.push_back({slot, slot});
+        }
       }
     } else if (op.names_slot()) {
       named.push_back({op.tool->slot.value, op.tool->slot.value});
@@ -351,12 +360,16 @@ std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
   const auto replicates_setslot = [&](NodeId id) {
     return settings[index(id)]->dialect.has(protocol::Rule::setslot_replicated_first);
   };
+  const std::vector<node::DataSet> data = map_to_vector(
+      layout.scenario->nodes, [&](const NodeSpec& spec) { return make_data_set(layout, spec); });
   std::vector<node::NodeState> states;
   for (const NodeSpec& spec : layout.scenario->nodes) {
     const NodeId id = layout.directory.by_name(spec.name.value);
     const node::NodeSettings& own = *settings[index(id)];
     node::NodeState& state = states.emplace_back(node::initial_state(own, id, cluster));
-    add_keys(layout, spec, state);
+    // A replica without a 'keys' entry starts in sync with its master.
+    const bool is_in_sync = spec.keys.empty() && spec.replica_of;
+    state.keys = data[index(is_in_sync ? layout.directory.by_name(spec.replica_of->value) : id)];
     if (spec.replica_of) node::save_dump(state, own);
     for (const NodeId replica : state.memory.attached) {
       if (replicates_setslot(id) && !replicates_setslot(replica)) {

@@ -463,7 +463,14 @@ std::string describe_excess(const Scenario& scenario) {
     return fmt::format("the scenario has {} in all; expected at most {}", format_count(count, noun),
                        format_number(limit));
   };
-  if (keys > kMaxKeys) return describe(keys, "key", kMaxKeys);
+  if (keys > kMaxKeys) {
+    const std::uint32_t per_slot =
+        std::ranges::max(count_keys(add_timed_keys(scenario)) | std::views::values);
+    return fmt::format(
+        "{}. Keep the true number of keys in each slot, but fill and move only a part: at most {}, "
+        "and fewer are faster. The duration grows in proportion to the slots",
+        describe(keys, "key", kMaxKeys), format_count(kMaxKeys / per_slot, "slot"));
+  }
   return steps > kMaxExpandedSteps ? describe(steps, "step", kMaxExpandedSteps) : "";
 }
 

@@ -13,7 +13,7 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::uint32_t kMaxKeys = 1'000'000;  // in a scenario, without those of replicas
+inline constexpr std::uint32_t kMaxKeys = 5'000'000;  // in a scenario, without those of replicas
 inline constexpr std::uint32_t kDefaultTraffic = 1000,
                                kMaxTraffic = 100'000;  // commands per second
 

@@ -129,6 +129,25 @@ void StepTimers::refresh_all(Instant now) {
   }
 }
 
+void StepTimers::refresh_silence(ActorId peer, Instant now) {
+  for (std::uint8_t a = 0; a < actors_.size(); ++a) {
+    const ActorId id{a};
+    if (!world_.system().is_up(world_.environment(), id)) continue;
+    for (const EnabledStep& step : world_.enabled_steps(id)) {
+      if (step.peer != peer || step.guard != Guard::silent) continue;
+      const auto at = find_position(id, step.code);
+      const bool is_armed = find(id, step.code) != nullptr;
+      if (is_armed == world_.permits_step(id, step)) continue;
+      if (is_armed) {
+        disarm(*at);
+        actors_[a].armed.erase(at);
+      } else {
+        arm(*actors_[a].armed.insert(at, {.enabled = step}), id, Duration{}, now);
+      }
+    }
+  }
+}
+
 void StepTimers::remove(ActorId id, StepCode code) {
   Timer* timer = find(id, code);
   if (timer == nullptr) return;

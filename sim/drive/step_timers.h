@@ -21,6 +21,8 @@ class StepTimers {
   // Arms the timers of newly enabled steps and cancels those of disabled steps.
   void refresh(ActorId id, Instant now);
   void refresh_all(Instant now);  // Call after the environment changes.
+  // Like refresh_all(), if only World::is_silent() of `peer` has changed.
+  void refresh_silence(ActorId peer, Instant now);
 
   // Removes the timer of a step that is being taken. refresh() rearms it if it stays enabled.
   void remove(ActorId id, StepCode code);

@@ -35,6 +35,7 @@ struct Activity {
   Instant next_input = {};  // just after that, so that the expired timers come first
   std::deque<QueuedCall> calls = {};
   TimerHandle first_call = {};
+  std::vector<LinkId> inputs = {};
 
   // Returns when it can handle a message on which it has worked, or else turn to that message.
   Instant get_ready_time(bool is_started) const { return is_started ? busy_until : next_input; }
@@ -72,6 +73,8 @@ class TimedDriver::Impl {
       activities_.push_back({world.process(id).is_blocked(), world.is_silent(id)});
       if (options_.quiescence_period) encodings_.push_back(encode_actor(world.actor(id)));
     }
+    for (LinkId id = 0; id < world.system().link_count(); ++id)
+      activities_[index(world.system().spec().links[id].to)].inputs.push_back(id);
     refresh_all_timers();
     steps_.begin_round();
     check_round_complete();
@@ -116,6 +119,8 @@ class TimedDriver::Impl {
     schedule_call(to);
   }
 
+  std::span<const ActorId> touched() const { return touched_; }
+  std::uint64_t count_events() const { return events_; }
   Instant now() const { return now_; }
   std::optional<Instant> next_due() const {
     return schedule_.empty() ? std::nullopt : std::optional(schedule_.next_time());
@@ -266,8 +271,9 @@ class TimedDriver::Impl {
 
   // Updates the link, step and fault timers after an event.
   void update_timers(Action action, const World::Event& event, bool consumed_budget) {
-    touched_ = event.touched;
-    std::ranges::sort(touched_);
+    ++events_;
+    touched_.assign(event.touched.begin(), event.touched.end());
+    if (touched_.size() > 1) std::ranges::sort(touched_);
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 
     // A dropped reply is both a step and a fault.
@@ -314,10 +320,12 @@ class TimedDriver::Impl {
     const bool was_blocked = std::exchange(activity.is_blocked, world_.process(id).is_blocked());
     if (was_blocked && !activity.is_blocked) {
       schedule_call(id);
-      links_.sync_all(now_);
+      for (const LinkId link : activity.inputs) {
+        if (!world_.link(link).empty()) links_.sync(link, now_);
+      }
     }
     const bool was_silent = std::exchange(activity.is_silent, world_.is_silent(id));
-    if (was_silent != activity.is_silent) steps_.refresh_all(now_);
+    if (was_silent != activity.is_silent) steps_.refresh_silence(id, now_);
   }
 
   // Returns true if the event has changed the canonical encoding of an actor that it touched.
@@ -346,6 +354,7 @@ class TimedDriver::Impl {
   const TimedOptions options_;
   World& world_;
   Instant now_;
+  std::uint64_t events_ = 0;
   EventSchedule schedule_;
   LinkClocks links_;
   StepTimers steps_;
@@ -378,6 +387,10 @@ void TimedDriver::queue_call(ActorId from, ActorId to, MessagePtr message, Durat
 }
 
 void TimedDriver::discard_unsent(ActorId sender) { impl_->discard_unsent(sender); }
+
+std::span<const ActorId> TimedDriver::touched() const { return impl_->touched(); }
+
+std::uint64_t TimedDriver::count_events() const { return impl_->count_events(); }
 
 Instant TimedDriver::now() const { return impl_->now(); }
 

@@ -110,6 +110,8 @@ class TimedDriver {
   void queue_call(ActorId from, ActorId to, MessagePtr message, Duration work);
   // Drops the messages that have not left `sender` yet; see TimedOptions::send_time.
   void discard_unsent(ActorId sender);
+  std::span<const ActorId> touched() const;  // The actors whose handlers ran in the last event.
+  std::uint64_t count_events() const;        // Since the start.
   Instant now() const;
   std::optional<Instant> next_due() const;  // nullopt if nothing is scheduled.
 

@@ -7,7 +7,9 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <fstream>
 #include <new>
+#include <string>
 
 namespace slotlab::os {
 namespace {
@@ -15,6 +17,16 @@ namespace {
 std::uint64_t round_up_to_huge_page(std::uint64_t bytes) {
   return (bytes + kHugePage - 1) & ~(kHugePage - 1);
 }
+
+#ifdef __linux__
+// Returns the number that follows `label` in a file, times `unit`, or else UINT64_MAX.
+std::uint64_t read_size(const char* path, std::string_view label, std::uint64_t unit) {
+  std::ifstream file(path);
+  for (std::string word; word != label && file;) file >> word;
+  std::uint64_t number = 0;
+  return file >> number ? number * unit : UINT64_MAX;
+}
+#endif
 
 }  // namespace
 
@@ -73,6 +85,16 @@ std::uint64_t resident_bytes() {
   return found == 1 ? pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) : 0;
 #else
   return 0;
+#endif
+}
+
+std::uint64_t available_bytes() {
+#ifdef __linux__
+  const std::uint64_t limit = read_size("/sys/fs/cgroup/memory.max", "", 1);
+  return std::min(read_size("/proc/meminfo", "MemAvailable:", 1024),
+                  limit - std::min(limit, resident_bytes()));
+#else
+  return UINT64_MAX;
 #endif
 }
 

@@ -20,5 +20,7 @@ void discard_pages(void* first, std::uint64_t bytes);
 std::uint64_t peak_memory_bytes();
 // Returns the current resident set size of the process in bytes, or 0 if it is unavailable.
 std::uint64_t resident_bytes();
+// Returns how much more memory the machine and the container can give, or UINT64_MAX if unknown.
+std::uint64_t available_bytes();
 
 }  // namespace slotlab::os

@@ -607,7 +607,7 @@ class Run {
   std::vector<sim::LinkId> busy_;  // one entry per message that was sent
   std::vector<char> held_ = std::vector<char>(compiled_.system->link_count());
   // By node, as of its last change.
-  std::pair<node::DurableState, std::vector<node::Keys>> seen_[textbook::handover::kMaxNodes];
+  std::pair<node::DurableState, node::DataSet> seen_[textbook::handover::kMaxNodes];
   bool was_blocked_[textbook::handover::kMaxNodes] = {};
   bool was_replica_[textbook::handover::kMaxNodes] = {};
   std::size_t changes_ = 0;

@@ -28,6 +28,20 @@ struct AnalysisContext {
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
   // The processes that share the work; all must make the same call. Null for a single process.
   sim::Communicator* communicator = nullptr;
+  bool has_failure = false;  // on_progress() says so.
+
+  AnalysisContext with_prefix(const std::string& prefix) const {
+    AnalysisContext next = *this;
+    next.on_progress = [show = on_progress, prefix](const std::string& text) {
+      show(prefix + text);
+    };
+    return next;
+  }
+  AnalysisContext after_failure() const {
+    AnalysisContext next = with_prefix(has_failure ? "" : "failure found; ");
+    next.has_failure = true;
+    return next;
+  }
 };
 
 }  // namespace slotlab

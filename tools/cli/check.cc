@@ -55,7 +55,8 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
           .advice = prints_all,
           .frequency = options.report.json || (detail != Detail::verdict && !options.quiet),
           .example = prints_all || options.trace,
-          .any_example = options.verbose || options.open};
+          .any_example = options.verbose || options.open,
+          .plot = options.open};
 }
 
 // Returns the option that leaves out the timed runs, or null. --stop-at and --goal ask about one

@@ -1,4 +1,4 @@
-// Ctrl-C handling. The first signal stops a search gracefully with partial results; the second
+// Ctrl-C handling. The first one stops a search gracefully with partial results; the second
 // terminates the process.
 #pragma once
 
@@ -7,8 +7,8 @@
 
 namespace slotlab::cli {
 
-// Scoped handler that sets flag() on the first SIGINT or SIGTERM. A second signal has its default
-// effect.
+// Scoped handler that sets flag() on the first SIGINT or SIGTERM. A later SIGINT has its default
+// effect. SIGTERM never has, since `timeout` sends it twice.
 // REQUIRES: at most one instance exists at a time.
 class Interrupt {
  public:

@@ -63,7 +63,7 @@ void ActorDriver::dispatch(sim::ActorId actor, const sim::Effects& effects) {
 void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
                             const protocol::Command& command) {
   ++outstanding_;
-  const auto on_reply = [this, actor, node, command](const std::optional<protocol::Reply>& reply) {
+  auto on_reply = [this, actor, node, command](const std::optional<protocol::Reply>& reply) {
     --outstanding_;
     sim::Effects effects(/*record_notes=*/false);
     if (reply) {
@@ -77,7 +77,7 @@ void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
     dispatch(actor, effects);
     schedule_enabled_steps();
   };
-  host_.send_command(actor, node, command, on_reply);
+  host_.send_command(actor, node, command, std::move(on_reply));
 }
 
 }  // namespace slotlab::cluster

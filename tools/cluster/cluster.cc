@@ -24,6 +24,10 @@ const std::vector<ServerFailure>& Cluster::failures() {
   return kNoFailures;
 }
 
+std::uint64_t Cluster::count_events() {
+  return count_completed_calls() + endpoints().size() * (now().us / sim::milliseconds(100).us);
+}
+
 std::string Cluster::find_name(const std::string& address) const {
   const Endpoint* const node = find_by(endpoints(), &Endpoint::address, address);
   return node ? node->name : "";

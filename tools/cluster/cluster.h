@@ -127,6 +127,9 @@ class Cluster {
   virtual CallResult poll(CallId call) = 0;
   // Returns how many calls have completed so far. It is cheaper than polling each pending one.
   virtual std::uint64_t count_completed_calls() = 0;
+  // Returns a count that grows with the time spent on simulating the nodes, and is the same on
+  // every machine. For binaries, it is that of the calls and of the ticks of serverCron.
+  virtual std::uint64_t count_events();
   // Closes a connection, if it is open. A pending call completes without a reply.
   virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
 
@@ -136,6 +139,9 @@ class Cluster {
   virtual properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) = 0;
   properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
+
+  // Returns false only if the node is known to store no key in `slot`, not even a hidden one.
+  virtual bool may_store_keys(const std::string& /*node*/, protocol::Slot) const { return true; }
 
   virtual sim::Status status(const std::string& node) const = 0;
   // Executes a command in no virtual time, regardless of network faults, and without running any

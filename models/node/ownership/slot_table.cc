@@ -64,13 +64,10 @@ void erase_peer_state(Context& context, NodeId node) {
 
 std::vector<SlotRange> to_slot_ranges(const protocol::SlotClasses& classes, const SlotSet& slots) {
   std::vector<SlotRange> ranges;
-  for (const SlotClass slot : to_list(slots)) {
-    const SlotRange range = classes.range(slot);
-    if (!ranges.empty() && ranges.back().last + 1 == range.first) {
-      ranges.back().last = range.last;
-    } else {
-      ranges.push_back(range);
-    }
+  for (std::size_t first = slots.next(0), end; first != SlotSet::kNone; first = slots.next(end)) {
+    end = std::min(slots.next_missing(first), classes.gap_after(first));
+    ranges.push_back(
+        {classes.range(SlotClass(first)).first, classes.range(SlotClass(end - 1)).last});
   }
   return ranges;
 }

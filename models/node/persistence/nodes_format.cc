@@ -63,6 +63,7 @@ std::string format_node_slots(const DurableState& config, const NodeSettings& se
 // A slot that is both migrating and importing is printed as migrating only.
 std::string format_open_slots(const DurableState& config, const NodeSettings& settings) {
   std::string text;
+  if (config.migrating_to.is_all(kNoNode) && config.importing_from.is_all(kNoNode)) return text;
   for (std::size_t c = 0; c < config.owner.size(); ++c) {
     const bool migrating = config.migrating_to[c] != kNoNode;
     const NodeId other = migrating ? config.migrating_to[c] : config.importing_from[c];

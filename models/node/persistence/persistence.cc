@@ -53,7 +53,7 @@ void discard_volatile_jobs(Jobs& jobs, const NodeSettings& settings) {
 
 void restore_key(NodeState& state, const NodeSettings& settings, SlotClass slot,
                  const std::string& key, const StoredValue& stored) {
-  state.keys[slot][key] = stored.value;
+  state.keys.set(slot, key, stored.value);
   if (stored.ttl_ms != 0) state.expires[key] = make_expiry(settings, stored.ttl_ms);
 }
 

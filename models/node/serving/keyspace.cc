@@ -133,7 +133,7 @@ void store_key_in(Context& context, SlotClass slot, const std::string& key, Stor
                   Trigger trigger, std::uint8_t rdb_version) {
   context.record(Effect::store_key, trigger, {.slot = slot, .key = key, .value = stored.value});
   propagate_set(context, slot, key, stored, rdb_version);
-  context.state.keys[slot][key] = std::move(stored.value);
+  context.state.keys.set(slot, key, std::move(stored.value));
   context.state.unlogged.erase(key);
   if (stored.ttl_ms == 0) {
     context.state.expires.erase(key);
@@ -151,11 +151,9 @@ void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms) {
 
 std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot,
                                                    const std::string& key) {
-  Keys& keys = context.state.keys[slot];
-  const auto at = keys.find(key);
-  if (at == keys.end()) return std::nullopt;
-  StoredValue stored{.value = std::move(at->second), .ttl_ms = get_ttl(context, key)};
-  keys.erase(at);
+  std::optional<std::string> value = context.state.keys.remove(slot, key);
+  if (!value) return std::nullopt;
+  StoredValue stored{.value = *std::move(value), .ttl_ms = get_ttl(context, key)};
   context.state.expires.erase(key);
   touch_watched(context, key);
   return stored;
@@ -177,14 +175,13 @@ void remove_key_from(Context& context, SlotClass slot, const std::string& key, T
 void remove_all_keys(Context& context) {
   touch_all_watched(context);
   for (std::size_t slot = 0; slot < context.state.keys.size(); ++slot) {
-    Keys& keys = context.state.keys[slot];
-    for (const auto& [key, value] : keys) {
+    for (const auto& [key, value] : context.state.keys[slot]) {
       context.record(Effect::remove_key, Trigger::command,
                      {.slot = static_cast<SlotClass>(slot), .key = key});
       propagate_delete(context, static_cast<SlotClass>(slot), {key});
     }
-    keys.clear();
   }
+  context.state.keys.clear();
   context.state.expires.clear();
   context.state.unlogged.clear();
 }
@@ -202,8 +199,8 @@ void touch_all_watched(Context& context) {
   }
 }
 
-void record_replaced_keys(const Context& context, const std::vector<Keys>& before,
-                          const std::vector<Keys>& after, Trigger trigger) {
+void record_replaced_keys(const Context& context, const DataSet& before, const DataSet& after,
+                          Trigger trigger) {
   if (!context.effects.wants_notes) return;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const NodeId master = context.my_record().master;

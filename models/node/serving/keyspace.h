@@ -52,8 +52,8 @@ void touch_all_watched(Context& context);
 void delete_keys_in_slot(Context& context, SlotClass slot, Trigger trigger);
 
 // Records each key that is deleted or changed when the data set `before` is replaced by `after`.
-void record_replaced_keys(const Context& context, const std::vector<Keys>& before,
-                          const std::vector<Keys>& after, Trigger trigger);
+void record_replaced_keys(const Context& context, const DataSet& before, const DataSet& after,
+                          Trigger trigger);
 
 // True if the node reports the keys of the slot. Inaccessible keys may still be stored.
 // SOURCE: Redis 8.6.2, clusterCanAccessKeysInSlot in src/cluster.c.

@@ -94,7 +94,7 @@ TEST(Flushslots, RequiresEmptyDatabaseAndKeepsOpenSlots) {
   a.put_key(kAnchorA);
   EXPECT_EQ(a.run_text("CLUSTER FLUSHSLOTS"),
             "ERR DB must be empty to perform CLUSTER FLUSHSLOTS.");
-  a.state.keys[kAnchorA].clear();
+  a.state.keys.assign(kAnchorA, {});
   EXPECT_EQ(a.run_text("CLUSTER FLUSHSLOTS"), "OK");
   EXPECT_EQ(a.owner(kSlot7), kNoNode);
   EXPECT_EQ(a.owner(kAnchorB), B);

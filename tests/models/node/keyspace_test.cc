@@ -139,8 +139,8 @@ TEST(Keyspace, Redis8ReplicaHidesKeysOfOtherShards) {
 TEST(Keyspace, RecordsOnlyDifferencesOfReplacedDataSet) {
   ClientHarness a1(A1);
   auto before = a1.state.keys, after = before;
-  before[kSlot7] = {{"changed", "1"}, {"deleted", "1"}, {"kept", "1"}};
-  after[kSlot7] = {{"added", "1"}, {"changed", "2"}, {"kept", "1"}};
+  before.assign(kSlot7, {{"changed", "1"}, {"deleted", "1"}, {"kept", "1"}});
+  after.assign(kSlot7, {{"added", "1"}, {"changed", "2"}, {"kept", "1"}});
   a1.run_handler(
       [&](Context& context) { record_replaced_keys(context, before, after, Trigger::sync); });
   EXPECT_EQ(a1.reasons(),

@@ -150,7 +150,7 @@ TEST(FullSync, IgnoresSnapshotFromFormerMaster) {
   TestNode a1(A1, {.replicas = true});
   protocol::SyncData data;
   data.master = B;
-  data.keys.resize(a1.state.keys.size());
+  data.keys = DataSet(a1.state.keys.size());
   deliver_message(a1, B, data);
   EXPECT_TRUE(a1.has_reason("ignore/sender-role"));
   EXPECT_EQ(a1.state.memory.replicating_from, A);

@@ -74,7 +74,7 @@ NodeState make_state(const Row& row, const NodeSettings& settings) {
     // "1" creates {b}1 with value v1. "-1" creates the same key, expired but not yet deleted.
     const bool expired = key.starts_with('-');
     const std::string number = key.substr(expired ? 1 : 0);
-    state.keys[slot(3300)]["{b}" + number] = "v" + number;
+    state.keys.set(slot(3300), "{b}" + number, "v" + number);
     if (expired) state.expires["{b}" + number] = {.ttl_ms = 5, .expired = true};
   }
   return state;

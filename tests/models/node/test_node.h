@@ -69,7 +69,7 @@ class TestNode {
   NodeId owner(SlotClass slot) const { return state.config.owner[slot]; }
   NodeRecord& record(NodeId node) { return state.config.nodes.at(node); }
   NodeRecord& myself() { return record(state.config.me); }
-  void put_key(SlotClass slot, const std::string& key = "k") { state.keys[slot][key] = "v"; }
+  void put_key(SlotClass slot, const std::string& key = "k") { state.keys.set(slot, key, "v"); }
 
   // Searches the reasons of the last event. See name_reason().
   bool has_reason(std::string_view name, std::string_view message = {}) const;

@@ -124,9 +124,9 @@ class Properties : public ::testing::Test, public sim::SystemView {
 
   NodeState& mutable_state(NodeId id) { return states[index(id)]; }
   void put_key(NodeId id, const std::string& value) {
-    mutable_state(id).keys[kSlot7][kKey] = value;
+    mutable_state(id).keys.set(kSlot7, kKey, value);
   }
-  void remove_key(NodeId id) { mutable_state(id).keys[kSlot7].erase(kKey); }
+  void remove_key(NodeId id) { mutable_state(id).keys.remove(kSlot7, kKey); }
   // Stores kKey on A and registers it as an initial key.
   void add_initial_key() {
     put_key(kA, client::kInitialValue);

@@ -91,7 +91,7 @@ const BadFile kBadFiles[] = {
     {"key-of-another-fault",
      {15, 16},
      "a fault: unknown key 'heals'; expected 'crash', 'restart',"},
-    {"keys-without-number", {5, 27}, "'7': expected an integer from 0 to 1000000, found 'many'"},
+    {"keys-without-number", {5, 27}, "'7': expected an integer from 0 to 5000000, found 'many'"},
     {"latin-1", {1, 11}, "byte 0xfc is not UTF-8; expected UTF-8 text"},
     {"leads-to-not-a-pair", {18, 14}, "'leads-to': expected a map, found 'crashed'"},
     {"list-as-key", {6, 5}, "a key must be a scalar, not a list or a map"},

@@ -97,7 +97,7 @@ class MigrateRun {
     for (const auto& [slot, key] : compiled_.roles->initial_keys) holders[key];
     for (const sim::ActorId id : compiled_.roles->nodes) {
       if (properties::status(world_, id) == sim::Status::permanently_down) continue;
-      for (const auto& stored : properties::node_state(world_, id).keys) {
+      for (const auto& stored : properties::node_state(world_, id).keys.by_slot()) {
         for (const auto& [key, value] : stored) holders[key] += world_.system().name(id);
       }
     }

@@ -194,7 +194,7 @@ def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
     args = ("check", "--crash", "B", "--keys", 1000, "--delays", 0, "--runs", 2, "--out", path)
     slotlab.expect(1, "1,000 keys per slot, 10 per MIGRATE", *args, "--verbose")
     assert estimate(slotlab, path, "--runs", 1)["keys_per_slot"] == 1000
-    slotlab.expect_error("1,001,000 keys in all", "check", "--keys", 1001, "--slots", "0-999")
+    slotlab.expect_error("5,001,000 keys in all", "check", "--keys", 5001, "--slots", "0-999")
 
 
 @pytest.mark.parametrize("value", ["0us", "2ms-1ms", "1ms-2ms-3ms", "5", "3601s"])
@@ -523,3 +523,32 @@ operators:
   second: {migrate: 0-9, from: B, to: C, wait-for: first}
 """)
     assert estimate(slotlab, path, "--runs", 5, status=0)["stopped_runs"] == 0
+
+
+@pytest.mark.large_sample
+def test_the_fault_of_a_long_run_precedes_its_end(slotlab, write_file):
+    """The windows come from other runs, whose lengths differ from this one's by up to a tenth."""
+    steps = "".join(f"    - {{step: s{i}, to: A, send: CLUSTER SAVECONFIG}}\n" for i in range(100))
+    path = write_file(f"""title: t
+cluster: {{A: {{slots: [0-16383], keys: {{7: 1000}}}}}}
+faults: [{{crash: A, restart: never}}]
+timed-runs: {{config-write: 1us-20ms, after-last-step: 1us, traffic: 0}}
+operator:
+  steps:
+{steps}""")
+    late = 3000 - estimate(slotlab, path, "--runs", 3000, status=0)["stopped_runs"]
+    # Only a fault of the last steps can be late, if they are shorter than in the other run.
+    assert_share(late, 3000, accepted=(0, 0.015), true=(0.002, 0.006))
+
+
+@pytest.mark.large_sample
+def test_a_large_operation_says_what_its_few_runs_are_worth(slotlab):
+    args = "check --slots 0-999 --keys 100 --crash none --masters 3 --delays 0".split()
+    text = " ".join(slotlab.output(*args).split())
+    runs = int(re.search(r"data loss 0 of (\d+)", text)[1])
+    assert 3 <= runs < 20 and "100,000 keys" in text
+    assert f"can miss an outcome of up to {math.ceil(100 - 100 * 0.025 ** (1 / runs))} %" in text
+
+
+def test_too_many_keys_are_refused_with_advice(slotlab):
+    slotlab.expect(2, "at most 2,500 slots", "check", "--slots", "0-4999", "--keys", 2000)

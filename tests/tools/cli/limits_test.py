@@ -4,6 +4,7 @@ import json
 import os
 import pty
 import re
+import select
 import signal
 import subprocess
 
@@ -63,6 +64,21 @@ def test_timed_runs_are_counted_and_a_signal_keeps_the_sample(slotlab):
     assert status == 1
     assert 0 < report["timed_runs"]["runs"] < 100_000
     assert "interrupted" in report["timed_runs"]["unchecked"]
+
+
+def test_progress_says_that_a_failure_is_found(slotlab):
+    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 100_000)
+    assert signal_at_progress(slotlab, b"failure found; 0 of", signal.SIGINT, *args)[0] == 1
+
+
+def test_a_repeated_sigterm_keeps_the_report(slotlab, write_file):
+    """`timeout` sends one to the process, and one to its group."""
+    command = [slotlab.path, "check", write_file(ENDLESS_RUN), *SHORT_SEARCH]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        wait_for_sigint_handler(process)
+        while not select.select([process.stdout], [], [], 0)[0]:
+            process.terminate()
+        assert process.communicate(timeout=HANG_SECONDS)[0].startswith(b"INCONCLUSIVE")
 
 
 def test_memory_limit_ends_shrinking(slotlab):

@@ -27,7 +27,7 @@ class RunHistory {
   struct NodeState {
     sim::Status status = sim::Status::up;
     node::DurableState config;
-    std::vector<node::Keys> keys;                 // by slot class
+    node::DataSet keys;
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
     bool has_atomic_job = false;                  // It takes part in an atomic slot migration.
     bool serves_clients = true;                   // Its cluster state is ok.

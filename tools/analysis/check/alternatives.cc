@@ -81,12 +81,13 @@ std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequ
     return runs > 0 && (!request.varies_server ||
                         frequency::compute_interval(0, runs).high < bound_damage(own).low);
   };
+  const std::uint64_t total = std::min<std::uint64_t>(own.runs.size(), own.count_spare_runs());
   std::size_t count = candidates.size();
-  while (count > 0 && !can_decide(own.runs.size() / count)) --count;
+  while (count > 0 && !can_decide(total / count)) --count;
   for (auto& [alternative, other] : std::span(candidates).first(count)) {
-    const std::uint64_t runs = own.runs.size() / count;
-    alternative.estimate =
-        frequency::estimate_frequency(other, {runs, request.seed}, search, context);
+    const std::uint64_t runs = total / count;
+    alternative.estimate = frequency::estimate_frequency(
+        other, {runs, request.seed}, search, context.with_prefix(alternative.name + ": "));
     alternative.is_safer = is_safer_than(alternative.estimate, own);
     alternative.can_hit_all_slots = alternative.is_safer && own.size.slots > 1 &&
                                     scenario::starts_atomic_migration(other.whole()) &&

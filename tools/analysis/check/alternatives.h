@@ -25,8 +25,8 @@ struct AlternativeRequest {
   std::uint64_t seed = 1;
 };
 
-// Returns the alternatives to which the question applies. Together, they get as many timed runs as
-// `own`, the estimate for `target`. With `varies_server`, the last get none if a share would be
+// Returns the alternatives to which the question applies. Together, they get at most as many runs
+// as `own`, the estimate for `target`. With `varies_server`, the last get none if a share would be
 // too small to show that one is safer. REQUIRES: `own` has runs.
 std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
                                           const AlternativeRequest& request,

@@ -265,8 +265,9 @@ frequency::RecordedRun record_timed_run(const CheckResult& result,
                                         const frequency::OrdinaryRun& known) {
   frequency::RecordedRun run{known};
   const auto stop = sim::finish_within(result.question.search.budget, [&] {
-    run = record_ordinary(frequency::TimedScenario(result.target()),
-                          select_backend(result.question), result.estimate->pilot, known);
+    run =
+        record_ordinary(frequency::TimedScenario(result.target()), select_backend(result.question),
+                        result.estimate->pilot, known, result.question.wants.plot);
   });
   if (stop) run.causes = {fmt::format("The run was not recorded ({}).", format_stop_cause(*stop))};
   return run;
@@ -294,7 +295,7 @@ frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisCont
 
 }  // namespace
 
-CheckResult answer_question(Question question, const AnalysisContext& context) {
+CheckResult answer_question(Question question, AnalysisContext context) {
   SIM_ASSERT(question.target || (question.servers && !question.file.empty()));
   CheckResult result{std::move(question)};
   const Question& asked = result.question;
@@ -302,6 +303,7 @@ CheckResult answer_question(Question question, const AnalysisContext& context) {
   if (asked.target) {
     // Which outcomes are possible, and how often do they occur?
     SearchResult& search = result.search.emplace(prepare_and_search(result.question, context));
+    if (search.answer == Answer::fail) context = context.after_failure();
     Counterexamples found(asked, search, context);
     if (needs_timed_runs(asked) &&
         (wants.frequency || asked.servers || search.answer != Answer::fail))
@@ -313,6 +315,8 @@ CheckResult answer_question(Question question, const AnalysisContext& context) {
     result.unsearched = found.unsearched;
 
     // Why, and what would avoid it?
+    if (!count_failures(result.estimate).empty()) context = context.after_failure();
+    context.on_progress("explaining the result");
     if (search.status == Status::passed ? wants.expected_causes : wants.causes)
       explain_violations(*asked.target, asked.search.budget, search);
     if (wants.advice) result.fixes = find_fixes(*asked.target, search, asked.search);
@@ -334,6 +338,8 @@ CheckResult answer_question(Question question, const AnalysisContext& context) {
   // What does the next command do?
   if (run && wants.recoveries && !asked.servers && has_one_migration(asked.target->whole()))
     result.recoveries = recover_runs(result, context);
+  if (const auto stop = result.recoveries.stopped_by)
+    result.verdict = add_unchecked(result.verdict, format_stop_cause(*stop));
 
   // Would another method or server do better?
   if (run && wants.alternatives && !asked.servers && result.fixes.empty() &&

@@ -56,6 +56,7 @@ struct WantedEvidence {
   bool frequency = false;        // timed runs even if an earlier stage has found a failure
   bool example = false;          // see CheckResult, if a timed run decides the verdict
   bool any_example = false;      // also if none does
+  bool plot = false;             // of the example
   bool recoveries = false;       // only on the model
   std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
@@ -105,7 +106,7 @@ struct CheckResult {
 
 // REQUIRES: the question has a target, or a file and servers.
 // ERRORS: throws InputError for an unknown property or an invalid goal, and as Servers does.
-CheckResult answer_question(Question question, const AnalysisContext& context = {});
+CheckResult answer_question(Question question, AnalysisContext context = {});
 
 // Returns the trace of a timed run of `target`, with the settings "backend", "answer", "outcome",
 // "cause" and "unchecked". It names a property if the run is a failure.

@@ -87,7 +87,7 @@ void MigrationSteps::hold(const HoldStep& step) {
 Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
   return filter_to_vector(step.keys, [&](const std::string& key) {
     const auto has_key = [&](const node::Keys& slot) { return slot.contains(key); };
-    return std::ranges::any_of(cluster_.node(step.node).state().keys, has_key);
+    return std::ranges::any_of(cluster_.node(step.node).state().keys.by_slot(), has_key);
   });
 }
 

@@ -41,7 +41,7 @@ void observe_model_node(const replay::ModelExecutor& model, sim::ActorId id, std
       name_of);
   fields[replay::kCurrentEpochField] = std::to_string(state.config.current_epoch);
   fields[replay::kClusterStateField] = state.memory.state_ok ? "ok" : "fail";
-  for (const node::Keys& slot : state.keys) {
+  for (const node::Keys& slot : state.keys.by_slot()) {
     for (const auto& [key, value] : slot) {
       fields[{FieldKind::keys, "key", key}] =
           fmt::format("\"{}\"{}", value, state.expires.contains(key) ? " with an expiry" : "");

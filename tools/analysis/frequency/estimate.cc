@@ -7,8 +7,10 @@
 #include <cmath>
 
 #include "models/properties/names.h"
+#include "models/scenario/node_versions.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
+#include "sim/os/memory.h"
 #include "sim/os/stopwatch.h"
 #include "sim/parallel/batch.h"
 #include "sim/parallel/budget.h"
@@ -26,26 +28,35 @@ struct RunResult {
   auto members() { return std::tie(run, stopped_by, error); }
 };
 
-// Returns a measure of the time that a run takes. A small one has about 50.
-std::uint64_t estimate_work(const TimedScenario& timed) {
-  const scenario::Scenario& scenario = timed.scenario();
-  const OperationSize& size = timed.size();
-  const std::uint64_t steps = 6 * size.slots + size.keys / 5;
-  const std::uint64_t commands = steps * size.traffic / 1000;  // A step takes about 1 ms.
-  return scenario.nodes.size() * scenario.nodes.size() + (steps + size.keys / 5 + commands) / 8;
+// The budget of the timed runs, as OrdinaryRun::work. That is about 15 CPU seconds on the model.
+constexpr std::uint64_t kModelWork = 3'000'000, kBinaryWork = 400'000;
+
+// Returns at least 1.
+std::uint64_t compute_mean_work(const Estimate& estimate) {
+  std::uint64_t work = 0;
+  for (const OrdinaryRun& run : estimate.runs) work += run.work;
+  for (const OrdinaryRun& run : estimate.other_runs) work += run.work;
+  return 1 + work / std::max<std::size_t>(1, estimate.runs.size() + estimate.other_runs.size());
 }
 
-std::uint64_t select_run_count(std::uint64_t work, const Backend& backend) {
-  constexpr std::uint64_t kFullSampleWork = 500;
-  const auto [fewest, most] = backend.server.empty() ? std::pair(20u, 200u) : std::pair(5u, 20u);
-  return std::clamp<std::uint64_t>(most * kFullSampleWork / work, fewest, most);
+std::uint64_t select_run_count(const Estimate& first_runs) {
+  const auto [work, most] = first_runs.server.empty()
+                                ? std::pair(kModelWork, kMaxDefaultRuns)
+                                : std::pair(kBinaryWork, kMaxDefaultRuns / 10);
+  const std::uint64_t count =
+      std::clamp(work / compute_mean_work(first_runs), kMinDefaultRuns, most);
+  return count < 20 ? count : count / 10 * 10;
 }
 
-// Each thread holds a cluster, of about 1 KB per key.
-unsigned limit_threads(unsigned threads, const OperationSize& size) {
-  constexpr std::uint64_t kMaxKeysInMemory = 4 * scenario::kMaxKeys;
-  return static_cast<unsigned>(
-      std::min<std::uint64_t>(threads, kMaxKeysInMemory / (size.keys + 1)));
+// Each thread holds a cluster.
+unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
+  constexpr std::uint64_t kBytesPerKey = 700, kBytesPerSnapshotKey = 1200;
+  const bool is_atomic = scenario::starts_atomic_migration(timed.with_ranges());
+  const std::uint64_t needed =
+      (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
+  const std::uint64_t limit = search.budget.max_memory_bytes;
+  const std::uint64_t available = std::min(os::available_bytes(), limit == 0 ? UINT64_MAX : limit);
+  return static_cast<unsigned>(std::clamp<std::uint64_t>(available / needed, 1, search.threads));
 }
 
 std::string describe_progress(std::uint64_t done, std::uint64_t runs, const char* noun,
@@ -60,15 +71,15 @@ struct Sample {
   const TimedScenario& timed;
   const SearchOptions& search;
   const AnalysisContext& context;
-  std::uint64_t runs = 0;
-  const char* noun = "";  // for the progress line
+  const std::uint64_t& runs;  // It may change when a run is added.
+  const char* noun = "";      // for the progress line
   bool is_pinned = false;
   std::optional<sim::StopCause> earlier_stop = {};  // of this rank
 };
 
 // Passes make(0), make(1) and so on to `add`, in this order. Returns why it has ended early, if so.
 std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, const auto& add) {
-  const sim::Workers workers{limit_threads(sample.search.threads, sample.timed.size()),
+  const sim::Workers workers{limit_threads(sample.search, sample.timed),
                              sample.context.communicator, sample.is_pinned};
   const auto run_one = [&](std::uint64_t number) {
     RunResult<decltype(make(number))> result{.stopped_by = sample.earlier_stop};
@@ -82,8 +93,10 @@ std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, 
   };
   // Only the calling thread reports progress, so the runs are made in batches.
   const os::Stopwatch stopwatch;
+  const OperationSize& size = sample.timed.size();
   const std::uint64_t max_batch =
-      std::clamp<std::uint64_t>(8000 / estimate_work(sample.timed), 1, 32) * workers.count();
+      std::clamp<std::uint64_t>(50'000 / (1 + 10 * size.slots + size.keys), 1, 32) *
+      workers.count();
   for (std::uint64_t done = 0; done < sample.runs;) {
     sample.context.on_progress(
         describe_progress(done, sample.runs, sample.noun, stopwatch.seconds()));
@@ -111,6 +124,11 @@ void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& es
 }
 
 }  // namespace
+
+// Each gets half as much work as the timed runs, whose budget --runs may have raised.
+std::uint64_t Estimate::count_spare_runs() const {
+  return std::max<std::uint64_t>(runs.size(), kModelWork / compute_mean_work(*this)) / 2;
+}
 
 std::uint64_t Estimate::count_damaged() const {
   return count([](const OrdinaryRun& run) { return run.outcome.kind() >= OutcomeKind::outage; });
@@ -159,8 +177,13 @@ std::string Estimate::describe_usual_stop() const {
   append_range(stops, map_to_vector(other_runs, &OrdinaryRun::stop_without_faults));
   const std::size_t total = stops.size();
   if (2 * std::erase(stops, "") >= total) return {};
-  return fmt::format("the procedure stops in {} of {} without a fault, {}",
-                     format_number(stops.size()), format_count(total, "timed run"), stops.front());
+  std::map<std::string, std::uint64_t> counts;
+  for (const std::string& stop : stops) ++counts[stop];
+  const auto [usual, times] =
+      *std::ranges::max_element(counts, {}, [](auto& each) { return each.second; });
+  return fmt::format("the procedure stops in {} of {} without a fault, {}{}",
+                     format_number(stops.size()), format_count(total, "timed run"),
+                     times < stops.size() ? "for example " : "", usual);
 }
 
 sim::Duration Estimate::window() const {
@@ -179,18 +202,23 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
                             const SearchOptions& search, const AnalysisContext& context) {
   const TimedScenario timed(target);
   Estimate estimate{timed.with_ranges(), options.backend.server, timed.size()};
-  const std::uint64_t runs =
-      options.runs.value_or(select_run_count(estimate_work(timed), options.backend));
+  std::uint64_t runs = options.runs.value_or(kMinDefaultRuns);
   SIM_ASSERT(runs <= kMaxRuns);
-  context.on_progress(describe_progress(0, runs, "timed run", 0));
+  context.on_progress("preparing the timed runs");
   const std::optional<sim::StopCause> pilot_stop =
       sim::run_within(search.budget, [&] { estimate.pilot = make_pilot(timed, options.backend); });
   const auto make = [&](std::uint64_t number) {
     return run_ordinary(timed, options.backend, estimate.pilot, options.seed + number);
   };
-  const auto add = [&](const OrdinaryRun& run) { add_run(run, search.fail_on, estimate); };
+  AnalysisContext progress = context;
+  const auto add = [&](const OrdinaryRun& run) {
+    add_run(run, search.fail_on, estimate);
+    if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
+    if (!options.runs && run.seed - options.seed + 1 == kMinDefaultRuns)
+      runs = select_run_count(estimate);
+  };
   const std::optional<sim::StopCause> stop = make_runs(
-      {timed, search, context, runs, "timed run", !options.backend.server.empty(), pilot_stop},
+      {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},
       make, add);
   if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
@@ -219,9 +247,8 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   if (interrupted.empty()) return result;
   result.first_seed = interrupted.front().seed;
   const TimedScenario timed(target);
-  // Two recoveries cost as much as two or three runs, so a large operation gets fewer of them too.
-  const std::uint64_t affordable =
-      std::max<std::uint64_t>(estimate.runs.size(), select_run_count(estimate_work(timed), {})) / 4;
+  // Two recoveries cost as much as three runs.
+  const std::uint64_t affordable = std::max<std::uint64_t>(1, estimate.count_spare_runs() / 3);
   const auto make = [&](std::uint64_t i) {
     const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
     return Recoveries::Run{

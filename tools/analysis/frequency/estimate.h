@@ -15,10 +15,11 @@
 namespace slotlab::frequency {
 
 inline constexpr std::uint64_t kMaxRuns = 1'000'000;
+// The limits of the default number on the model.
+inline constexpr std::uint64_t kMinDefaultRuns = 3, kMaxDefaultRuns = 200;
 
 struct EstimateOptions {
-  // 0..kMaxRuns. The default is 200 on the model and 20 on binaries. For a large operation, it is
-  // as few as 20 and 5.
+  // 0..kMaxRuns. The default is what the budget allows, and at most 20 on binaries.
   std::optional<std::uint64_t> runs = {};
   std::uint64_t seed = 1;  // of the first run
   Backend backend = make_model_backend();
@@ -36,6 +37,8 @@ struct Estimate {
   std::uint64_t count(const auto& matches) const {
     return static_cast<std::uint64_t>(std::ranges::count_if(runs, matches));
   }
+  // Returns how many more such runs the recoveries may take, and likewise the alternatives.
+  std::uint64_t count_spare_runs() const;
   std::uint64_t count_damaged() const;  // the runs with an outage or a loss of data
   OutcomeCounts count_outcomes() const;
   // Returns the values of `measure` in the runs, or in those with an outcome, in ascending order.

@@ -52,9 +52,16 @@ std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
   return faults;
 }
 
-std::string describe_planned_fault(const scenario::Scenario& scenario, const PlannedFault& fault) {
+std::string describe_planned_fault(const scenario::Scenario& scenario, PlannedFault fault,
+                                   const RunOutcome& outcome) {
   std::string origin = "the start";
-  if (fault.window.first > 0) {
+  if (fault.window.first > 0 && !fault.rule.window) {
+    const std::string& name = scenario.operators.front().name.value;
+    const std::vector<run::StepTimes>& times = outcome.step_times.at(name);
+    fault.offset =
+        fault.offset + (fault.window.first < times.size() ? times[fault.window.first].start
+                                                          : outcome.last_steps.at(name));
+  } else if (fault.window.first > 0) {
     const oper::Plan& steps = scenario.get_operator(fault.rule.window->operator_name).steps;
     origin = "step " + steps[fault.window.first - 1].label.value;
   }
@@ -62,7 +69,7 @@ std::string describe_planned_fault(const scenario::Scenario& scenario, const Pla
                      sim::to_text(fault.offset), origin);
 }
 
-// Selects the instants of the faults, and records them and their windows in `run`.
+// Selects the instants of the faults, and records their windows in `run`.
 std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& without_faults,
                                       sim::Random random, OrdinaryRun& run) {
   const scenario::TimeRange tail = timed.scenario().timing.get(scenario::Delay::after_last_step);
@@ -81,10 +88,21 @@ std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutco
       auto open = windows.begin();
       for (; instant >= open->offset.us; ++open) instant -= open->offset.us;
       plan.push_back({open->rule, open->window, {instant}});
-      run.faults.push_back(describe_planned_fault(timed.scenario(), plan.back()));
     }
   }
   return plan;
+}
+
+// Another run is a little faster or slower, so its last steps would get too few or too many faults.
+// The offsets therefore count from the step in which the first fault is due.
+void anchor_faults(const std::vector<run::StepTimes>& times, std::vector<PlannedFault>& faults) {
+  if (faults.empty()) return;
+  const sim::Duration first = std::ranges::min_element(faults, {}, &PlannedFault::offset)->offset;
+  const auto step = std::ranges::upper_bound(times, first, {}, &run::StepTimes::start) - 1;
+  for (PlannedFault& fault : faults) {
+    fault.window.first = static_cast<std::uint32_t>(step - times.begin());
+    fault.offset.us -= step->start.us;
+  }
 }
 
 // Only the operators and clients are needed. Unless there are clients, one key names its slot.
@@ -132,7 +150,15 @@ struct StartedRun {
     return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
   }
 
+  // An event takes longer in a larger cluster, and each key has to be loaded and checked.
+  std::uint64_t measure_work() const {
+    const std::uint64_t nodes = context.scenario.nodes.size();
+    return (context.cluster.count_events() - first_event) * (nodes + 24) / 30 +
+           context.monitor.history().keys().size() + 10 * nodes * nodes;
+  }
+
   PlotContext context;
+  const std::uint64_t first_event = context.cluster.count_events();
   run::Execution execution;
 };
 
@@ -214,34 +240,42 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
   OrdinaryRun run{.seed = seed};
   if (run::list_fault_rules(setup.scenario).empty()) return run;
   std::optional<RunOutcome> own_run;
-  if (!pilot.shared_run) {
+  if (pilot.shared_runs.empty()) {
     StartedRun first(setup);
     first.execution.finish_work();
     own_run = first.execution.summarize();
+    run.work = first.measure_work();
     if (is_one_procedure(setup.scenario)) run.stop_without_faults = describe_stop(first);
   }
-  const RunOutcome& without_faults = own_run ? *own_run : *pilot.shared_run;
+  const RunOutcome& without_faults =
+      own_run ? *own_run
+              : pilot.shared_runs[static_cast<std::size_t>(seed % pilot.shared_runs.size())];
   timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
-  if (!operators.empty())
-    run.step_lengths =
-        timed.sum_step_lengths(without_faults.step_times.at(operators[0].name.value));
+  if (operators.empty()) return run;
+  const std::vector<run::StepTimes>& times = without_faults.step_times.at(operators[0].name.value);
+  run.step_lengths = timed.sum_step_lengths(times);
+  if (!own_run) anchor_faults(times, timing.faults);
   return run;
 }
 
 RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
-                     std::uint64_t seed, bool records) {
+                     std::uint64_t seed, bool records, bool has_plot = false) {
   SeedSetup setup(timed, backend, seed);
   OrdinaryRun run = plan_run(timed, pilot, setup);
   setup.request.records = records;
+  setup.request.ordinary->has_plot = has_plot;
   StartedRun started(setup);
-  auto& [context, execution] = started;
+  PlotContext& context = started.context;
+  run::Execution& execution = started.execution;
   execution.finish_work();
   const std::optional<cluster::Evidence> end = execution.observe_end();
   const RunOutcome outcome = execution.judge(end);
   for (const PlannedFault& fault : setup.request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
+    run.faults.push_back(describe_planned_fault(timed.scenario(), fault, outcome));
   }
+  run.work += started.measure_work();
   run.fault_count = outcome.fault_count;
   run.stop = describe_stop(started);
   if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario))
@@ -254,8 +288,9 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
   result.events = context.events();
-  result.plot = context.make_plot(execution.traffic(), {result.get(Measure::duration)},
-                                  end ? end->lost_writes : std::vector<std::string>());
+  if (has_plot)
+    result.plot = context.make_plot(execution.traffic(), {result.get(Measure::duration)},
+                                    end ? end->lost_writes : std::vector<std::string>());
   if (const auto* write =
           execution.traffic().find_write(result.violation ? result.violation->key : ""))
     result.events.insert(
@@ -275,7 +310,60 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
   scenario.clients = {};  // The run drives them from outside, as it does on binaries.
   scenario.checks.clear();
   scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
-  return std::make_unique<cluster::SimulatedCluster>(scenario, options);
+  return std::make_unique<cluster::SimulatedCluster>(std::move(scenario), options);
+}
+
+// Returns the time that each of the independent operators takes alone.
+std::map<std::string, sim::Duration> measure_lengths(const TimedScenario& timed,
+                                                     const Backend& backend) {
+  const std::vector<std::string> names = list_independent_operators(timed.scenario());
+  SeedSetup setup(timed, backend, /*seed=*/0);
+  std::map<std::string, sim::Duration> lengths;
+  for (const std::string& name : names) {
+    auto& starts = setup.request.ordinary->starts;
+    for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
+    starts.erase(name);
+    StartedRun alone(setup);
+    alone.execution.finish_work();
+    lengths[name] = alone.execution.summarize().last_steps.at(name);
+  }
+  return lengths;
+}
+
+// Whether no step of the only operator differs between two runs by a twentieth of the whole.
+bool have_similar_steps(const RunOutcome& a, const RunOutcome& b) {
+  const auto &first = a.step_times.begin()->second, &second = b.step_times.begin()->second;
+  if (first.size() != second.size()) return false;
+  for (std::size_t i = 1; i < first.size(); ++i) {
+    const auto [least, most] = std::minmax(
+        {first[i].start.us - first[i - 1].start.us, second[i].start.us - second[i - 1].start.us});
+    if (most - least > a.duration.us / 20) return false;
+  }
+  return true;
+}
+
+// Returns no runs if they are short, if they differ or wait for a timer, or if one stops. Each seed
+// then needs a run of its own.
+std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backend& backend) {
+  constexpr std::uint64_t kMinSteps = 100, kMaxSharedRuns = 6, kMaxTotalSteps = 2000;
+  const scenario::Scenario& scenario = timed.scenario();
+  const std::vector<scenario::FaultSpec> faults = run::list_fault_rules(scenario);
+  const std::uint64_t steps = timed.size().slots_in_a_row + timed.size().keys / 10;
+  if (steps < kMinSteps || scenario.operators.size() != 1 || faults.empty() ||
+      std::ranges::any_of(faults, [](auto& fault) { return fault.window.has_value(); }))
+    return {};
+  std::vector<RunOutcome> runs;
+  do {
+    const SeedSetup setup(timed, backend, /*seed=*/runs.size());
+    StartedRun run(setup);
+    run.execution.finish_work();
+    const auto polls = [](const oper::Step& step) { return step.until.has_value(); };
+    if (!describe_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
+      return {};
+    runs.push_back(run.execution.summarize());
+    if (!have_similar_steps(runs.front(), runs.back())) return {};
+  } while (runs.size() < std::min(kMaxSharedRuns, kMaxTotalSteps / steps));
+  return runs;
 }
 
 }  // namespace
@@ -327,29 +415,15 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
 }
 
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
-  constexpr std::size_t kLongRun = 100;  // steps; its length then varies by a few percent
-  const scenario::Scenario& scenario = timed.scenario();
-  const std::vector<std::string> names = list_independent_operators(scenario);
-  const std::vector<scenario::FaultSpec> faults = run::list_fault_rules(scenario);
-  const bool needs_lengths = names.size() > 1 || !scenario.clients.sessions.empty();
-  const bool is_long = timed.size().slots_in_a_row + timed.size().keys / 10 >= kLongRun;
-  const bool can_share = is_long && !needs_lengths && !faults.empty() &&
-                         std::ranges::none_of(faults, [](auto& f) { return f.window.has_value(); });
   Pilot pilot;
   const auto measure = [&] {
-    SeedSetup setup(timed, backend, /*seed=*/0);
-    for (const std::string& name : names) {
-      auto& starts = setup.request.ordinary->starts;
-      for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
-      starts.erase(name);
-      StartedRun alone(setup);
-      alone.execution.finish_work();
-      const RunOutcome outcome = alone.execution.summarize();
-      pilot.lengths[name] = outcome.last_steps.at(name);
-      if (can_share && describe_stop(alone).empty()) pilot.shared_run = outcome;
+    if (is_one_procedure(timed.scenario()) && timed.scenario().clients.sessions.empty()) {
+      pilot.shared_runs = make_shared_runs(timed, backend);
+    } else {
+      pilot.lengths = measure_lengths(timed, backend);
     }
   };
-  if (needs_lengths || can_share) backend.server.empty() ? measure() : sim::run_pinned(measure);
+  backend.server.empty() ? measure() : sim::run_pinned(measure);
   return pilot;
 }
 
@@ -372,7 +446,8 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
     shuffle_items(config.tool->nodes, random);
   }
   StartedRun started(setup);
-  auto& [context, execution] = started;
+  PlotContext& context = started.context;
+  run::Execution& execution = started.execution;
   execution.finish_work();
   const std::size_t first_event = execution.recover({make_probe_steps(*config.tool), config});
   RecoveredRun result{known.outcome};
@@ -393,18 +468,18 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
 }
 
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
-                            const OrdinaryRun& known) {
+                            const OrdinaryRun& known, bool has_plot) {
   constexpr std::size_t kMaxChangesOfOtherKeys = 10'000;
   const std::uint64_t seed = known.seed;
   RecordedRun run;
   if (!backend.server.empty()) {
-    sim::run_pinned([&] { run = run_seed(timed, backend, pilot, seed, /*records=*/true); });
+    sim::run_pinned(
+        [&] { run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot); });
     return run;
   }
   // These belong to the last start of the nodes, which is the run with the faults.
   std::unique_ptr<cluster::SimulatedCluster> nodes;
-  std::optional<sim::World> initial;
-  cause::History changes;
+  cause::History history, changes;
   std::size_t events = 0, other_keys = 0;
   const auto record = [&](const sim::World& world, const sim::RunStep& step) {
     for (const cause::RecordedReason& each :
@@ -419,13 +494,16 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
     return [&]() -> cluster::Cluster& {
       nodes.reset();
       nodes = start_model_nodes(scenario, seed, record);
-      initial = nodes->world();
+      const auto slot = known.violation
+                            ? nodes->roles()->slots.find_class(cause::select_slot(*known.violation))
+                            : std::nullopt;
+      if (slot) history = cause::list_initial_reasons(*nodes->roles(), nodes->world(), *slot);
       changes.clear();
       other_keys = 0;
       return *nodes;
     };
   };
-  run = run_seed(timed, backend, pilot, seed, /*records=*/true);
+  run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot);
   if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
   std::vector<sim::TraceEvent> shown;
   for (const cause::RecordedReason& each : changes) {
@@ -440,9 +518,6 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   run.events.insert(run.events.end() - (run.violation ? 1 : 0), shown.begin(), shown.end());
   std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
   if (!run.violation) return run;
-  const auto slot = nodes->roles()->slots.find_class(cause::select_slot(*run.violation));
-  auto history =
-      slot ? cause::list_initial_reasons(*nodes->roles(), *initial, *slot) : cause::History();
   append_range(history, changes);
   const cause::Chain chain = cause::find_chain(history, *run.violation);
   if (chain.kinds.empty()) return run;

@@ -1,6 +1,6 @@
 // One run under ordinary conditions, with each fault at a uniformly random instant of its window.
-// The length of a window is known only afterwards, so each run is first made without faults. The
-// seed then repeats it up to the first fault. Long runs differ little, and share that first one.
+// The length of a window is known only afterwards, so a short run is first made without faults.
+// The seed then repeats it up to the first fault. Long runs take their windows from the Pilot.
 #pragma once
 
 #include <functional>
@@ -67,12 +67,13 @@ struct OrdinaryRun {
   // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway.
   std::string stop = {}, stop_without_faults = {};
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
+  std::uint64_t work = 0;  // of simulating it, in the events of Cluster::count_events()
 
   std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
 
   auto members() {  // for serialization
     return std::tie(seed, outcome, violation, faults, fault_count, lacks_fault, unchecked, window,
-                    step_lengths, stop, stop_without_faults, extent);
+                    step_lengths, stop, stop_without_faults, extent, work);
   }
 };
 
@@ -82,8 +83,8 @@ bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
 // What the runs of a scenario need to know in advance. It does not depend on their seeds.
 struct Pilot {
   std::map<std::string, sim::Duration> lengths = {};  // of the independent operators, each alone
-  // A run without faults, if it is long enough to stand for that of any seed.
-  std::optional<run::RunOutcome> shared_run = {};
+  // Runs without faults, if they have enough steps to stand for that of any seed.
+  std::vector<run::RunOutcome> shared_runs = {};
 };
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend);
 
@@ -109,9 +110,8 @@ struct RecordedRun : OrdinaryRun {
   std::vector<std::string> causes = {};  // empty on a binary, and if no reason is known
   RunPlot plot = {};
 };
-// Repeats and records a run. Of `known`, only the seed is needed, but the key of its violation
-// must be there too if the run changes more keys than can be recorded.
+// Repeats and records a run. On a binary, `known` needs only its seed.
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
-                            const OrdinaryRun& known);
+                            const OrdinaryRun& known, bool has_plot = false);
 
 }  // namespace slotlab::frequency

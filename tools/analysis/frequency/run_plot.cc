@@ -81,11 +81,11 @@ void PlotContext::update_reasons() {
     plot_.marks.push_back({elapsed(), "failover", each.successor + " replaces " + each.master});
     next_sample_ = {};
   }
-  if (is_model() || next_sample_.us == 0) sample_slots();
+  if (is_model() ? request.ordinary->has_plot : next_sample_.us == 0) sample_slots();
 }
 
 void PlotContext::sample_slots() {
-  if (elapsed() < next_sample_ || (is_model() && !request.records)) return;
+  if (elapsed() < next_sample_ || (is_model() && !request.ordinary->has_plot)) return;
   const bool is_early = is_model() && elapsed() < sim::milliseconds(100);
   next_sample_.us = is_early ? 0 : 1 + elapsed().us + elapsed().us / (is_model() ? 100 : 20);
   const std::uint64_t moved = count_moved_slots(*this);

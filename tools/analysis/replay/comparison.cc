@@ -163,7 +163,7 @@ std::optional<Divergence> Comparator::compare_view(ActorId node, const node::Nod
 // without an expiry, so that compare_keys() can show a server's digest as a value.
 Fields Comparator::register_keys(const node::NodeState& state) {
   Fields fields;
-  for (const node::Keys& slot : state.keys) {
+  for (const node::Keys& slot : state.keys.by_slot()) {
     for (const auto& [key, value] : slot) {
       const std::string plain = fmt::format("\"{}\"", value);
       const std::string expiring = plain + " with an expiry";

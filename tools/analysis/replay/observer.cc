@@ -310,7 +310,7 @@ Fields inspect_server(const Inspection& inspection) {
 // because reading such a key would delete it.
 std::vector<std::string> ReplayObserver::select_keys(ActorId node) {
   for (const ActorId each : model_.nodes()) {
-    for (const node::Keys& slot : model_.state(each).keys) {
+    for (const node::Keys& slot : model_.state(each).keys.by_slot()) {
       for (const auto& entry : slot) {
         if (keys_.size() < kMaxObservedKeys) keys_.insert(entry.first);
       }

@@ -14,7 +14,7 @@ static_assert(std::atomic<bool>::is_always_lock_free, "the flag must be async-si
 
 void handle_interrupt(int signal) {
   if (signal == SIGTERM) was_terminated = true;
-  if (was_interrupted.exchange(true)) {
+  if (was_interrupted.exchange(true) && signal == SIGINT) {
     std::signal(signal, SIG_DFL);
     std::raise(signal);
   }

@@ -97,8 +97,15 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
 std::string describe_slow_command(const Estimate& estimate) {
   std::string text = fmt::format("a command blocks its node, with all of its slots, for up to {}",
                                  format_time({estimate.max(Measure::longest_command)}));
-  if (const auto runs = estimate.count([](auto& run) { return run.get(Measure::failovers) > 0; }))
-    text += ", and a master is replaced in " + format_count(runs, "run");
+  const sim::Duration timeout = sim::milliseconds(estimate.scenario.servers.node_timeout_ms);
+  const std::uint64_t runs = estimate.count([&](const OrdinaryRun& run) {
+    return run.get(Measure::failovers) > 0 && run.get(Measure::longest_command) > timeout.us;
+  });
+  if (runs > 0)
+    text += fmt::format(
+        ", and a master is replaced in {}. Raise cluster-node-timeout above that time before you "
+        "start or resume",
+        format_count(runs, "run"));
   return text;
 }
 
@@ -137,6 +144,12 @@ std::string describe_timed_runs(const CheckResult& check) {
   const std::optional<std::size_t> shown =
       verdict.seed ? std::nullopt : find_reported_property(*check.search);
   std::vector<std::string> notes;
+  constexpr std::size_t kFewRuns = 20;
+  if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
+    notes.push_back(
+        fmt::format("these few runs can miss an outcome of up to {} of all runs; see --runs",
+                    format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
+                                      Rounding::up)));
   if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
     notes.push_back(describe_slow_command(estimate));
   if (!verdict.names_outcome && !estimate.runs.empty())

@@ -72,7 +72,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
     if (record.fail || record.pfail) json[record.fail ? "failed" : "suspects"].push_back(name);
   }
   std::size_t key_count = 0;
-  for (const node::Keys& keys : state.keys) {
+  for (const node::Keys& keys : state.keys.by_slot()) {
     for (const auto& [key, value] : keys) {
       if (++key_count > kMaxPageKeys) continue;
       json["keys"].push_back(Json::array({key, value, protocol::key_slot(key)}));

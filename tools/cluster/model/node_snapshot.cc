@@ -65,6 +65,7 @@ protocol::NodeLine make_node_line(const node::DurableState& config, protocol::No
 properties::LocalView make_local_view(const node::DurableState& config,
                                       const node::NodeSettings& settings) {
   properties::LocalView view{.current_epoch = config.current_epoch};
+  view.nodes.reserve(config.nodes.size());
   for (const auto& [id, record] : config.nodes) {
     view.nodes.push_back(make_node_line(config, id, settings));
   }
@@ -88,11 +89,18 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
     std::vector<std::string>& keys = result.keys[slot] = {};
     const protocol::SlotClass slot_class = *model.settings().slots.find_class(slot);
     if (!node::can_access_keys(state, model.settings(), slot_class)) continue;  // hidden by Redis 8
+    const bool is_whole_class = model.settings().slots.size(slot_class) == 1;
+    if (is_whole_class) keys.reserve(state.keys[slot_class].size());
     for (const auto& [key, value] : state.keys[slot_class]) {
-      if (protocol::key_slot(key) == slot) keys.push_back(key);
+      if (is_whole_class || protocol::key_slot(key) == slot) keys.push_back(key);
     }
   }
   return result;
+}
+
+bool SimulatedCluster::may_store_keys(const std::string& name, protocol::Slot slot) const {
+  const node::Node& model = node(name);
+  return !model.state().keys[*model.settings().slots.find_class(slot)].empty();
 }
 
 std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& name,

@@ -170,6 +170,19 @@ sim::Duration compute_work_time(const ClusterOptions& options, const sim::Proces
   return {};
 }
 
+// A System keeps its initial actors, and with them the keys that have since moved. This one has
+// none.
+std::unique_ptr<sim::World> make_world_without_start(sim::SystemSpec spec) {
+  std::vector<std::unique_ptr<sim::Process>> actors;
+  for (auto& actor : spec.actors) actors.push_back(std::exchange(actor, nullptr)->clone());
+  return std::make_unique<sim::World>(std::make_shared<const sim::System>(std::move(spec)),
+                                      std::move(actors));
+}
+
+bool has_replica_role(const node::Node* model) {
+  return model->state().config.nodes.at(model->me()).replica;
+}
+
 }  // namespace
 
 std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
@@ -187,16 +200,16 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   return list;
 }
 
-SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
-                                   const ClusterOptions& options)
+SimulatedCluster::SimulatedCluster(scenario::Scenario scenario, const ClusterOptions& options)
     : options_(options), events_(std::make_shared<std::vector<ClientEvent>>()) {
   scenario::CompiledScenario compiled =
-      compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_),
+      compile_cluster(std::move(scenario), options, std::make_shared<const ExternalClient>(events_),
                       [this] { return driver_ ? driver_->now() : sim::Instant{}; });
   roles_ = compiled.roles;
   // The extra actor of compile_cluster() comes last.
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
-  world_ = std::make_unique<sim::World>(std::move(compiled.system));
+  world_ = options.timing ? make_world_without_start(compiled.system->spec())
+                          : std::make_unique<sim::World>(std::move(compiled.system));
   std::vector<sim::PlannedEvent> plan;  // An event that is never due keeps the clock running.
   if (options.timing) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
   const auto send_time = std::bind_front(sample_send_time, std::cref(options_.timing),
@@ -226,14 +239,15 @@ ConnectionKey SimulatedCluster::resolve_connection(const std::string& node,
 
 void SimulatedCluster::collect_replies() {
   for (; collected_events_ < events_->size(); ++collected_events_) {
-    const ClientEvent& event = (*events_)[collected_events_];
+    ClientEvent& event = (*events_)[collected_events_];
     const std::string& name = world_->system().name(event.node);
     if (event.node_exited) {
       calls_.fail_node(name);
     } else if (!event.reply) {
       calls_.complete_all({name, event.connection}, std::nullopt);
     } else if (event.solicited) {
-      calls_.complete_oldest({name, event.connection}, *event.reply);
+      calls_.complete_oldest({name, event.connection},
+                             options_.timing ? *std::move(event.reply) : *event.reply);
     }
   }
   if (!options_.timing) return;
@@ -293,15 +307,14 @@ std::vector<ClientEvent> SimulatedCluster::take_events() {
 
 void SimulatedCluster::set_listener(ClusterListener* listener) {
   listener_ = listener;
-  is_replica_.clear();
-  report_role_changes();  // only records the current roles
+  is_replica_ = map_to_vector(models_, has_replica_role);
 }
 
-void SimulatedCluster::report_role_changes() {
-  for (std::size_t i = 0; listener_ != nullptr && i < nodes().size(); ++i) {
-    const node::DurableState& config = models_[i]->state().config;
-    const bool is_replica = config.nodes.at(config.me).replica;
-    if (i == is_replica_.size()) is_replica_.push_back(is_replica);  // the first observation
+void SimulatedCluster::report_role_changes(std::span<const sim::ActorId> actors) {
+  for (const sim::ActorId actor : actors) {
+    const std::size_t i = index(actor);
+    if (listener_ == nullptr || i >= models_.size()) continue;
+    const bool is_replica = has_replica_role(models_[i]);
     if (is_replica_[i] == is_replica) continue;
     is_replica_[i] = is_replica;
     listener_->on_event(
@@ -319,10 +332,10 @@ bool SimulatedCluster::is_partitioned(const std::string& node) const {
 
 bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = options_.observer};
-  report_role_changes();
+  report_role_changes(nodes());
   if (until || listener_ != nullptr) {
     record.until = [&](const sim::World&) {  // runs after every event
-      report_role_changes();
+      report_role_changes(driver_->touched());
       return until && until();
     };
   }
@@ -348,7 +361,7 @@ sim::Action SimulatedCluster::prepare_fault(const sim::Fault& fault, std::size_t
   if (!action ||
       (!fault.recovery && world_->environment().faults_used[action->rule()] + count > 254))
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
-  report_role_changes();  // the listener must see earlier events before the fault
+  report_role_changes(nodes());  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
   if (is_killed && options_.timing) {  // It stops now, and its links drain.

@@ -60,7 +60,7 @@ class SimulatedCluster final : public Cluster {
  public:
   // Starts the cluster. The scenario's faults are ignored; the caller injects faults explicitly.
   // ERRORS: throws InputError for an unknown dialect.
-  SimulatedCluster(const scenario::Scenario& scenario, const ClusterOptions& options);
+  SimulatedCluster(scenario::Scenario scenario, const ClusterOptions& options);
   SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
@@ -68,6 +68,7 @@ class SimulatedCluster final : public Cluster {
                     sim::Duration work = {}) override;
   CallResult poll(CallId call) override;
   std::uint64_t count_completed_calls() override;
+  std::uint64_t count_events() override { return driver_->count_events(); }
   void disconnect(const std::string& node, std::uint32_t connection) override;
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
@@ -76,6 +77,7 @@ class SimulatedCluster final : public Cluster {
   }
   std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                              const std::vector<std::string>& keys) override;
+  bool may_store_keys(const std::string& node, protocol::Slot slot) const override;
   bool is_partitioned(const std::string& node) const override;
   std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;
@@ -114,7 +116,7 @@ class SimulatedCluster final : public Cluster {
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
   void report_event(sim::World::Event event) const;  // to the observer
   void collect_replies();                            // completes `calls_` from the new `events_`
-  void report_role_changes();  // tells the listener of each since the last call
+  void report_role_changes(std::span<const sim::ActorId> actors);  // to the listener
 
   std::vector<Endpoint> endpoints_;
   const ClusterOptions options_;

@@ -1,8 +1,8 @@
 // Numbers the keys of a run, so that what the monitor knows about a million of them fits in arrays.
 #pragma once
 
+#include <boost/container/flat_map.hpp>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +17,7 @@ struct KnownKey {
   auto operator<=>(const KnownKey&) const = default;
 };
 using KnownKeys = std::vector<KnownKey>;
+using KeysBySlot = boost::container::flat_map<protocol::Slot, KnownKeys>;
 
 class KeyTable {
  public:
@@ -29,12 +30,12 @@ class KeyTable {
 
   const std::vector<std::string>& names() const { return names_; }
   const KnownKeys& all() const { return all_; }
-  const std::map<protocol::Slot, KnownKeys>& by_slot() const { return by_slot_; }  // sorted by name
+  const KeysBySlot& by_slot() const { return by_slot_; }  // sorted by name
 
  private:
   std::vector<std::string> names_;
   KnownKeys all_;
-  std::map<protocol::Slot, KnownKeys> by_slot_;
+  KeysBySlot by_slot_;
   std::size_t initial_count_ = 0;
 };
 

@@ -316,7 +316,7 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
     std::vector<std::string> candidates;
     for (const auto& [slot, keys] : history_.values.keys.by_slot()) {
       const auto* const listed = find_or_null(node.keys, slot);
-      if (!listed || !listed->empty()) continue;
+      if (!listed || !listed->empty() || !cluster_.may_store_keys(node.name, slot)) continue;
       for (const KnownKey key : keys) candidates.push_back(history_.values.keys.name(key));
     }
     const std::optional<StoredKeys> hidden = cluster_.read_stored_keys(node.name, candidates);

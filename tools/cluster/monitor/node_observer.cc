@@ -16,6 +16,7 @@ KeyContents list_key_contents(const protocol::Reply& value) {
 }  // namespace
 
 void Keyspace::set(KnownKey key, const KeyContents* contents) {
+  if (find(key) == contents) return;
   if (key.index >= contents_.size()) contents_.resize(key.index + 1);
   contents_[key.index] = contents;
 }
@@ -75,6 +76,15 @@ bool NodeObserver::refresh_keys(const std::string& name, const KnownKeys& keys) 
   constexpr std::size_t kBatch = 256;  // bounds the size of a query
   if (cluster_.status(name) != sim::Status::up) return false;
   for (std::span<const KnownKey> rest = keys; !rest.empty();) {
+    const protocol::Slot slot = rest.front().slot;
+    if (!cluster_.may_store_keys(name, slot)) {
+      ObservedNode& node = nodes_.at(name);
+      for (; !rest.empty() && rest.front().slot == slot; rest = rest.subspan(1)) {
+        node.keys.set(rest.front(), nullptr);
+        node.unreadable.erase(rest.front());
+      }
+      continue;
+    }
     const std::size_t count = std::min(rest.size(), kBatch);
     if (!read_batch(name, rest.first(count))) {
       nodes_.at(name).unreadable.insert(rest.begin(), rest.end());

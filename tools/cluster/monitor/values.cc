@@ -5,6 +5,14 @@
 #include "sim/base/printable.h"
 
 namespace slotlab::cluster {
+namespace {
+
+const client::Register& get_unchanged_register() {
+  static const client::Register kUnchanged(client::kInitialValue);
+  return kUnchanged;
+}
+
+}  // namespace
 
 Values::Values(const scenario::Scenario& scenario)
     : keys(scenario), client_keys_(scenario::list_client_keys(scenario)) {}
@@ -44,9 +52,8 @@ std::vector<std::string> Values::describe_unchecked_keys() const {
 }
 
 const client::Register* Values::find_register(KnownKey key) const {
-  static const client::Register kUnchanged(client::kInitialValue);
-  if (const client::Register* const written = find_or_null(registers_, key)) return written;
-  return keys.is_initial(key) ? &kUnchanged : nullptr;
+  if (key.index < registers_.size() && registers_[key.index]) return registers_[key.index].get();
+  return keys.is_initial(key) ? &get_unchanged_register() : nullptr;
 }
 
 const client::Register* Values::find_register(const std::string& key) const {
@@ -58,13 +65,16 @@ client::Register& Values::edit_register(const std::string& key) {
   const KnownKey known = keys.add(key);
   const auto value =
       keys.is_initial(known) ? client::RegisterValue(client::kInitialValue) : std::nullopt;
-  return registers_.try_emplace(known, value).first->second;
+  registers_.resize(keys.all().size());
+  std::unique_ptr<client::Register>& entry = registers_[known.index];
+  if (!entry) entry = std::make_unique<client::Register>(value);
+  return *entry;
 }
 
 KnownKeys Values::list_keys() const {
   KnownKeys result;
   for (const KnownKey key : keys.by_slot() | std::views::values | std::views::join) {
-    if (keys.is_initial(key) || registers_.contains(key)) result.push_back(key);
+    if (find_register(key)) result.push_back(key);
   }
   return result;
 }
@@ -81,7 +91,10 @@ std::vector<protocol::Slot> Values::list_slots() const {
 bool Values::accepts(const std::string& key, const protocol::Reply& reply) const {
   const bool is_nil = reply.type == protocol::Reply::Type::nil;
   const client::RegisterValue value = is_nil ? std::nullopt : client::RegisterValue(reply.text);
-  return is_unchecked(key) || find_register(key)->possible_values().contains(value);
+  if (is_unchecked(key)) return true;
+  const client::Register* const known = find_register(key);
+  return known == &get_unchanged_register() ? value == client::kInitialValue
+                                            : known->possible_values().contains(value);
 }
 
 bool Values::is_scenario_key(const std::string& key) const {

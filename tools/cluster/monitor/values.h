@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <memory>
 #include "models/client/history.h"
 #include "models/properties/violation.h"
 #include "models/scenario/key_writes.h"
@@ -82,7 +83,8 @@ class Values {
 
  private:
   std::set<std::string> client_keys_;
-  std::map<KnownKey, client::Register> registers_;     // none for an initial key that is unchanged
+  // By KnownKey::index. An initial key that is unchanged has none.
+  std::vector<std::unique_ptr<client::Register>> registers_;
   std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
   std::optional<std::string> writer_of_any_key_;       // such as EVAL
   bool has_denied_access_ = false;

@@ -78,9 +78,17 @@ std::uint32_t RandomFaults::get_phase(const Injection& injection) const {
   return actors_.find_member(injection.rule.window->operator_name).actor->phase();
 }
 
+std::uint64_t RandomFaults::measure_progress(const Injection& injection) const {
+  if (injection.rule.window) return get_phase(injection);
+  if (injection.window.first == 0) return steps_;
+  const auto& op =
+      static_cast<const oper::Operator&>(actors_.actor(context_.compiled.roles->operators.front()));
+  return op.is_running() ? op.phase() : UINT64_MAX;
+}
+
 void RandomFaults::on_step() {
   for (Injection& injection : injections_) {
-    const std::uint64_t progress = injection.rule.window ? get_phase(injection) : steps_;
+    const std::uint64_t progress = measure_progress(injection);
     if (progress >= injection.trigger) trigger(injection);
     // The window has closed with a reply that changes nothing, such as an empty list of keys.
     if (injection.rule.window && progress > injection.window.last) inject(injection);

@@ -48,7 +48,7 @@ class RandomFaults {
     scenario::FaultSpec rule;
     sim::Random random;
     sim::Window window = {};
-    // When it is due: the operator's phase if the rule has a window, else a count of on_step().
+    // When it is due: the operator's phase if it has a window, else a count of on_step().
     std::uint64_t trigger = 0;
     std::optional<sim::Duration> offset = {};  // from then, if it is planned and not random
     bool triggered = false, is_done = false;
@@ -56,6 +56,7 @@ class RandomFaults {
 
   void plan(const scenario::FaultSpec& rule, sim::Random random);
   std::uint32_t get_phase(const Injection& injection) const;
+  std::uint64_t measure_progress(const Injection& injection) const;  // towards its `trigger`
   void trigger(Injection& injection);  // schedules inject() after a random delay, only once
   void schedule(sim::Duration delay, std::function<void()> task);
   void inject(Injection& injection);

@@ -195,15 +195,16 @@ void RunContext::call(const std::string& caller, const std::string& node,
   const bool is_client = clients != sim::kNoActor && caller == compiled.system->name(clients);
   const scenario::KeyWrite write = scenario::classify_write(args, connections_[{node, connection}]);
   const NodeBefore before = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
-  auto on_result = [=, this](const auto& reply) {
+  auto on_result = [=, this, handler = std::move(handler)](const auto& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
       trace({sim::EventKind::reply, caller, node, {text}},
             fmt::format("{} <- {}: {}", caller, node, text));
     }
-    track_admin_command({node, args, reply}, before);
-    observe_reply({node, args, reply});
-    track_writes({node, args, reply}, before);
+    const cluster::Exchange exchange{node, args, reply};
+    track_admin_command(exchange, before);
+    observe_reply(exchange);
+    track_writes(exchange, before);
     connections_[{node, connection}].record_reply(args, reply && reply->is_error());
     handler(reply);
   };

@@ -72,8 +72,8 @@ inline constexpr const char* kFaultCaller = "fault";  // of a fault that is a co
 // One injection of a fault of the scenario.
 struct PlannedFault {
   scenario::FaultSpec rule;
-  sim::Window window = {};    // the phases of the operator in `rule.window`, if that is set
-  sim::Duration offset = {};  // from the opening of the window, or else from the start of the run
+  sim::Window window = {};    // the phases of the operator in `rule.window`, or else of the first
+  sim::Duration offset = {};  // from the opening of the window
 };
 
 struct TrafficSpec {            // see traffic.h
@@ -87,6 +87,7 @@ struct OrdinaryTiming {
   std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
   std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
   TrafficSpec traffic = {};
+  bool has_plot = false;  // REQUIRES: RunRequest::records
 };
 
 struct RunRequest {

@@ -153,9 +153,9 @@ void Traffic::send(Request request) {
   request.sent = now();
   const Target& target = *request.target;
   request.version = target.is_writing ? std::nullopt : std::optional(target.version);
-  const protocol::Args args = request.args;
+  protocol::Args args = request.args;
   const std::string node = select_node(target);
-  client->execute_on(node, args,
+  client->execute_on(node, std::move(args),
                      [this, client, node, sent = std::move(request)](const auto& exchange) {
                        idle_clients_.push_back(client);
                        on_done(sent, exchange, node);

@@ -29,7 +29,7 @@ class ModelBackend final : public NodeBackend {
 
   std::size_t count_keys(std::size_t node) override {
     std::size_t count = 0;
-    for (const node::Keys& keys : get_node(node).state().keys) count += keys.size();
+    for (const node::Keys& keys : get_node(node).state().keys.by_slot()) count += keys.size();
     return count;
   }
 

@@ -43,7 +43,7 @@ def make_operators(rng, method, dialect, masters, slots):
     return {"join": {"steps": steps}, "move": tool | {"to": "New", "wait-for": "join"}}
 
 
-def make_faults(rng):
+def make_faults(rng, has_groups):
     """No node has two faults, since the first could prevent the second."""
     faults, masters, replicas = [], rng.sample("ABC", 3), rng.sample(["A1", "B1", "C1"], 3)
     for _ in range(rng.choice((0, 1, 1, 1, 2))):
@@ -54,14 +54,18 @@ def make_faults(rng):
                 faults.append({"failover": master})
             continue
         replica = replicas.pop()
-        target = rng.choice((master, master, replica, f"{master}+{replica}", f"{master}+{replica}"))
+        group = f"{master}+{replica}" if has_groups else master
+        target = rng.choice((master, master, replica, group, group))
         faults.append({"crash": {"crash": target, "restart": "never"}, "restart": {"crash": target},
                        "pause": {"pause": target}}[kind])
     return faults
 
 
-def generate(seed):
-    """Returns a scenario. Ten consecutive seeds have each method on Redis and on Valkey."""
+def generate(seed, has_groups=True):
+    """Returns a scenario. Ten consecutive seeds have each method on Redis and on Valkey.
+
+    With `has_groups`, one fault may also hit a master and a replica at once.
+    """
     rng = random.Random(seed)
     method, dialect = METHODS[seed % len(METHODS)], ("redis-8", "valkey-9")[seed % 2]
     masters, slots = "ABCDEFGH"[: rng.randint(3, 8)], rng.randint(5, 40)
@@ -70,7 +74,7 @@ def generate(seed):
     if method == "new master":
         cluster["New"] = {"joined": False}
     scenario = {"title": f"{method} on {len(masters)} masters", "dialect": dialect,
-                "cluster": cluster, "faults": make_faults(rng),
+                "cluster": cluster, "faults": make_faults(rng, has_groups),
                 "operators": make_operators(rng, method, dialect, masters, slots)}
     return scenario | rng.choice(({}, {}, {}, {"timed-runs": {"latency": "200us-2ms"}},
                                   {"servers": {"persist-keys": False}},

@@ -125,8 +125,8 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
   }
 }
 
-void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
-                              std::vector<std::uint64_t>& out) {
+[[gnu::flatten]] void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
+                                               std::vector<std::uint64_t>& out) {
   const VolatileState& memory = state.memory;
   const bool cacheable = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
                          !memory.election.due && !memory.manual.running && !memory.migration &&

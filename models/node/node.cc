@@ -62,7 +62,7 @@ Node::Node(Settings settings, NodeState state)
 
 std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(*this); }
 
-void Node::encode(sim::Encoder& out) const {
+[[gnu::flatten]] void Node::encode(sim::Encoder& out) const {
   sim::encode(out, std::tie(state_.config, state_.memory, state_.keys, state_.expires,
                             state_.unlogged, state_.interrupted_clients, state_.histories_started));
   if (settings_->migrations != AtomicMigration::none) sim::encode(out, state_.jobs);

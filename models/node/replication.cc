@@ -21,9 +21,9 @@ namespace {
 
 using protocol::ReplicatedCommand;
 
-// True if SETSLOT or WAIT may depend on the attached replicas.
+// True if SETSLOT, WAIT or the times of a timed run may depend on the attached replicas.
 bool counts_replicas(const NodeSettings& settings) {
-  return settings.uses_wait || settings.mixed_versions ||
+  return settings.uses_wait || settings.random_seed || settings.mixed_versions ||
          settings.dialect.has(Rule::setslot_replicated_first);
 }
 
@@ -423,8 +423,7 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
 }
 
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command) {
-  if (!advance_replication_offset(context, command.master, command.offset,
-                                  std::make_shared<ReplicatedCommand>(command)))
+  if (!advance_replication_offset(context, command.master, command.offset, command.share()))
     return ApplyResult::ignored;
   switch (command.kind) {
     case ReplicatedCommand::Kind::set:

@@ -133,28 +133,29 @@ class SnapshotState final : public sim::SystemView {
 
   void copy_view(const LocalView& view, node::DurableState& config) const {
     const auto assign = [&](protocol::SlotMap& map, protocol::SlotRange range,
-                            const std::string& id) {
+                            protocol::NodeId id) {
       for (protocol::Slot slot = range.first; slot <= range.last; ++slot) {
         const auto slot_class = roles_.slots.find_class(slot);
         if (!slot_class) continue;
-        map.set(*slot_class, roles_.directory.by_id(id));
+        map.set(*slot_class, id);
         slot = roles_.slots.range(*slot_class).last;
       }
     };
     for (const protocol::NodeLine& line : view.nodes) {
-      node::NodeRecord& record = config.nodes[roles_.directory.by_id(line.id)];
+      const protocol::NodeId id = roles_.directory.by_id(line.id);
+      node::NodeRecord& record = config.nodes[id];
       record = {.replica = line.replica, .config_epoch = line.epoch};
       record.fail = line.fail;
       record.handshake = line.handshake;
       if (!line.master_id.empty()) record.master = roles_.directory.by_id(line.master_id);
-      for (const protocol::SlotRange range : line.slots) assign(config.owner, range, line.id);
+      for (const protocol::SlotRange range : line.slots) assign(config.owner, range, id);
     }
     config.current_epoch = view.current_epoch;
     for (const protocol::OpenSlot& open : view.myself().migrating) {
-      assign(config.migrating_to, {open.slot, open.slot}, open.id);
+      assign(config.migrating_to, {open.slot, open.slot}, roles_.directory.by_id(open.id));
     }
     for (const protocol::OpenSlot& open : view.myself().importing) {
-      assign(config.importing_from, {open.slot, open.slot}, open.id);
+      assign(config.importing_from, {open.slot, open.slot}, roles_.directory.by_id(open.id));
     }
   }
 

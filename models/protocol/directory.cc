@@ -31,7 +31,7 @@ NodeId Directory::by_name(std::string_view name) const {
 
 NodeId Directory::by_address(std::string_view ip, std::uint16_t port) const {
   return find_identity(
-      *this, [&](const Identity& identity) { return identity.ip == ip && identity.port == port; });
+      *this, [&](const Identity& identity) { return identity.port == port && identity.ip == ip; });
 }
 
 }  // namespace slotlab::protocol

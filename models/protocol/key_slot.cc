@@ -17,7 +17,7 @@ std::string_view hash_tag(std::string_view key) {
   return close == key.end() || close == open + 1 ? key : std::string_view(open + 1, close);
 }
 
-Slot key_slot(std::string_view key) {
+[[gnu::flatten]] Slot key_slot(std::string_view key) {
   return static_cast<Slot>(crc16(hash_tag(key)) & (kSlots - 1));
 }
 

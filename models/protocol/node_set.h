@@ -50,10 +50,12 @@ class NodeSet {
   void clear() { words_ = {}; }
   bool contains(NodeId node) const { return (words_[index(node) / 64] & bit(node)) != 0; }
   std::size_t count(NodeId node) const { return contains(node) ? 1 : 0; }
-  bool empty() const { return words_ == decltype(words_){}; }
+  bool empty() const { return next(0) == kEnd; }
   std::size_t size() const {
     std::size_t n = 0;
-    for (const std::uint64_t word : words_) n += static_cast<std::size_t>(std::popcount(word));
+    for (const std::uint64_t word : words_) {
+      if (word != 0) n += static_cast<std::size_t>(std::popcount(word));
+    }
     return n;
   }
   const_iterator begin() const { return {*this, 0}; }

@@ -7,6 +7,11 @@
 
 namespace slotlab::protocol {
 
+sim::MessagePtr ReplicatedCommand::share() const {
+  if (auto shared = weak_from_this().lock()) return shared;
+  return std::make_shared<const ReplicatedCommand>(*this);
+}
+
 std::string to_text(const SyncRequest& request, const Directory& directory) {
   return fmt::format("{} requests a {}", directory[request.replica].name,
                      request.history.is_set() ? "partial resync" : "full sync");

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -31,8 +32,12 @@ struct ReplicationId {
 // A stored message of a stream, such as a ReplicatedCommand or a ReplicatedJob.
 struct StreamEntry {
   sim::MessagePtr message;
-  auto members() const { return std::tuple(sim::encode_message(*message)); }
-  bool operator==(const StreamEntry& other) const { return members() == other.members(); }
+  void encode(sim::Encoder& out) const {
+    out.nest([&] { sim::encode_message(out, *message); });
+  }
+  bool operator==(const StreamEntry& other) const {
+    return sim::encode_message(*message) == sim::encode_message(*other.message);
+  }
 };
 
 // PSYNC, sent as a call. The reply is SyncData or SyncContinue. There is no reply unless the
@@ -84,7 +89,7 @@ struct SyncData final : sim::Message {
 };
 
 // One complete command in the replication stream.
-struct ReplicatedCommand final : sim::Message {
+struct ReplicatedCommand final : sim::Message, std::enable_shared_from_this<ReplicatedCommand> {
   enum class Kind : std::uint8_t { set, remove, setslot };
   Kind kind = Kind::set;
   NodeId master = kNoNode;
@@ -101,6 +106,8 @@ struct ReplicatedCommand final : sim::Message {
                     handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
+  // Returns a copy only if it has no shared owner, so that all backlogs have the same object.
+  sim::MessagePtr share() const;
 };
 
 // A replica has processed the stream up to `offset`.

@@ -20,11 +20,11 @@ std::string find_info_field(std::string_view reply, std::string_view name) {
 }
 
 std::optional<Redirection> parse_redirection(std::string_view error) {
-  const std::vector<std::string_view> tokens = split(error, ' ');
-  if (tokens.size() != 3 || (tokens[0] != "MOVED" && tokens[0] != "ASK")) return std::nullopt;
-  const auto slot = parse_slot(tokens[1]);
+  if (!error.starts_with("MOVED ") && !error.starts_with("ASK ")) return std::nullopt;
+  const std::size_t start = error.find(' ') + 1, end = error.rfind(' ');
+  const auto slot = end < start ? std::nullopt : parse_slot(error.substr(start, end - start));
   if (!slot) return std::nullopt;
-  return Redirection{tokens[0] == "ASK", *slot, std::string(tokens[2])};
+  return Redirection{error.starts_with("ASK"), *slot, std::string(error.substr(end + 1))};
 }
 
 std::string format_slot_range(SlotRange range) {

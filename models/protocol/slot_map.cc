@@ -14,12 +14,6 @@ void SlotMap::assign(std::size_t classes, NodeId node) {
   if (classes > 0) runs_.push_back({0, node});
 }
 
-std::size_t SlotMap::find_run(std::size_t slot) const {
-  SIM_ASSERT(slot < size_);
-  const auto next = std::ranges::upper_bound(runs_, slot, {}, &Run::first);
-  return static_cast<std::size_t>(next - runs_.begin()) - 1;
-}
-
 void SlotMap::set(std::size_t slot, NodeId node) {
   const std::size_t run = find_run(slot);
   const NodeId before = runs_[run].node;
@@ -59,9 +53,8 @@ void SlotMap::replace(NodeId from, NodeId to) {
 
 void SlotMap::encode(sim::Encoder& out) const {
   out.number(static_cast<std::uint32_t>(size_));
-  for (std::size_t i = 0; i < runs_.size(); ++i) {
-    for (std::size_t n = end_of(i) - runs_[i].first; n > 0; --n) sim::encode(out, runs_[i].node);
-  }
+  for (std::size_t i = 0; i < runs_.size(); ++i)
+    out.repeat(static_cast<std::uint8_t>(runs_[i].node), end_of(i) - runs_[i].first);
 }
 
 bool SlotMap::has(NodeId node) const { return contains(runs_, node, &Run::node); }

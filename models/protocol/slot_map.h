@@ -9,6 +9,7 @@
 
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
+#include "sim/base/assert.h"
 #include "sim/base/encoder.h"
 
 namespace slotlab::protocol {
@@ -59,7 +60,14 @@ class SlotMap {
   bool operator==(const SlotMap&) const = default;
 
  private:
-  std::size_t find_run(std::size_t slot) const;
+  // The properties of a search call this most, so the binary search has no unpredictable branch.
+  std::size_t find_run(std::size_t slot) const {
+    SIM_ASSERT(slot < size_);
+    std::size_t run = 0;
+    for (std::size_t count = runs_.size(); count > 1; count -= count / 2)
+      run += runs_[run + count / 2].first <= slot ? count / 2 : 0;
+    return run;
+  }
 
   std::vector<Run> runs_;  // adjacent runs have different nodes
   std::size_t size_ = 0;

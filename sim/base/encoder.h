@@ -12,31 +12,87 @@
 // Integers are little-endian and full width. Variable-size containers are prefixed with their size.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace slotlab::sim {
 
+template <class T>
+concept HasFixedSize = requires { std::tuple_size<T>::value; };  // a tuple, pair or array
+
+// Returns the length of the encoding of a number, or of a struct or tuple of such values, or else
+// 0.
+template <class T>
+constexpr std::size_t count_flat_bytes() {
+  if constexpr (std::is_enum_v<T> || std::is_integral_v<T>) {
+    return sizeof(T);
+  } else if constexpr (requires(const T& value) { value.members(); }) {
+    if constexpr (!std::is_trivially_copyable_v<T>)
+      return 0;  // It may even contain itself.
+    else
+      return count_flat_bytes<decltype(std::declval<const T&>().members())>();
+  } else if constexpr (HasFixedSize<T> && !requires(const T& value) { value.begin(); }) {
+    return []<std::size_t... I>(std::index_sequence<I...>) {
+      const std::initializer_list<std::size_t> parts = {
+          count_flat_bytes<std::remove_cvref_t<std::tuple_element_t<I, T>>>()...};
+      std::size_t total = 0;
+      for (const std::size_t part : parts) {
+        if (part == 0) return part;
+        total += part;
+      }
+      return total;
+    }(std::make_index_sequence<std::tuple_size_v<T>>());
+  } else {
+    return 0;
+  }
+}
+
 class Encoder {
  public:
   void bytes(std::string_view text) { text.copy(extend(text.size()), text.size()); }
-  template <class Integer>
-  [[gnu::always_inline]] void number(Integer value) {
-    char* const out = extend(sizeof(Integer));
-#pragma GCC unroll 8  // so that the compiler merges the stores
-    for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-      out[i] = static_cast<char>(static_cast<std::uint64_t>(value) >> (8 * i));
-    }
+  void repeat(std::uint8_t byte, std::size_t count) {
+    std::fill_n(extend(count), count, static_cast<char>(byte));
+  }
+  // Also takes a struct or tuple of numbers, with one test of the capacity for all of them.
+  template <class Flat>
+  [[gnu::always_inline]] void number(const Flat& value) {
+    constexpr std::size_t kBytes = count_flat_bytes<Flat>();
+    static_assert(kBytes > 0);
+    write(extend(kBytes), value);
+  }
+  // Encodes all that `append()` appends like one string.
+  void nest(const auto& append) {
+    number(std::uint32_t{0});
+    const std::size_t start = size_;
+    append();
+    write(buffer_.data() + start - sizeof(std::uint32_t),
+          static_cast<std::uint32_t>(size_ - start));
   }
   void clear() { size_ = 0; }
   std::string_view view() const { return {buffer_.data(), size_}; }  // valid until the next change
   std::string str() const { return std::string(view()); }
 
  private:
+  // Returns the end of what it has written.
+  template <class Flat>
+  static char* write(char* out, const Flat& value) {
+    if constexpr (std::is_scalar_v<Flat>) {
+      const auto bits = static_cast<std::uint64_t>(value);
+#pragma GCC unroll 8  // so that the compiler merges the stores
+      for (std::size_t i = 0; i < sizeof(Flat); ++i) *out++ = static_cast<char>(bits >> (8 * i));
+    } else if constexpr (HasFixedSize<Flat>) {
+      std::apply([&](const auto&... part) { ((out = write(out, part)), ...); }, value);
+    } else {
+      out = write(out, value.members());
+    }
+    return out;
+  }
   // Adds `count` bytes, and returns their address. Appending each byte to a string instead would
   // take a quarter of the time of a short search.
   [[gnu::always_inline]] char* extend(std::size_t count) {
@@ -54,13 +110,8 @@ class Encoder {
 };
 
 template <class T>
-concept HasFixedSize = requires { std::tuple_size<T>::value; };  // a tuple, pair or array
-
-template <class T>
-void encode(Encoder& out, const T& value) {
-  if constexpr (std::is_enum_v<T>) {
-    out.number(static_cast<std::underlying_type_t<T>>(value));
-  } else if constexpr (std::is_integral_v<T>) {
+inline void encode(Encoder& out, const T& value) {
+  if constexpr (count_flat_bytes<T>() > 0) {
     out.number(value);
   } else if constexpr (requires { value.has_value(); }) {
     out.number(static_cast<std::uint8_t>(value.has_value()));

@@ -70,8 +70,9 @@ PropertyBits PredicateCache::check(std::span<const Id> state) {
       }
       key ^= hashes[id];
     }
+    const bool is_checked = has_new_component && group.projection && group.values.contains(key);
     if (key != group.last_key || has_new_component) update(group, key, state);
-    if (has_new_component && group.projection != nullptr) {
+    if (is_checked) {
       SIM_ASSERT(evaluate(group, state) == group.last_value,
                  "a predicate reads more than its projection");
     }

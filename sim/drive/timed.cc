@@ -88,13 +88,15 @@ class TimedDriver::Impl {
     return result;
   }
 
-  World::Event execute(Action action, TraceLevel level) {
+  // Like call(), it returns a reference that is valid until the next event.
+  World::Event& execute(Action action, TraceLevel level) {
     if (action.kind() == ActionKind::deliver) links_.take_head(action.a());
     if (action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply) {
       steps_.remove(action.actor(), action.b());
     }
     const std::uint64_t used_before = step_budget_used();
-    World::Event event = world_.take(action, level);
+    World::Event& event = begin_event(level);
+    world_.take(action, level, event);
     update_timers(action, event, step_budget_used() != used_before);
     return event;
   }
@@ -107,8 +109,9 @@ class TimedDriver::Impl {
     }
   }
 
-  World::Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
-    World::Event event = world_.call(from, to, std::move(message), level);
+  World::Event& call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
+    World::Event& event = begin_event(level);
+    world_.call(from, to, std::move(message), level, event);
     update_timers(make_step_action(from, 0), event, /*consumed_budget=*/false);
     return event;
   }
@@ -145,10 +148,11 @@ class TimedDriver::Impl {
       }
       const auto [handle, due] = schedule_.pop();
       now_ = handle.at;
-      std::optional<World::Event> event = execute_due(due, level);
+      World::Event* const event = execute_due(due, level);
       if (!event) continue;
-      RunStep step{now_, *std::move(event)};
       ++result.events;
+      if (level == TraceLevel::none) continue;
+      RunStep step{now_, std::move(*event)};
       if (record.observer) record.observer(world_, step);
       if (record.keep_steps) result.steps.push_back(std::move(step));
     }
@@ -157,10 +161,19 @@ class TimedDriver::Impl {
   // The name is part of the seed, so renaming a stream changes the runs that use it.
   Random stream(std::string_view name) const { return Random(options_.seed).stream(name); }
 
-  // Returns nullopt if the event is no longer possible, or has to wait.
-  std::optional<World::Event> execute_due(const ScheduledEvent& due, TraceLevel level) {
+  // Events without a trace have only these three members, and reuse their memory.
+  World::Event& begin_event(TraceLevel level) {
+    if (level != TraceLevel::none) return traced_event_ = {};
+    plain_event_.sent_on.clear();
+    plain_event_.rearmed.clear();
+    plain_event_.touched.clear();
+    return plain_event_;
+  }
+
+  // Returns null if the event is no longer possible, or has to wait.
+  World::Event* execute_due(const ScheduledEvent& due, TraceLevel level) {
     const auto take = [&](std::optional<Action> action) {
-      return action ? std::optional(execute(*action, level)) : std::nullopt;
+      return action ? &execute(*action, level) : nullptr;
     };
     switch (due.kind) {
       case ScheduledEvent::Kind::planned:
@@ -222,22 +235,22 @@ class TimedDriver::Impl {
         {.kind = ScheduledEvent::Kind::call, .target = static_cast<std::uint32_t>(index(to))});
   }
 
-  std::optional<World::Event> execute_queued_call(ActorId to, TraceLevel level) {
+  World::Event* execute_queued_call(ActorId to, TraceLevel level) {
     Activity& activity = activities_[index(to)];
     if (activity.calls.empty() || activity.is_blocked ||
         !world_.system().is_up(world_.environment(), to))
-      return std::nullopt;
+      return nullptr;
     QueuedCall& head = activity.calls.front();
     if (activity.next_input <= now_ && !std::exchange(head.is_started, true))
       start_work(to, head.work);
     if (activity.get_ready_time(head.is_started) > now_) {
       schedule_call(to);
-      return std::nullopt;
+      return nullptr;
     }
     QueuedCall first = std::move(head);
     activity.calls.pop_front();
     schedule_call(to);
-    return call(first.from, to, std::move(first.message), level);
+    return &call(first.from, to, std::move(first.message), level);
   }
 
   std::optional<Action> resolve_planned(std::size_t entry) {
@@ -361,6 +374,7 @@ class TimedDriver::Impl {
   FaultTimers faults_;
   std::size_t planned_left_ = options_.plan.size();
   std::vector<std::size_t> skipped_;
+  World::Event plain_event_, traced_event_;
   std::vector<ActorId> touched_;
   std::vector<Activity> activities_;      // By actor.
   std::vector<std::string> encodings_;    // The last seen of each, if quiescence ends the run.

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace slotlab::sim {
 
@@ -24,7 +25,12 @@ struct IntegerHash {
 };
 using IdMap = boost::unordered_flat_map<std::uint64_t, Id, IntegerHash>;
 // boost::hash reads one byte at a time.
-using BytesMap = boost::unordered_flat_map<std::string, Id, std::hash<std::string>>;
+struct BytesHash {
+  using is_avalanching = void;
+  using is_transparent = void;
+  std::size_t operator()(std::string_view bytes) const;
+};
+using BytesMap = boost::unordered_flat_map<std::string, Id, BytesHash, std::equal_to<>>;
 
 constexpr std::uint64_t pair_key(Id a, Id b) { return std::uint64_t{a} << 32 | b; }
 

@@ -97,7 +97,7 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   for (const Id item : items) {
     const Message& message = cache.input_message(receivers[link], item);
     if (message.uses_capacity()) ++in_flight;
-    encode(out, encode_message(message));
+    out.nest([&] { encode_message(out, message); });
   }
   const Id popped = intern(link, {items.begin() + 1, items.end()});
   const auto id = static_cast<Id>(table.channel_states.size());
@@ -115,7 +115,7 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
 
 std::uint16_t SystemTables::intern_fairness_class(Action action) {
   const auto next = static_cast<std::uint16_t>(links.size() + fairness_ids.size());
-  return fairness_ids.try_emplace(action, next).first->second;
+  return fairness_ids.try_emplace(action.bits, next).first->second;
 }
 
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
@@ -125,7 +125,7 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ++computed;
   register_state(actor, transition.state);
   // A crash drops all messages in flight to the actor, so no message survives this edge.
-  if (cache.input(actor, input).kind != Input::Kind::crash) {
+  if (options.drop_inert && cache.input(actor, input).kind != Input::Kind::crash) {
     inert.add_edge(actor, state, transition.state);
   }
   const std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];

@@ -198,9 +198,9 @@ struct SystemTables {
   std::vector<std::vector<EnabledFault>> fault_sets;
   std::vector<ActorId> fault_dependencies;  // actors whose local state affects the enabled faults
   boost::unordered_flat_map<std::uint64_t, PropertyBits, IntegerHash> checks;
-  std::map<Action, std::uint16_t> fairness_ids;
-  std::vector<std::vector<LinkId>> links_into;  // by actor
-  std::vector<ActorId> receivers;               // by link
+  boost::unordered_flat_map<std::uint64_t, std::uint16_t, IntegerHash> fairness_ids;  // by action
+  std::vector<std::vector<LinkId>> links_into;                                        // by actor
+  std::vector<ActorId> receivers;                                                     // by link
   mutable std::vector<std::atomic<bool>> bound_hit;
   InertMessages inert;
   std::uint64_t computed = 0;

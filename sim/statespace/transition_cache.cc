@@ -1,8 +1,10 @@
 #include "sim/statespace/transition_cache.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -10,13 +12,17 @@ TransitionCache::TransitionCache(std::shared_ptr<const System> system)
     : system_(std::move(system)), actors_(system_->actor_count()) {}
 
 Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
-  PerActor& table = actors_[index(actor)];
   std::string bytes = encode_actor(*value);
-  const auto [it, inserted] =
-      table.state_ids.try_emplace(bytes, static_cast<Id>(table.states.size()));
-  if (!inserted) return it->second;
+  const Id* const known = find_or_null(actors_[index(actor)].state_ids, bytes);
+  return known ? *known : add_state(actor, std::move(value), std::move(bytes));
+}
+
+Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
+                              std::string bytes) {
+  PerActor& table = actors_[index(actor)];
   LocalState state;
   value->enabled_steps(state.steps);
+  state.step_inputs.reserve(state.steps.size());
   for (const EnabledStep& step : state.steps) {
     state.step_inputs.push_back(intern(actor, {Input::Kind::step, step.code, kUnknown}));
   }
@@ -32,64 +38,76 @@ Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
   }
   state.bytes = std::move(bytes);
   state.actor = std::move(value);
-  table.states.push_back(std::move(state));
-  return it->second;
+  const auto id = static_cast<Id>(table.states.size());
+  table.state_ids.emplace(table.states.emplace_back(std::move(state)).bytes, id);
+  return id;
 }
 
 Id TransitionCache::intern(ActorId actor, const Input& input) {
   SIM_ASSERT(index(actor) < actors_.size());
   PerActor& table = actors_[index(actor)];
   const auto [it, inserted] =
-      table.input_ids.try_emplace(input, static_cast<Id>(table.inputs.size()));
+      table.input_ids.at(static_cast<std::size_t>(input.kind))
+          .try_emplace(pair_key(input.source, input.message), static_cast<Id>(table.inputs.size()));
   if (inserted) table.inputs.push_back(input);
   return it->second;
 }
 
 Id TransitionCache::intern(const MessagePtr& message) {
-  const auto [it, inserted] =
-      message_ids_.try_emplace(encode_message(*message), static_cast<Id>(messages_.size()));
-  if (inserted) messages_.push_back(message);
-  return it->second;
+  encoder_.clear();
+  encode_message(encoder_, *message);
+  if (const Id* const known = find_or_null(message_ids_, encoder_.view())) return *known;
+  messages_.push_back(message);
+  return message_ids_[encoder_.str()] = static_cast<Id>(messages_.size() - 1);
 }
 
-// Runs the input's handler on a clone of the local state and returns the clone.
-std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id input_id,
-                                                    Effects& effects) const {
+void TransitionCache::run_handler(ActorId actor, Actor& state, Id input_id,
+                                  Effects& effects) const {
   const Input& input = this->input(actor, input_id);
-  std::unique_ptr<Actor> next = this->state(actor, state).actor->clone();
   switch (input.kind) {
     case Input::Kind::delivery: {
       const LinkSpec& link = system_->spec().links[input.source];
-      next->receive(link.from, link.stream, input_message(actor, input_id), effects);
+      state.receive(link.from, link.stream, input_message(actor, input_id), effects);
       break;
     }
     case Input::Kind::call:
     case Input::Kind::reply:
-      next->receive(static_cast<ActorId>(input.source), 0, input_message(actor, input_id), effects);
+      state.receive(static_cast<ActorId>(input.source), 0, input_message(actor, input_id), effects);
       break;
     case Input::Kind::call_failed:
-      next->on_call_failed(static_cast<ActorId>(input.source), input_message(actor, input_id),
+      state.on_call_failed(static_cast<ActorId>(input.source), input_message(actor, input_id),
                            effects);
       break;
     case Input::Kind::step:
-      next->take(input.source, effects);
+      state.take(input.source, effects);
       break;
     case Input::Kind::crash:
-      next->crash(static_cast<CrashKind>(input.source), effects);
+      state.crash(static_cast<CrashKind>(input.source), effects);
       break;
     case Input::Kind::restart:
-      next->restart(effects);
+      state.restart(effects);
       break;
     case Input::Kind::abort:
-      next->abort();
+      state.abort();
       break;
   }
-  return next;
+}
+
+Id TransitionCache::compute_next_state(ActorId actor, Id state, Id input, Effects& effects) {
+  PerActor& table = actors_[index(actor)];
+  const LocalState& before = table.states[state];
+  if (std::exchange(table.copied_state, kUnknown) != state) table.copy = before.actor->clone();
+  run_handler(actor, *table.copy, input, effects);
+  encoder_.clear();
+  table.copy->encode(encoder_);
+  if (encoder_.view() == before.bytes) return table.copied_state = state;
+  const Id* const known = find_or_null(table.state_ids, encoder_.view());
+  return known ? *known : add_state(actor, std::move(table.copy), encoder_.str());
 }
 
 LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id input) {
   Effects effects(/*record_notes=*/false);
-  LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)),
+  LocalTransition transition{.state = compute_next_state(actor, state, input, effects),
                              .outputs = {}};
   const auto self = static_cast<std::uint32_t>(index(actor));
   for (const Output& output : effects.outputs) {
@@ -121,7 +139,8 @@ LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id 
 
 bool TransitionCache::is_no_op(ActorId actor, Id state, Id input) const {
   Effects effects(/*record_notes=*/false);
-  const std::unique_ptr<Actor> next = run_handler(actor, state, input, effects);
+  const std::unique_ptr<Actor> next = this->state(actor, state).actor->clone();
+  run_handler(actor, *next, input, effects);
   const bool no_output = std::ranges::all_of(effects.outputs, [&](const Output& output) {
     return output.kind == Output::Kind::send &&
            system_->link(actor, output.to, output.stream) == kNoLink;
@@ -133,7 +152,7 @@ std::uint64_t TransitionCache::memory_bytes() const {
   std::uint64_t sum = 0;
   for (const PerActor& table : actors_) {
     for (const LocalState& state : table.states) {
-      sum += 2 * state.bytes.size() + 64 * state.steps.size() + 280;
+      sum += state.bytes.size() + 64 * state.steps.size() + 280;
     }
   }
   return sum;

@@ -9,6 +9,7 @@
 // concurrently; all others require exclusive access.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <memory>
@@ -93,16 +94,22 @@ class TransitionCache {
  private:
   struct PerActor {
     std::deque<LocalState> states;
-    BytesMap state_ids;
+    boost::unordered_flat_map<std::string_view, Id, BytesHash> state_ids;  // by LocalState::bytes
+    // A copy of one state. Most inputs change nothing, so the next handler can run on it again.
+    std::unique_ptr<Actor> copy;
+    Id copied_state = kUnknown;
     std::deque<Input> inputs;
-    std::map<Input, Id> input_ids;
+    std::array<IdMap, static_cast<std::size_t>(Input::Kind::abort) + 1> input_ids;  // by kind
   };
-  std::unique_ptr<Actor> run_handler(ActorId actor, Id state, Id input, Effects& effects) const;
+  void run_handler(ActorId actor, Actor& state, Id input, Effects& effects) const;
+  Id compute_next_state(ActorId actor, Id state, Id input, Effects& effects);
+  Id add_state(ActorId actor, std::unique_ptr<const Actor> value, std::string bytes);
 
   std::shared_ptr<const System> system_;
   std::vector<PerActor> actors_;
   std::vector<MessagePtr> messages_;
   BytesMap message_ids_;
+  Encoder encoder_;  // scratch
 };
 
 }  // namespace slotlab::sim

@@ -6,10 +6,14 @@
 
 namespace slotlab::sim {
 
+void encode_message(Encoder& out, const Message& message) {
+  out.nest([&] { out.bytes(typeid(message).name()); });
+  message.encode(out);
+}
+
 std::string encode_message(const Message& message) {
   Encoder out;
-  encode(out, std::string(typeid(message).name()));
-  message.encode(out);
+  encode_message(out, message);
   return out.str();
 }
 

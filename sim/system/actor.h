@@ -42,6 +42,7 @@ class Message {
 // Returns the message's encoding prefixed with its type name, which distinguishes messages of
 // different types with equal encodings.
 std::string encode_message(const Message& message);
+void encode_message(Encoder& out, const Message& message);  // appends the same bytes
 using MessagePtr = std::shared_ptr<const Message>;
 
 // Actor-defined identifier of an internal step.

@@ -200,15 +200,25 @@ class World::Host {
   Host(World& world, Event& event, TraceLevel level)
       : world_(world), event_(event), record_notes_(level >= TraceLevel::notes) {}
 
-  Effects effects() const { return Effects(record_notes_); }
+  Effects effects() {
+    if (record_notes_ || world_.spare_effects_.empty()) return Effects(record_notes_);
+    Effects spare = std::move(world_.spare_effects_.back());
+    world_.spare_effects_.pop_back();
+    return spare;
+  }
 
   using Loss = ReplyLoss<Output>;
-  bool apply_effects(ActorId id, const Effects& effects, Loss& loss) {
+  // Takes the memory of `effects` for a later handler.
+  bool apply_effects(ActorId id, Effects& effects, Loss& loss) {
     event_.touched.push_back(id);
-    event_.rearmed.reserve(event_.rearmed.size() + effects.rearmed.size());
     for (const StepCode code : effects.rearmed) event_.rearmed.emplace_back(id, code);
     record_notes(id, effects);
-    return dispatch_outputs(*this, id, effects.outputs, loss);
+    const bool is_complete = dispatch_outputs(*this, id, effects.outputs, loss);
+    effects.outputs.clear();
+    effects.rearmed.clear();
+    effects.notes.clear();
+    if (!record_notes_) world_.spare_effects_.push_back(std::move(effects));
+    return is_complete;
   }
 
   void record_notes(ActorId id, const Effects& effects) {
@@ -301,9 +311,14 @@ void World::execute_fault(Action action, Event& event, Host& host) {
 }
 
 World::Event World::take(Action action, TraceLevel level) {
-  BudgetScope::poll();
-  SIM_ASSERT(is_enabled(action));
   Event event;
+  take(action, level, event);
+  return event;
+}
+
+void World::take(Action action, TraceLevel level, Event& event) {
+  BudgetScope::poll();
+  SIM_ASSERT(is_enabled(action) && event.touched.empty());
   event.action = action;
   if (level >= TraceLevel::notes) event.label = describe(action);
   std::vector<Fact> before;
@@ -335,16 +350,20 @@ World::Event World::take(Action action, TraceLevel level) {
     event.gained = find_new_facts(before, after);
     event.lost = find_new_facts(after, before);
   }
-  return event;
 }
 
 World::Event World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
   Event event;
-  Effects effects;
+  call(from, to, std::move(message), level, event);
+  return event;
+}
+
+void World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level, Event& event) {
+  Host host(*this, event, level);
+  Effects effects = host.effects();
   effects.call(to, std::move(message));
   Host::Loss no_loss;
-  Host(*this, event, level).apply_effects(from, effects, no_loss);
-  return event;
+  host.apply_effects(from, effects, no_loss);
 }
 
 // Charges the step's budget, if any, and with `drop_reply` the budget of the fault rule.

@@ -64,10 +64,13 @@ class World : public SystemView {
   };
   // Executes `action`. REQUIRES: is_enabled(action). ERRORS: as BudgetScope::poll().
   Event take(Action action, TraceLevel level = TraceLevel::notes);
+  // For a loop, which can reuse the memory of `event`. REQUIRES: `event` is empty.
+  void take(Action action, TraceLevel level, Event& event);
 
   // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that
   // proxy external clients. No driver chooses this event, so it has no action or label.
   Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level = TraceLevel::notes);
+  void call(ActorId from, ActorId to, MessagePtr message, TraceLevel level, Event& event);
   // Drops all but the oldest `count` messages of a link, for a driver that knows that the others
   // have not left their sender. REQUIRES: the link has that many.
   void truncate_link(LinkId id, std::size_t count) { links_[id].keep_first(count); }
@@ -124,6 +127,7 @@ class World : public SystemView {
   // Scratch buffers, reused to avoid allocation.
   mutable std::vector<std::uint64_t> scratch_key_;
   mutable std::vector<EnabledStep> scratch_steps_;
+  std::vector<Effects> spare_effects_;
 };
 
 }  // namespace slotlab::sim

@@ -101,6 +101,13 @@ class EventQueue {
   void add(const TimerHandle& handle) {
     entries_[handle.entry].in_heap = handle.sequence;
     entries_[handle.entry].in_heap_at = handle.at;
+    // Many timers are cancelled long before they are due. They would make the heap ever deeper.
+    if (heap_.size() > 2 * entries_.size()) {
+      std::erase_if(heap_, [&](const TimerHandle& each) {
+        return entries_[each.entry].in_heap != each.sequence;
+      });
+      std::make_heap(heap_.begin(), heap_.end(), IsLater{});
+    }
     heap_.push_back(handle);
     std::push_heap(heap_.begin(), heap_.end(), IsLater{});
   }

@@ -10,11 +10,16 @@
 namespace slotlab::node {
 namespace {
 
+// Lengths are cheaper to compare than text.
+constexpr auto by_length_and_text = [](std::string_view a, std::string_view b) {
+  return std::pair(a.size(), a) < std::pair(b.size(), b);
+};
+
 const std::vector<const CommandSpec*>& specs_by_name() {
   static const std::vector<const CommandSpec*> kSorted = [] {
     std::vector<const CommandSpec*> specs;
     for (const CommandSpec& spec : command_specs()) specs.push_back(&spec);
-    std::ranges::stable_sort(specs, {}, &CommandSpec::name);
+    std::ranges::stable_sort(specs, by_length_and_text, &CommandSpec::name);
     return specs;
   }();
   return kSorted;
@@ -23,7 +28,7 @@ const std::vector<const CommandSpec*>& specs_by_name() {
 // REQUIRES: `name` is lower case.
 const CommandSpec* find_spec(const Context& context, std::string_view name) {
   for (const CommandSpec* spec :
-       std::ranges::equal_range(specs_by_name(), name, {}, &CommandSpec::name)) {
+       std::ranges::equal_range(specs_by_name(), name, by_length_and_text, &CommandSpec::name)) {
     if (protocol::has_command(context.settings.dialect, name, spec->since)) return spec;
   }
   return nullptr;

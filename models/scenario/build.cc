@@ -277,7 +277,7 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   roles.slots = layout.slots;
   roles.directory = layout.directory;
   roles.initial_owner = states.front().config.owner;
-  for (protocol::SlotClass slot = 0; slot < layout.slots.count(); ++slot) {
+  for (protocol::SlotClass slot = 0; !layout.is_timed_run && slot < layout.slots.count(); ++slot) {
     std::vector<std::string_view> keys;
     for (const node::NodeState& state : states) {
       const auto known = std::ssize(keys);

@@ -41,8 +41,12 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
   return checks;
 }
 
+bool has_stated_checks(const Scenario& scenario) {
+  return !scenario.checks.empty() && scenario.checks.front().property.at.line != 0;
+}
+
 bool has_default_checks(const Scenario& scenario) {
-  if (scenario.checks.empty() || scenario.checks.front().property.at.line != 0) return false;
+  if (scenario.checks.empty() || has_stated_checks(scenario)) return false;
   return scenario.script ||
          (scenario.expects.empty() && scenario.checks == make_default_checks(scenario));
 }

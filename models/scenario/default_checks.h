@@ -20,5 +20,6 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario);
 // Whether the scenario has these properties, or those of a script, because its file names none.
 // Only a permanent violation of them is a failure.
 bool has_default_checks(const Scenario& scenario);
+bool has_stated_checks(const Scenario& scenario);  // Whether they come from a file.
 
 }  // namespace slotlab::scenario

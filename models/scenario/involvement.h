@@ -26,6 +26,17 @@ std::vector<Involvement> find_involvement(const Scenario& scenario);
 // initial master. A fault or a notification alone does not, since many shards can get the same.
 std::set<std::string> list_involved_shards(const Scenario& scenario);
 
+// The nodes that have no part in a migration, each by its index. Unlike one with
+// Involvement::bystander, such a node may be polled, may have to meet a new node, and may fail if
+// its shard is not involved.
+struct Bystanders {
+  std::vector<std::size_t> all = {};
+  // Those that have no fault in their shard, and the same configuration and steps as an earlier
+  // one.
+  std::vector<std::size_t> duplicates = {};
+};
+Bystanders find_bystanders(const Scenario& scenario);
+
 // Returns the actors that a fault singles out. That is none for 'any', and only the smaller side of
 // a partition that divides the whole cluster.
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault);

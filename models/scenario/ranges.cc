@@ -263,17 +263,20 @@ class KeyAdder {
   explicit KeyAdder(Scenario& scenario) : scenario_(scenario) {
     for (std::size_t node = 0; node < scenario.nodes.size(); ++node) {
       const std::vector<KeysInSlot>& keys = scenario.nodes[node].keys;
-      for (std::size_t i = 0; i < keys.size(); ++i) {
-        entries_[{node, keys[i].slot.value}] = i;
-        for (const auto& name : keys[i].names) listed_[keys[i].slot.value].insert(name.value);
-      }
+      for (std::size_t i = 0; i < keys.size(); ++i) entries_[{node, keys[i].slot.value}] = i;
     }
   }
 
   // Adds keys until the slot has `count`. Call it once per slot.
   void fill(Sourced<Slot> slot, std::size_t count) {
+    std::set<std::string> listed;
+    for (std::size_t node = 0; node < scenario_.nodes.size(); ++node) {
+      const std::size_t* const entry = find_or_null(entries_, std::pair(node, slot.value));
+      if (entry == nullptr) continue;
+      for (const auto& name : scenario_.nodes[node].keys[*entry].names) listed.insert(name.value);
+    }
     std::vector<Sourced<std::string>> names;
-    for (std::string& name : generate_keys(slot.value, listed_[slot.value], count))
+    for (std::string& name : generate_keys(slot.value, listed, count))
       names.push_back({std::move(name), slot.at});
     if (!names.empty()) add(slot, names);
   }
@@ -285,14 +288,15 @@ class KeyAdder {
       if (node.name != owner && (node.replica_of != owner || node.keys.empty())) continue;
       const auto [entry, is_new] = entries_.try_emplace({i, slot.value}, node.keys.size());
       if (is_new) node.keys.push_back({slot, {}});
-      append_range(node.keys[entry->second].names, names);
+      std::vector<Sourced<std::string>>& all = node.keys[entry->second].names;
+      all.reserve(all.size() + names.size());  // One more key must not double the memory.
+      append_range(all, names);
     }
   }
 
  private:
   Scenario& scenario_;
   std::map<std::pair<std::size_t, Slot>, std::size_t> entries_;  // positions in NodeSpec::keys
-  std::map<Slot, std::set<std::string>> listed_;                 // at the start
 };
 
 void add_key_range(Scenario& scenario, const KeysInRange& keys) {
@@ -303,7 +307,7 @@ void add_key_range(Scenario& scenario, const KeysInRange& keys) {
   }
 }
 
-void expand_key_ranges(Scenario& scenario) {
+Scenario expand_key_ranges(Scenario scenario) {
   std::map<Slot, std::uint32_t> counts;
   for (NodeSpec& node : scenario.nodes) {
     for (const auto& [slots, count] : std::exchange(node.key_ranges, {})) {
@@ -313,6 +317,7 @@ void expand_key_ranges(Scenario& scenario) {
   }
   KeyAdder adder(scenario);
   for (const auto& [slot, count] : counts) adder.fill({slot}, count);
+  return scenario;
 }
 
 }  // namespace
@@ -523,6 +528,10 @@ OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op, Sourced
 }
 
 Scenario expand_ranges(Scenario scenario, const SlotSelection& selected) {
+  return expand_key_ranges(expand_step_ranges(std::move(scenario), selected));
+}
+
+Scenario expand_step_ranges(Scenario scenario, const SlotSelection& selected) {
   for (FaultSpec& fault : scenario.faults) {
     if (!fault.window) continue;
     for (WindowSpec* window : list_windows(*fault.window)) open_after_first_slot(scenario, *window);
@@ -531,7 +540,6 @@ Scenario expand_ranges(Scenario scenario, const SlotSelection& selected) {
     op.steps = op.slots ? repeat_steps(scenario, op, selected) : expand_steps(op.steps, selected);
     op.slots.reset();
   }
-  expand_key_ranges(scenario);
   return scenario;
 }
 

@@ -71,6 +71,9 @@ OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op,
 // "4 (slot 99)". REQUIRES: `selected` has both ends of each range of steps.
 Scenario expand_ranges(Scenario scenario,
                        const std::optional<std::set<protocol::Slot>>& selected = {});
+// Likewise, but leaves the ranges of keys.
+Scenario expand_step_ranges(Scenario scenario,
+                            const std::optional<std::set<protocol::Slot>>& selected = {});
 
 // Returns a window of the first of `count` repetitions of `steps` steps, and its others, for each
 // of them.

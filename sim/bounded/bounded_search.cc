@@ -8,6 +8,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/bounded/delay_levels.h"
 #include "sim/bounded/guided_walks.h"
 #include "sim/os/memory.h"
@@ -59,7 +60,8 @@ class BoundedSearch {
 
  private:
   StopCause search_levels() {
-    for (std::uint32_t level = 0; level <= options_.max_delays; ++level) {
+    result_.summary.level_states.resize(options_.min_delays);
+    for (std::uint32_t level = options_.min_delays; level <= options_.max_delays; ++level) {
       if (const auto cause = levels_.search(level)) return *cause;
       result_.summary.level_states.push_back(levels_.states());
       result_.coverage = levels_.coverage();
@@ -120,6 +122,21 @@ void SearchCoverage::add(const SearchCoverage& other) {
   for (std::size_t i = 0; i < other.max_phase.size(); ++i) {
     max_phase[i] = std::max(max_phase[i], other.max_phase[i]);
   }
+}
+
+std::vector<std::size_t> list_bystander_faults(const BoundedModel& model) {
+  if (!model.is_detection_timer) return {};
+  const std::vector<FaultRule>& rules = model.system->spec().faults;
+  return filter_to_vector(std::views::iota(std::size_t{0}, rules.size()), [&](std::size_t i) {
+    if (rules[i].pairs.empty())
+      return std::ranges::all_of(rules[i].actors,
+                                 [&](ActorId id) { return contains(model.bystanders, id); });
+    // A partition must cut only the links of one bystander. Otherwise it may isolate another node.
+    return std::ranges::any_of(model.bystanders, [&](ActorId id) {
+      return std::ranges::all_of(rules[i].pairs,
+                                 [&](auto pair) { return pair.first == id || pair.second == id; });
+    });
+  });
 }
 
 BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& options) {

@@ -54,8 +54,8 @@ struct DelayLevels::TaskResult {
 // Advances one stack.
 class DelayLevels::Task {
  public:
-  Task(const DelayLevels& levels, TaskWorker& worker, TaskResult& result)
-      : levels_(levels), worker_(worker), result_(result), stack_(result.stack) {}
+  Task(const DelayLevels& levels, std::uint32_t level, TaskWorker& worker, TaskResult& result)
+      : levels_(levels), level_(level), worker_(worker), result_(result), stack_(result.stack) {}
 
   void run() {
     visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
@@ -77,7 +77,7 @@ class DelayLevels::Task {
 
  private:
   void take(const Choice& choice) {
-    worker_.scheduler.take(state_, choice, path_);
+    worker_.routine.take(state_, choice, level_, path_);
     delays_left_ -= choice.delays;
     ++result_.transitions;
   }
@@ -124,7 +124,7 @@ class DelayLevels::Task {
 
   void list_choices() {
     worker_.scheduler.list_choices(state_, delays_left_, choices_);
-    worker_.routine.reduce_choices(state_, choices_);
+    worker_.routine.reduce_choices(state_, level_, choices_);
     if (levels_.options_.max_faults == UINT32_MAX) return;
     const auto& used = worker_.scheduler.stepper().environment(state_).environment.faults_used;
     if (std::accumulate(used.begin(), used.end(), 0u) < levels_.options_.max_faults) return;
@@ -194,6 +194,7 @@ class DelayLevels::Task {
   }
 
   const DelayLevels& levels_;
+  const std::uint32_t level_;
   TaskWorker& worker_;
   TaskResult& result_;
   Stack& stack_;
@@ -217,7 +218,7 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
     check_memory();
     worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
     result.stack = std::move(stacks[i]);
-    Task(*this, worker, result).run();
+    Task(*this, max_delays, worker, result).run();
   };
   while (!stacks.empty()) {
     if (collector_.is_finished()) return StopCause::decided;

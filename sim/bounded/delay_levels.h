@@ -22,7 +22,7 @@ class DelayLevels {
       : options_(options), runner_(runner), collector_(collector) {}
 
   // Returns nullopt if the level is complete, and otherwise why it is not.
-  // REQUIRES: all lower levels are complete. ERRORS: propagates BudgetExceeded.
+  // REQUIRES: no higher level has been searched. ERRORS: propagates BudgetExceeded.
   std::optional<StopCause> search(std::uint32_t max_delays);
 
   // Totals over all levels.

@@ -104,12 +104,15 @@ def compare_searches(program, baseline):
 
 
 def compare_timed_runs(program, baseline):
-    """With a file and a list of dialects, `check` makes no runs of another method or server."""
-    measure(make_check(baseline, *"--crash B --delays 0 --no-frequency --out crash.yaml".split()))
-    args = "crash.yaml --dialect redis-8,valkey-9 --keys 1000 --runs 100".split()
-    own, old = measure_pair(make_check(program, *args, "--traffic", "0"),
-                            make_check(baseline, *args))
-    yield Row("200 timed runs, 1,000 idle keys", "s", own.seconds, old.seconds, 1 / 3)
+    """A suite has no recoveries and no alternatives. The time of its search is subtracted."""
+    for name, runs, target in (("drain-across-zones", 100, 1 / 3), ("source-crashes", 200, 1 / 3),
+                               ("fourth-shard", 2, 1 / 2)):
+        args = (ROOT / f"tests/data/speed/{name}.yaml", "--delays", "0", "--junit", "suite.xml")
+        whole, search = (
+            measure_pair(*(make_check(each, *args, *more) for each in (program, baseline)))
+            for more in (["--runs", str(runs)], ["--no-frequency"]))
+        own, old = ((a.seconds - b.seconds) / runs for a, b in zip(whole, search))
+        yield Row(f"timed run of {name}", "s", own, old, target)
 
 
 def is_met(row):
@@ -133,7 +136,7 @@ def format_table(sections):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
-    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 5b543cd5")
+    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 7c65b3fa")
     parser.add_argument("server", type=os.path.abspath, help="redis-server 8")
     options = parser.parse_args()
     program, baseline = options.program, options.baseline
@@ -142,7 +145,7 @@ def main():
         try:
             sections = {
                 "SPIN": [*compare_with_spin(program)],
-                "Commit 5b543cd5": [*compare_searches(program, baseline),
+                "Commit 7c65b3fa": [*compare_searches(program, baseline),
                                     *compare_timed_runs(program, baseline)],
                 "Six Redis servers in real time": [*compare_with_servers(program, options.server)],
             }

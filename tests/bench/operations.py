@@ -24,7 +24,7 @@ def make_poll(label, node, command, condition):
     return {"step": label, "to": node, "send": command, "until": condition, "retries": "unlimited"}
 
 
-def make_operators(rng, method, dialect, masters, slots):
+def make_operators(rng, method, dialect, masters, slots, is_plain):
     is_redis = dialect == "redis-8"
     tool = {"tool": "reshard 7.0" if is_redis else "reshard 8.0", "from": "A", "to": "B",
             "slots": slots}
@@ -38,12 +38,12 @@ def make_operators(rng, method, dialect, masters, slots):
     for name in masters:
         steps += [make_poll(f"{a}-knows-{b}", a, "CLUSTER NODES", f"master {b}")
                   for a, b in ((name, "New"), ("New", name))]
-    if rng.random() < 0.5:
+    if rng.random() < 0.5 or is_plain:
         steps.append(make_poll("ready", "New", "CLUSTER INFO", "contains cluster_state:ok"))
     return {"join": {"steps": steps}, "move": tool | {"to": "New", "wait-for": "join"}}
 
 
-def make_faults(rng, has_groups):
+def make_faults(rng, is_plain):
     """No node has two faults, since the first could prevent the second."""
     faults, masters, replicas = [], rng.sample("ABC", 3), rng.sample(["A1", "B1", "C1"], 3)
     for _ in range(rng.choice((0, 1, 1, 1, 2))):
@@ -54,17 +54,18 @@ def make_faults(rng, has_groups):
                 faults.append({"failover": master})
             continue
         replica = replicas.pop()
-        group = f"{master}+{replica}" if has_groups else master
+        group = master if is_plain else f"{master}+{replica}"
         target = rng.choice((master, master, replica, group, group))
         faults.append({"crash": {"crash": target, "restart": "never"}, "restart": {"crash": target},
                        "pause": {"pause": target}}[kind])
     return faults
 
 
-def generate(seed, has_groups=True):
+def generate(seed, is_plain=False):
     """Returns a scenario. Ten consecutive seeds have each method on Redis and on Valkey.
 
-    With `has_groups`, one fault may also hit a master and a replica at once.
+    Unless it `is_plain`, one fault may hit a master and a replica at once, and a reshard may start
+    before a new master is ready. That procedure always stops, which is an inconclusive answer.
     """
     rng = random.Random(seed)
     method, dialect = METHODS[seed % len(METHODS)], ("redis-8", "valkey-9")[seed % 2]
@@ -74,8 +75,8 @@ def generate(seed, has_groups=True):
     if method == "new master":
         cluster["New"] = {"joined": False}
     scenario = {"title": f"{method} on {len(masters)} masters", "dialect": dialect,
-                "cluster": cluster, "faults": make_faults(rng, has_groups),
-                "operators": make_operators(rng, method, dialect, masters, slots)}
+                "cluster": cluster, "faults": make_faults(rng, is_plain),
+                "operators": make_operators(rng, method, dialect, masters, slots, is_plain)}
     return scenario | rng.choice(({}, {}, {}, {"timed-runs": {"latency": "200us-2ms"}},
                                   {"servers": {"persist-keys": False}},
                                   {"servers": {"node-timeout-ms": 5000}}))

@@ -177,6 +177,8 @@ class Runner {
     record(nodes_.nodes());
     mark_permanent_crashes(states_);
     properties::ActorRoles roles = *nodes_.roles();
+    for (const auto& [slot, key] : compiled_.roles->initial_keys)
+      roles.initial_keys.emplace_back(*roles.slots.find_class(protocol::key_slot(key)), key);
     roles.clients = compiled_.roles->clients;
     roles.can_lose_members = true;
     const auto [searched, violations] = judge_states(scenario_, roles, states_);

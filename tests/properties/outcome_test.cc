@@ -182,7 +182,8 @@ std::pair<Json, Json> make_timed_run(const frequency::Backend& backend,
           return cluster->read_stored_keys(node.name, {key}).value()[0].has_value();
         }};
   }
-  Json seen = Observer(nodes).observe(timed.scenario(), !run.stop.empty() || run.violation);
+  Json seen =
+      Observer(nodes).observe(timed.shuffle(sim::Random(0)), !run.stop.empty() || run.violation);
   // Only the traffic knows what it has written.
   if (run.outcome.count(&properties::SlotKeys::unreadable_writes) > 0)
     seen.erase("slots_down"), seen.erase("outcome");

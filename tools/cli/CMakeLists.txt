@@ -58,9 +58,14 @@ endif()
 
 # The linker keeps the first copy of a template instance, so the most optimized objects come first.
 add_executable(slotlab main.cc)
-foreach(library sim node actors process scenario cluster servers)
+foreach(library sim node actors cluster process scenario servers)
   target_sources(slotlab PRIVATE $<TARGET_OBJECTS:slotlab_${library}>)
 endforeach()
 target_link_libraries(slotlab PRIVATE slotlab_cli)
+# See "The allocator" in docs/internals/decisions.md. A sanitizer has an allocator of its own.
+find_library(SLOTLAB_MIMALLOC mimalloc)
+if(SLOTLAB_MIMALLOC AND NOT SLOTLAB_STATIC AND NOT SLOTLAB_SANITIZE AND LINUX)
+  target_link_libraries(slotlab PRIVATE $<$<CONFIG:Release>:${SLOTLAB_MIMALLOC}>)
+endif()
 # Put the executable at build/<preset>/slotlab.
 set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -54,14 +54,15 @@ void ActorDriver::dispatch(sim::ActorId actor, const sim::Effects& effects) {
       sim::Effects response(/*record_notes=*/false);
       peer->second->receive(actor, output.stream, *output.message, response);
       dispatch(output.to, response);
-    } else if (const auto* command = dynamic_cast<const protocol::Command*>(output.message.get())) {
-      call_node(actor, output.to, *command);
+    } else if (const auto command =
+                   std::dynamic_pointer_cast<const protocol::Command>(output.message)) {
+      call_node(actor, output.to, command);
     }
   }
 }
 
 void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
-                            const protocol::Command& command) {
+                            const std::shared_ptr<const protocol::Command>& command) {
   ++outstanding_;
   auto on_reply = [this, actor, node, command](const std::optional<protocol::Reply>& reply) {
     --outstanding_;
@@ -69,15 +70,15 @@ void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
     if (reply) {
       protocol::ReplyMessage message;
       message.reply = *reply;
-      message.connection = command.connection;
+      message.connection = command->connection;
       actors_.at(actor)->receive(node, /*stream=*/0, message, effects);
     } else {
-      actors_.at(actor)->on_call_failed(node, command, effects);
+      actors_.at(actor)->on_call_failed(node, *command, effects);
     }
     dispatch(actor, effects);
     schedule_enabled_steps();
   };
-  host_.send_command(actor, node, command, std::move(on_reply));
+  host_.send_command(actor, node, *command, std::move(on_reply));
 }
 
 }  // namespace slotlab::cluster

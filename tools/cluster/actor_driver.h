@@ -44,7 +44,8 @@ class ActorDriver {
   bool is_guard_met(sim::ActorId actor, const sim::EnabledStep& step) const;
   void take_step(StepKey key, std::uint64_t timer);
   void dispatch(sim::ActorId actor, const sim::Effects& effects);  // delivers what it has sent
-  void call_node(sim::ActorId actor, sim::ActorId node, const protocol::Command& command);
+  void call_node(sim::ActorId actor, sim::ActorId node,
+                 const std::shared_ptr<const protocol::Command>& command);
 
   ActorHost& host_;
   std::map<sim::ActorId, sim::Process*> actors_;

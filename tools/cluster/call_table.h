@@ -2,11 +2,13 @@
 // repeatedly, so it is freed only when poll() has returned it and its connection is used again.
 #pragma once
 
+#include <boost/container/flat_map.hpp>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "sim/base/fifo.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::cluster {
@@ -27,16 +29,22 @@ class CallTable {
 
  private:
   struct Call {
-    ConnectionKey connection;
+    std::size_t connection = 0;  // in `connections_`
     CallResult result = {};
+    bool is_returned = false;
   };
   // The calls of one connection, so that completing or freeing them needs no scan of `calls_`.
   struct ConnectionIndex {
-    std::set<CallId> pending;
-    std::set<CallId> returned;  // poll() has returned their complete results
+    std::string node;
+    sim::Fifo<CallId> pending = {};
+    std::vector<CallId> returned = {};  // poll() has returned their complete results
   };
+  std::size_t find_or_add(const ConnectionKey& connection);
+  void complete_oldest(ConnectionIndex& connection, std::optional<protocol::Reply> reply);
+
   std::map<CallId, Call> calls_;
-  std::map<ConnectionKey, ConnectionIndex> connections_;
+  std::vector<ConnectionIndex> connections_;
+  boost::container::flat_multimap<std::uint32_t, std::size_t> by_number_;
   CallId next_ = 1;
   std::uint64_t completed_ = 0;
 };

@@ -29,7 +29,11 @@ std::uint64_t Cluster::count_events() {
 }
 
 std::string Cluster::find_name(const std::string& address) const {
-  const Endpoint* const node = find_by(endpoints(), &Endpoint::address, address);
+  const auto port =
+      read_number<std::uint16_t>(std::string_view(address).substr(address.rfind(':') + 1));
+  const Endpoint* const node = find_first_if(endpoints(), [&](const Endpoint& each) {
+    return each.port == port && each.address() == address;
+  });
   return node ? node->name : "";
 }
 

@@ -153,6 +153,9 @@ class Cluster {
   // in a slot that it does not own. Returns nullopt if that is unknown. Takes no time.
   virtual std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                                      const std::vector<std::string>& keys) = 0;
+  // Whether a timeout may yet change a node, given that all FAIL flags are right. Only the model
+  // can rule that out.
+  virtual bool may_time_out() const { return true; }
   // Whether a partition separates the node from one that is not down, in either direction.
   virtual bool is_partitioned(const std::string& node) const = 0;
   // Reports all later faults and events to `listener`, or to none if it is null.

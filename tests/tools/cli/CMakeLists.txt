@@ -40,7 +40,7 @@ slotlab_pytest(operations_test ARGS -k "not on_a_binary" -m "not large_sample")
 slotlab_pytest(operations_long_test FILE operations_test.py LABELS slow long ARGS -m large_sample)
 slotlab_pytest(program_test LABELS sanitize)
 slotlab_pytest(recovery_test LABELS slow sanitize)
-slotlab_pytest(questions_test LABELS slow long ARGS -k rare_failure)
+slotlab_pytest(questions_test LABELS slow long ARGS -k "rare_failure or bystander")
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS slow huge
   ARGS -k "not rare_failure" --scenarios=40)
 slotlab_pytest(reasons_test)

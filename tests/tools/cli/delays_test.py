@@ -158,7 +158,8 @@ def test_bound_reached_under_a_limit_does_not_pass(slotlab):
 # SOURCE: the state count is that of a sequential search: kMaxStacks = 1 in delay_levels.cc.
 @pytest.mark.no_sanitize
 def test_level_on_several_stacks_is_complete_at_any_thread_count(slotlab):
-    args = ["check", "--restart", "C", "--between", "3,4", "--delays", 1, "--json", "--threads"]
+    args = ["check", "--restart", "C", "--between", "3,4", "--masters", 3, "--no-reduction",
+            "--delays", 1, "--json", "--threads"]
     one, three = (mask_json(slotlab.output(*args, threads)) for threads in (1, 3))
     assert one == three
     assert json.loads(one)["states"] > 700_000  # over 100,000 in some order, so two stacks

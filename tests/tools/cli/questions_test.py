@@ -1,10 +1,11 @@
 """The default search of `check`, on failures that servers confirm and on generated questions."""
 
 import json
+import random
 
 import pytest
 
-from harness import SEED
+from harness import SEED, Slotlab
 from questions import DEFAULT_BUDGET_STATES, FIVE_TIMES_THE_BUDGET, generate_question
 
 
@@ -59,6 +60,56 @@ def test_reduced_levels_agree_with_the_unreduced_ones(slotlab, tmp_path, pytestc
         if compared == wanted:
             break
     assert compared == wanted
+
+
+def generate_bystander_question(seed):
+    """C or its replica fails. Steps in a wrong order, or a second fault, make failures likely."""
+    rng = random.Random(seed)
+    fault = rng.choice(("--crash", "--restart", "--pause", "--partition", "--failover"))
+    args = [fault, "C" if fault == "--failover" else rng.choice(("C", "C", "C1")), "--keys", 1,
+            "--masters", rng.choice((3, 3, 4)), "--dialect", rng.choice(("redis-8", "valkey-9"))]
+    second = "--failover" if fault == "--crash" else "--crash"
+    return args + rng.choice(([], ["--atomic"], ["--order", ",".join(rng.sample("123456", 6))],
+                              ["--order", "1,2,3," + ",".join(rng.sample("456", 2))],
+                              [second, rng.choice("AB")]))
+
+
+def test_bystander_fault_has_the_answer_of_the_unreduced_search(slotlab, pytestconfig):
+    wanted, answers = pytestconfig.getoption("scenarios") or 6, []
+    for seed in range(SEED, SEED + 3 * wanted):
+        args = [*generate_bystander_question(seed), "--delays", 1, "--no-frequency"]
+        unreduced = check(slotlab, *args, "--no-reduction", "--max-states", "1M")
+        if unreduced["status"] == "inconclusive":
+            continue
+        reduced = check(slotlab, *args)
+        assert reduced["answer"] == unreduced["answer"], args
+        assert unreduced["unsearched"] or reduced["outcome"] == unreduced["outcome"], args
+        answers.append(reduced["answer"])
+        if len(answers) == wanted:
+            break
+    assert len(answers) == wanted
+
+
+@pytest.mark.parametrize("question", ("tests/data/speed/bystander-stalls.yaml", "--partition C"))
+def test_bystander_fault_has_a_conclusive_answer(slotlab, question):
+    report = check(Slotlab(slotlab.path, makes_timed_runs=True), *question.split())
+    assert (report["status"], report["bounded"]["completed_delays"]) == ("passed", 1)
+    assert report["timed_runs"]["runs"] >= 100
+    assert "during the failover of an uninvolved node" in str(report["assumptions"])
+
+
+@pytest.mark.parametrize("name", ("two-reads", "two-observers", "health-checks"))
+def test_bystander_that_decides_the_outcome_is_searched(slotlab, name):
+    args = (f"tests/data/merging/{name}.yaml", "--delays", 1, "--no-frequency")
+    assert check(slotlab, *args, "--no-reduction")["answer"] == "FAIL"
+    assert check(slotlab, *args)["answer"] == "FAIL"
+
+
+def test_no_election_is_that_of_a_bystander_if_a_source_takes_an_epoch(slotlab):
+    args = ("tests/data/merging/there-and-back.yaml", "--no-frequency")
+    assumptions = check(slotlab, *args, "--delays", 1)["assumptions"]
+    assert "during the failover of an uninvolved node" not in str(assumptions)
+    assert check(slotlab, *args)["answer"] == "FAIL"
 
 
 def test_greater_budget_seldom_finds_more(slotlab, tmp_path):

@@ -81,7 +81,7 @@ std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequ
     return runs > 0 && (!request.varies_server ||
                         frequency::compute_interval(0, runs).high < bound_damage(own).low);
   };
-  const std::uint64_t total = std::min<std::uint64_t>(own.runs.size(), own.count_spare_runs());
+  const std::uint64_t total = std::min<std::uint64_t>(own.runs.size(), own.spare_runs);
   std::size_t count = candidates.size();
   while (count > 0 && !can_decide(total / count)) --count;
   for (auto& [alternative, other] : std::span(candidates).first(count)) {

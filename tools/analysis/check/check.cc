@@ -23,6 +23,14 @@ bool has_found_no_failure(const SearchResult& result) {
   return result.answer != Answer::fail && result.status == Status::passed;
 }
 
+// Like search_target(), but takes the work from the budget of `question`.
+SearchResult search_within_budget(const CheckTarget& target, const SearchOptions& options,
+                                  Question& question, const AnalysisContext& context) {
+  SearchResult result = search_target(target, options, context);
+  question.search.work = subtract_work(question.search.work, result.work);
+  return result;
+}
+
 // With two more shards, the masters that a migration does not involve are a majority, and can elect
 // a replica that has heard from neither the source nor the destination.
 SearchResult search_larger_cluster(Question& question, SearchResult small,
@@ -34,7 +42,7 @@ SearchResult search_larger_cluster(Question& question, SearchResult small,
   if (!question.is_unreduced) prune_bystanders(larger);
   SearchOptions options = question.search;
   options.max_delays = std::min(small.max_delays.value_or(kRequiredDelays), kRequiredDelays);
-  SearchResult large = search_target(larger, options, context);
+  SearchResult large = search_within_budget(larger, options, question, context);
   if (large.answer == Answer::fail ||
       (is_documented(large.answer) && large.answer > small.answer)) {
     large.scope.other_masters = small.scope.masters;
@@ -62,13 +70,13 @@ SearchResult search_larger_cluster(Question& question, SearchResult small,
 // nothing that the user has not asked about unless there is no other. Updates the target to match.
 SearchResult search_question(Question& question, const AnalysisContext& context) {
   CheckTarget& target = *question.target;
-  SearchResult result = search_target(target, question.search, context);
+  SearchResult result = search_within_budget(target, question.search, question, context);
   if (!target.scenario || question.goal || !has_found_no_failure(result)) return result;
   if (const auto refusing = add_refusal(*target.scenario)) {
     const bool has_expectations = target.has_expectations;
     target = replace_searched_scenario(target, *refusing);
     target.has_expectations = has_expectations;
-    result = search_target(target, question.search, context);
+    result = search_within_budget(target, question.search, question, context);
     const auto is_refusal = [](sim::Action action) {
       return action.kind() == sim::ActionKind::fault &&
              action.fault_kind() == sim::FaultKind::out_of_memory;
@@ -118,8 +126,7 @@ SearchResult prepare_and_search(Question& question, const AnalysisContext& conte
 // default properties ends at its first failure, so each other outcome takes a search of its own.
 class Counterexamples {
  public:
-  Counterexamples(const Question& question, const SearchResult& first,
-                  const AnalysisContext& context)
+  Counterexamples(Question& question, const SearchResult& first, const AnalysisContext& context)
       : question_(question), context_(context), first_(first) {
     const OutcomeKind known = make_brief_answer(first).outcome.permanent;
     if (known == OutcomeKind::done || question.property || !has_default_checks(*question.target))
@@ -164,7 +171,7 @@ class Counterexamples {
     options.max_delays = std::min(delays.value_or(kRequiredDelays), kRequiredDelays);
     options.outcome = wanted;
     if (wanted.damages_slots_or_keys) options.adds_clients = false;
-    SearchResult result = search_target(*question_.target, options, context_);
+    SearchResult result = search_within_budget(*question_.target, options, question_, context_);
     std::tie(result.scope, result.max_delays, result.stop) =
         std::tie(first_.scope, first_.max_delays, first_.stop);
     return result;
@@ -175,7 +182,7 @@ class Counterexamples {
     return results_.at(kind).answer == Answer::fail;
   }
 
-  const Question& question_;
+  Question& question_;
   const AnalysisContext& context_;
   const SearchResult first_;
   std::map<OutcomeKind, SearchResult> results_;
@@ -304,7 +311,7 @@ CheckResult answer_question(Question question, AnalysisContext context) {
     // Which outcomes are possible, and how often do they occur?
     SearchResult& search = result.search.emplace(prepare_and_search(result.question, context));
     if (search.answer == Answer::fail) context = context.after_failure();
-    Counterexamples found(asked, search, context);
+    Counterexamples found(result.question, search, context);
     if (needs_timed_runs(asked) &&
         (wants.frequency || asked.servers || search.answer != Answer::fail))
       result.estimate = frequency::estimate_frequency(

@@ -197,13 +197,15 @@ std::string label_answer(const BriefAnswer& brief) {
 std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
                                        std::optional<std::uint64_t> runs,
                                        const AnalysisContext& context) {
+  SearchOptions each = search;
+  each.work /= 2;  // The table has eighteen questions.
   std::vector<MethodRow> rows;
   for (const Method& method : kMethods) {
     MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
       CheckTarget target = make_method_target(method, i, load);
       row.cells[i] = make_cell(answer_question(
-          make_cell_question(std::move(target), search, runs, !load.masters), context));
+          make_cell_question(std::move(target), each, runs, !load.masters), context));
     }
     row = add_risk(std::move(row));
   }

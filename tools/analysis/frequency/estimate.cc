@@ -28,29 +28,34 @@ struct RunResult {
   auto members() { return std::tie(run, stopped_by, error); }
 };
 
-// The budget of the timed runs, as OrdinaryRun::work. That is about 15 CPU seconds on the model.
-constexpr std::uint64_t kModelWork = 3'000'000, kBinaryWork = 400'000;
+// A unit of OrdinaryRun::work takes 5 us on the model, or as long as seven transitions of a search.
+constexpr std::uint64_t kWorkPerEvent = 7, kWorkPerBinaryEvent = 70;
+// With so many runs, a share is known to within ten points. More are made only if they are cheap.
+constexpr std::uint64_t kUsualRuns = 100;
 
 // Returns at least 1.
 std::uint64_t compute_mean_work(const Estimate& estimate) {
   std::uint64_t work = 0;
   for (const OrdinaryRun& run : estimate.runs) work += run.work;
   for (const OrdinaryRun& run : estimate.other_runs) work += run.work;
+  work *= estimate.server.empty() ? kWorkPerEvent : kWorkPerBinaryEvent;
   return 1 + work / std::max<std::size_t>(1, estimate.runs.size() + estimate.other_runs.size());
 }
 
-std::uint64_t select_run_count(const Estimate& first_runs) {
-  const auto [work, most] = first_runs.server.empty()
-                                ? std::pair(kModelWork, kMaxDefaultRuns)
-                                : std::pair(kBinaryWork, kMaxDefaultRuns / 10);
+// The search does not take away the usual number of runs, nor more than half of the budget.
+std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t work_left) {
+  const std::uint64_t each = compute_mean_work(first_runs);
+  std::uint64_t wanted = each * kMaxDefaultRuns <= kCheckWork / 7 ? kMaxDefaultRuns : kUsualRuns;
+  if (!first_runs.server.empty()) wanted = kMaxDefaultRuns / 10;
+  if (each * wanted <= kCheckWork) return wanted;
   const std::uint64_t count =
-      std::clamp(work / compute_mean_work(first_runs), kMinDefaultRuns, most);
+      std::clamp(std::max(work_left, kCheckWork / 2) / each, kMinDefaultRuns, wanted);
   return count < 20 ? count : count / 10 * 10;
 }
 
 // Each thread holds a cluster.
 unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
-  constexpr std::uint64_t kBytesPerKey = 700, kBytesPerSnapshotKey = 1200;
+  constexpr std::uint64_t kBytesPerKey = 450, kBytesPerSnapshotKey = 800;  // measured
   const bool is_atomic = scenario::starts_atomic_migration(timed.with_ranges());
   const std::uint64_t needed =
       (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
@@ -124,11 +129,6 @@ void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& es
 }
 
 }  // namespace
-
-// Each gets half as much work as the timed runs, whose budget --runs may have raised.
-std::uint64_t Estimate::count_spare_runs() const {
-  return std::max<std::uint64_t>(runs.size(), kModelWork / compute_mean_work(*this)) / 2;
-}
 
 std::uint64_t Estimate::count_damaged() const {
   return count([](const OrdinaryRun& run) { return run.outcome.kind() >= OutcomeKind::outage; });
@@ -215,11 +215,13 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     add_run(run, search.fail_on, estimate);
     if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
     if (!options.runs && run.seed - options.seed + 1 == kMinDefaultRuns)
-      runs = select_run_count(estimate);
+      runs = select_run_count(estimate, search.work);
   };
   const std::optional<sim::StopCause> stop = make_runs(
       {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},
       make, add);
+  estimate.spare_runs =
+      std::max(runs / (options.runs ? 2 : 6), kCheckWork / 25 / compute_mean_work(estimate));
   if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
     estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";
@@ -248,7 +250,7 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   result.first_seed = interrupted.front().seed;
   const TimedScenario timed(target);
   // Two recoveries cost as much as three runs.
-  const std::uint64_t affordable = std::max<std::uint64_t>(1, estimate.count_spare_runs() / 3);
+  const std::uint64_t affordable = std::max<std::uint64_t>(1, estimate.spare_runs / 3);
   const auto make = [&](std::uint64_t i) {
     const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
     return Recoveries::Run{

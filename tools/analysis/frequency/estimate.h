@@ -33,12 +33,12 @@ struct Estimate {
   std::vector<OrdinaryRun> runs = {};  // with an outcome and all faults, in the order of seeds
   std::vector<OrdinaryRun> other_runs = {};  // They are not counted, but can fail.
   std::string unchecked = {};  // why a run has no outcome or was not made, as a clause, or ""
+  // How many more such runs the budget has for the recoveries, and likewise for the alternatives.
+  std::uint64_t spare_runs = 0;
 
   std::uint64_t count(const auto& matches) const {
     return static_cast<std::uint64_t>(std::ranges::count_if(runs, matches));
   }
-  // Returns how many more such runs the recoveries may take, and likewise the alternatives.
-  std::uint64_t count_spare_runs() const;
   std::uint64_t count_damaged() const;  // the runs with an outage or a loss of data
   OutcomeCounts count_outcomes() const;
   // Returns the values of `measure` in the runs, or in those with an outcome, in ascending order.

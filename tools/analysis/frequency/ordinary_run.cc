@@ -330,22 +330,20 @@ std::map<std::string, sim::Duration> measure_lengths(const TimedScenario& timed,
   return lengths;
 }
 
-// Whether no step of the only operator differs between two runs by a twentieth of the whole.
-bool have_similar_steps(const RunOutcome& a, const RunOutcome& b) {
-  const auto &first = a.step_times.begin()->second, &second = b.step_times.begin()->second;
-  if (first.size() != second.size()) return false;
-  for (std::size_t i = 1; i < first.size(); ++i) {
-    const auto [least, most] = std::minmax(
-        {first[i].start.us - first[i - 1].start.us, second[i].start.us - second[i - 1].start.us});
-    if (most - least > a.duration.us / 20) return false;
-  }
-  return true;
+// Whether no step of the only operator takes more than an eighth of the whole. A longer one may be
+// due to a timeout or a large key, which another run has elsewhere or not at all.
+bool has_short_steps(const RunOutcome& run) {
+  const std::vector<run::StepTimes>& times = run.step_times.begin()->second;
+  const auto is_long = [&](auto& step, auto& next) {
+    return next.start.us - step.start.us > run.duration.us / 8;
+  };
+  return std::ranges::adjacent_find(times, is_long) == times.end();
 }
 
-// Returns no runs if they are short, if they differ or wait for a timer, or if one stops. Each seed
-// then needs a run of its own.
+// Returns no runs if they have few, long or different steps, or if one stops. Each seed then needs
+// a run of its own.
 std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backend& backend) {
-  constexpr std::uint64_t kMinSteps = 100, kMaxSharedRuns = 6, kMaxTotalSteps = 2000;
+  constexpr std::uint64_t kMinSteps = 5, kMaxSharedRuns = 8, kMaxTotalSteps = 2000;
   const scenario::Scenario& scenario = timed.scenario();
   const std::vector<scenario::FaultSpec> faults = run::list_fault_rules(scenario);
   const std::uint64_t steps = timed.size().slots_in_a_row + timed.size().keys / 10;
@@ -361,7 +359,9 @@ std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backe
     if (!describe_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
       return {};
     runs.push_back(run.execution.summarize());
-    if (!have_similar_steps(runs.front(), runs.back())) return {};
+    const auto count_steps = [](auto& each) { return each.step_times.begin()->second.size(); };
+    if (!has_short_steps(runs.back()) || count_steps(runs.back()) != count_steps(runs.front()))
+      return {};
   } while (runs.size() < std::min(kMaxSharedRuns, kMaxTotalSteps / steps));
   return runs;
 }

@@ -49,7 +49,7 @@ TimedScenario::TimedScenario(const CheckTarget& target)
       id_chooser_(make_target(target.whole(), target.dialect)),  // where no node is a bystander
       varies_epochs_(InitialOrders(target).varies_epochs()) {
   with_ranges_.dialects = {{target.dialect, {}}};
-  scenario_ = scenario::expand_ranges(with_ranges_);
+  scenario_ = scenario::expand_step_ranges(with_ranges_);
   const protocol::SlotRanges moved =
       protocol::intersect_ranges(protocol::kEverySlot, scenario::list_moved_slots(with_ranges_));
   protocol::SlotRanges with_keys;
@@ -76,14 +76,15 @@ void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
     }
   }
   if (keys.empty()) return;
-  scenario::add_named_keys(scenario_, keys);
+  traffic_keys_ = std::move(keys);
   traffic_ = {rate, prefix};
   scenario_.timing.traffic_prefix = prefix;
   size_.traffic = rate;
 }
 
 scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
-  scenario::Scenario result = scenario_;
+  scenario::Scenario result = scenario::expand_ranges(scenario_);
+  scenario::add_named_keys(result, traffic_keys_);
   std::vector<scenario::NodeSpec>& nodes = result.nodes;
   const std::vector<protocol::Epoch> epochs = scenario::list_initial_epochs(nodes);
   std::vector<std::size_t> masters, by_id;  // the nodes with an open epoch, and with an open ID

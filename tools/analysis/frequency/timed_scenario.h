@@ -25,8 +25,9 @@ class TimedScenario {
   explicit TimedScenario(const CheckTarget& target);  // REQUIRES: `target` is a scenario.
 
   const scenario::Scenario& with_ranges() const { return with_ranges_; }  // and without traffic
-  const scenario::Scenario& scenario() const { return scenario_; }
-  // Returns it with a random order of the config epochs and node IDs that it leaves open.
+  const scenario::Scenario& scenario() const { return scenario_; }  // with ranges of keys only
+  // Returns it with all keys, and with a random order of the config epochs and node IDs that it
+  // leaves open.
   scenario::Scenario shuffle(sim::Random random) const;
   const OperationSize& size() const { return size_; }
   const run::TrafficSpec& traffic() const { return traffic_; }
@@ -44,6 +45,7 @@ class TimedScenario {
   scenario::Scenario with_ranges_, scenario_;
   OperationSize size_;
   run::TrafficSpec traffic_;
+  std::vector<std::string> traffic_keys_;
   NodeIdChooser id_chooser_;
   bool varies_epochs_ = false;
 };

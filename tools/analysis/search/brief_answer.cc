@@ -53,6 +53,11 @@ std::string BriefAnswer::format_share(OutcomeKind of) const {
                            count_runs());
 }
 
+std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs) {
+  return runs < 20 ? fmt::format("{} of only {}", count, format_count(runs, "run"))
+                   : format_percentage(count, runs) + " of runs";
+}
+
 BriefAnswer make_brief_answer(const ViolationSummary& summary) {
   return {.answer = Answer::fail,
           .violation = summary.violation,
@@ -117,7 +122,8 @@ std::string describe_share(const BriefAnswer& brief, OutcomeKind kind) {
   } else if (find_or_default(counts, kind) < find_or_default(brief.runs, kind)) {
     name.insert(0, "undocumented ");
   }
-  if (counts.contains(kind)) return fmt::format("{} in {} of runs", name, brief.format_share(kind));
+  if (counts.contains(kind))
+    return fmt::format("{} in {}", name, format_share_of_runs(counts.at(kind), brief.count_runs()));
   if (kind != brief.kind()) return name + " is possible";
   if (brief.runs.empty() || !brief.is_measurable) return name;
   return fmt::format("{} in the search, but in no timed run", name);
@@ -151,8 +157,8 @@ std::vector<std::string> list_other_outcomes(const BriefAnswer& brief) {
     if (kind != brief.kind() && (failed > 0 || kind == brief.worst_failure))
       clauses.push_back(describe_share(brief, kind));
     if (all > failed && (kind != brief.kind() || brief.answer == Answer::fail))
-      clauses.push_back(fmt::format("documented {} in {} of runs", outcome_name(kind),
-                                    format_percentage(all - failed, brief.count_runs())));
+      clauses.push_back(fmt::format("documented {} in {}", outcome_name(kind),
+                                    format_share_of_runs(all - failed, brief.count_runs())));
   }
   if (brief.answer != Answer::fail && find_most_frequent(brief.runs) == OutcomeKind::unfinished)
     clauses.push_back(describe_share(brief, OutcomeKind::unfinished));

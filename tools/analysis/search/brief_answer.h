@@ -61,6 +61,9 @@ void merge_assumptions(const std::vector<scenario::Assumption>& more,
 // bound of both, "3 masters (and on 5 with up to 1 delay)".
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays);
 
+// Returns "74 % of runs". Of fewer than 20, a percentage would claim too much: "2 of only 3 runs".
+std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs);
+
 // Returns "outage in 74 % of runs; for example, slot 7 has no owner". REQUIRES: it has a violation.
 std::string describe_headline(const BriefAnswer& brief);
 // Returns a clause for each other outcome that the reader of the headline must know of.

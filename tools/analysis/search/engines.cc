@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "models/node/node.h"
+#include "models/node/step_codes.h"
 #include "models/properties/names.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/involvement.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
@@ -32,6 +34,35 @@ std::string encode_node_feature(const sim::Actor& actor) {
   sim::encode(out, std::tie(election.votes, state.memory.not_claiming));
   if (!me.replica) sim::encode(out, me.config_epoch);
   return out.str();
+}
+
+bool is_detection_timer(sim::StepCode code) {
+  using enum node::StepKind;
+  return contains(std::array{suspect, report_timeout, fail_undo_timeout, vote_cooldown, heartbeat},
+                  node::step_kind(code));
+}
+
+// Whether a step can tell the states apart that the levels would merge. To wait without limit for
+// a view is harmless, unless the step waits for a flag of failure detection.
+bool depends_on_passing_state(const oper::Step& step) {
+  if (step.only_if) return true;
+  if (!step.send ||
+      !contains(std::initializer_list<std::string_view>{"NODES", "INFO", "SLOTS", "SHARDS",
+                                                        "REPLICAS", "SLAVES", "ROLE"},
+                scenario::find_command_action(*step.send)))
+    return false;
+  return !step.expect.empty() ||
+         (step.until && (step.error_policy.max_retries > 0 ||
+                         step.until->test == oper::Condition::Test::failing));
+}
+
+// Unlike those of a user, our own properties do not depend on each state of failure detection.
+bool can_merge_events(const scenario::Scenario& scenario) {
+  return !scenario::has_stated_checks(scenario) &&
+         (has_failure_detection(scenario) || scenario.has_replicas()) &&
+         std::ranges::none_of(scenario.operators, [](const scenario::OperatorSpec& op) {
+           return std::ranges::any_of(op.steps, depends_on_passing_state);
+         });
 }
 
 // A search may have only some of the properties, so this looks up the index in the target.
@@ -157,13 +188,19 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target,
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
                           encode_node_feature, make_classifier};
   if (!target.simplifies_bystanders) return model;
-  // Bystanders are uninvolved nodes. The search never delays their routine gossip.
-  const auto involvement = scenario::find_involvement(*target.scenario);
-  for (std::size_t i = 0; i < involvement.size(); ++i) {
-    if (involvement[i] == scenario::Involvement::bystander) {
-      model.bystanders.push_back(target.roles->nodes[i]);
+  if (!can_merge_events(*target.scenario)) {
+    const auto involvement = scenario::find_involvement(*target.scenario);
+    for (std::size_t i = 0; i < involvement.size(); ++i) {
+      if (involvement[i] == scenario::Involvement::bystander)
+        model.bystanders.push_back(target.roles->nodes[i]);
     }
+    return model;
   }
+  const auto get_actor = [&](std::size_t node) { return target.roles->nodes[node]; };
+  const scenario::Bystanders bystanders = scenario::find_bystanders(*target.scenario);
+  model.bystanders = map_to_vector(bystanders.all, get_actor);
+  model.duplicates = map_to_vector(bystanders.duplicates, get_actor);
+  model.is_detection_timer = is_detection_timer;
   return model;
 }
 

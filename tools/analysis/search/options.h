@@ -7,6 +7,7 @@
 
 #include "models/properties/outcome.h"
 #include "sim/explorer.h"
+#include "tools/analysis/work_budget.h"
 
 namespace slotlab {
 
@@ -49,6 +50,7 @@ struct SearchOptions {
   // to `max_delays` delays are searched only within the usual budget.
   std::optional<WantedOutcome> outcome;
   bool adds_clients = true;  // Whether the default properties also try single client commands.
+  std::uint64_t work = kCheckWork;  // What is left for this stage and all later ones.
 };
 
 }  // namespace slotlab

@@ -19,6 +19,13 @@ bool is_nearly_complete(const sim::ExploreResult& found) {
   return found.stopped_by == sim::StopCause::states && found.frontier_size < found.states / 3;
 }
 
+// Walks reach ever new states of the nodes, for each of which the handlers run with every peer.
+// Measured per transition: 0.7 us with six nodes, and 2 us with eleven.
+std::uint64_t weigh_walks_in_percent(const CheckTarget& target) {
+  const std::uint64_t nodes = target.scenario->nodes.size();
+  return std::max<std::uint64_t>(100, nodes * nodes * 5 / 2);
+}
+
 // The first counterexample found may have two crashes where one suffices, and a random walk does
 // not show how many delays are needed. So the low levels are searched again, with a limit on
 // faults. No run is returned, because OrderSearch keeps the best one that any search finds.
@@ -168,6 +175,26 @@ void OrderSearch::search_levels_up_to(std::uint32_t last, std::uint64_t work_lim
   }
 }
 
+void OrderSearch::search_single_faults(std::uint64_t work_limit) {
+  // Level 1 never combines the fault of a bystander with another.
+  const std::vector<sim::FaultRule>& rules = target_.system->spec().faults;
+  std::size_t other_faults = 0;
+  for (const sim::FaultRule& rule : rules) other_faults += rule.max_count;
+  for (const std::size_t i : list_bystander_faults(make_bounded_model(target_)))
+    other_faults -= rules[i].max_count;
+  for (std::uint32_t level = 0; level <= std::min(progress_.required_level, 1u); ++level) {
+    for (std::size_t order = 0; order < orders_.size() && should_continue(); ++order) {
+      BoundedSearch request = make_request();
+      request.options.max_faults = 1;
+      request.options.min_delays = request.options.max_delays = level;
+      request.options.max_level_work = progress_.remaining_work(work_limit);
+      const sim::ExploreResult found = search_order(order, request);
+      if (!has_completed_levels(found)) return;
+      if (level == 1 && other_faults <= 1) known_level_.push_back(found);
+    }
+  }
+}
+
 // Returns whether the level is complete in every order.
 bool OrderSearch::search_next_level(std::uint64_t work_limit) {
   const std::uint64_t work_before = progress_.work();
@@ -178,7 +205,7 @@ bool OrderSearch::search_next_level(std::uint64_t work_limit) {
   for (std::size_t order = 0; order < orders_.size(); ++order) {
     if (!should_continue()) return false;
     BoundedSearch request = make_request();
-    request.options.max_delays = progress_.next_level();
+    request.options.min_delays = request.options.max_delays = progress_.next_level();
     // If the user has set the size of the search, the limit on states applies to levels too.
     if (requested_delays() || options_.max_states)
       request.options.max_states = exhaustive_options_.max_states;
@@ -186,7 +213,9 @@ bool OrderSearch::search_next_level(std::uint64_t work_limit) {
     // of the remaining work, which is twice its even share.
     const std::size_t orders_left = orders_.size() - order;
     request.options.max_level_work = progress_.remaining_work(work_limit) / ((orders_left + 1) / 2);
-    const sim::ExploreResult found = search_order(order, request);
+    const bool is_known = progress_.next_level() == 1 && order < known_level_.size() &&
+                          (order > 0 || known_level_[0].properties.size() == undecided.size());
+    const sim::ExploreResult found = is_known ? known_level_[order] : search_order(order, request);
     progress_.add_level_part(found);
     if (!has_completed_levels(found)) return false;
     if (order == 0) verdicts = found.properties;
@@ -204,7 +233,8 @@ void OrderSearch::walk(std::size_t order_count, std::uint64_t seed, std::uint64_
     const std::uint64_t share = progress_.remaining_work(work_limit) / (order_count - order);
     BoundedSearch request = make_request();
     request.options.max_level_work = 0;  // no levels, only walks
-    request.options.max_total_work = std::max(share, kMinUsefulWork);
+    request.options.max_total_work =
+        std::max(share * 100 / weigh_walks_in_percent(target_), kMinUsefulWork);
     request.options.seed = seed + order;
     search_order(order, request);
   }
@@ -239,6 +269,8 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
   SearchResult found = search(*orders_.target(order), request);
+  if (found.bounded->walks > 0)
+    found.bounded->work = found.bounded->work * weigh_walks_in_percent(target_) / 100;
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
     PropertyEvidence& evidence = evidence_[request.properties[i]];
     evidence.add_gap(found.gaps[i]);

@@ -29,8 +29,10 @@ class OrderSearch {
   OrderSearch make_variant(const CheckTarget& target, Settings settings) const {
     return {target, options_, context_, settings};
   }
-  // If an interrupt, a limit on time or memory, or an overflow has ended `variant`, ends this too.
-  void adopt_cancellation(const OrderSearch& variant) {
+  // Counts the work of `variant`. If an interrupt, a limit on time or memory, or an overflow has
+  // ended it, ends this too.
+  void finish_variant(const OrderSearch& variant) {
+    variant_work_ += variant.total_work();
     if (variant.is_cancelled()) progress_.cancelled_by = variant.progress_.cancelled_by;
     if (variant.needs_longer_links()) progress_.has_overflow = true;
   }
@@ -40,6 +42,8 @@ class OrderSearch {
   Completion search_exhaustively(std::uint64_t max_states);
   // Resumes at the first incomplete level, and ends after the level `last`.
   void search_levels_up_to(std::uint32_t last, std::uint64_t work_limit);
+  // Searches the levels 0 and 1, as far as they are required, with at most one fault in a run.
+  void search_single_faults(std::uint64_t work_limit);
   // Runs guided random walks in the first `order_count` orders.
   void walk(std::size_t order_count, std::uint64_t seed, std::uint64_t work_limit);
   // For a search with other limits, adjust the result of make_request(), and run it in one order.
@@ -54,6 +58,7 @@ class OrderSearch {
   SearchResult make_result();
 
   const StageProgress& progress() const { return progress_; }
+  std::uint64_t total_work() const { return progress_.work() + variant_work_; }
   bool is_cancelled() const { return progress_.cancelled_by.has_value(); }
   bool needs_longer_links() const {
     return settings_.ends_at_overflow && progress_.has_overflow && !is_final();
@@ -84,6 +89,9 @@ class OrderSearch {
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;
   StageProgress progress_;
+  std::uint64_t variant_work_ = 0;
+  // For the first orders, all of level 1, if search_single_faults() has already covered it.
+  std::vector<sim::ExploreResult> known_level_;
   std::vector<PropertyEvidence> evidence_;  // properties(), then procedure_goals()
 };
 

@@ -86,7 +86,7 @@ std::optional<ProcedureStop> find_unfinished_run(OrderSearch& main) {
   OrderSearch extra = main.make_variant(target, /*settings=*/{});
   search_affordable_levels(extra);
   simplify_counterexamples(extra, kMaxLivenessWork);  // The report says whether it needs a fault.
-  main.adopt_cancellation(extra);
+  main.finish_variant(extra);
   return describe_stop(extra.properties().front().kept_run, extra.orders());
 }
 
@@ -116,7 +116,7 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   OrderSearch extra = main.make_variant(target, /*settings=*/{});
   extra.search_levels_up_to(progress.required_level, /*work_limit=*/UINT64_MAX);
   search_affordable_levels(extra);
-  main.adopt_cancellation(extra);
+  main.finish_variant(extra);
   const PropertyEvidence& always_terminates = extra.properties()[0];
   const PropertyEvidence& sometimes_done = extra.properties()[1];
   // An operator that finishes in no run without a fault is meant to wait for one.

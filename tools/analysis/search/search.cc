@@ -140,8 +140,19 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
   if (!target.kept_slots.empty())
     list.push_back({"reduced-slots", "the search keeps " + target.kept_slots});
   // A bounded search does not delay the gossip of the bystanders that remain after pruning.
-  if (result.bounded && !result.search.complete && !make_bounded_model(target).bystanders.empty()) {
+  if (!result.bounded || result.search.complete) return list;
+  const sim::BoundedModel model = make_bounded_model(target);
+  if (!model.bystanders.empty())
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
+  if (!list_bystander_faults(model).empty() && result.completed_delays() > 0u) {
+    const auto& rules = target.system->spec().faults;
+    const bool has_several = rules.size() > 1 || rules.front().max_count > 1;
+    list.push_back(
+        {"bystander-faults",
+         fmt::format(
+             "no delay in a run in which {}the operator acts during the failover of an uninvolved "
+             "node",
+             has_several ? "an uninvolved node has one of several faults, or in which " : "")});
   }
   return list;
 }

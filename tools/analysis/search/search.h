@@ -42,6 +42,7 @@ struct SearchFindings {
   std::optional<ProcedureStop> stop;
 
   // How far the search went.
+  std::uint64_t work = 0;                      // Of all its stages; see ../work_budget.h.
   std::optional<std::uint32_t> max_delays;     // The bound that the user has requested.
   std::optional<sim::BoundedSummary> bounded;  // Set if a bounded search has run.
   sim::WalkStatistics walks;                   // The random walks of that search.

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "models/scenario/default_checks.h"
+#include "models/scenario/involvement.h"
 #include "tools/analysis/search/client_probes.h"
 #include "tools/analysis/search/procedure_stop.h"
 
@@ -17,11 +18,29 @@ namespace {
 
 // The number of states for which a check is planned, unless the user gives --max-states.
 constexpr std::uint64_t kPlannedStates = 1'400'000;
+constexpr std::uint64_t kWorkPerState = 10;
 
-std::uint64_t choose_initial_budget(const SearchOptions& options) {
-  constexpr std::uint64_t kWorkPerState = 10;
-  const std::uint64_t states = options.max_states.value_or(kPlannedStates);
-  return kWorkPerState * std::min<std::uint64_t>(states, UINT32_MAX);
+// Whether an involved node can fail, or two faults or operators can meet. Otherwise the walks
+// seldom find more than the levels.
+bool has_deep_races(const CheckTarget& target) {
+  const scenario::Scenario& scenario = *target.scenario;
+  if (!has_default_checks(target) || scenario.faults.size() > 1) return true;
+  const auto is_independent = [](const scenario::OperatorSpec& op) { return !op.wait_for; };
+  const auto is_failover = [](const oper::Command& command) {
+    return scenario::find_command_action(command) == "FAILOVER";
+  };
+  return std::ranges::count_if(scenario.operators, is_independent) != 1 ||
+         find_command_step(scenario, is_failover) || scenario.servers.max_false_suspicions > 0 ||
+         list_bystander_faults(make_bounded_model(target)).size() < scenario.faults.size();
+}
+
+// Returns the work that the stages may plan, most of which goes into walks. Earlier searches that
+// have exceeded the budget of the check still leave a part of it.
+std::uint64_t choose_initial_budget(const CheckTarget& target, const SearchOptions& options) {
+  if (options.max_states)
+    return kWorkPerState * std::min<std::uint64_t>(*options.max_states, UINT32_MAX);
+  const std::uint64_t left = std::max(options.work, kCheckWork / 2);
+  return !options.outcome && has_deep_races(target) ? left / 2 : left / 6;
 }
 
 // Whether the scenario has automatic failover on five or more nodes. A promotion then takes more
@@ -44,7 +63,7 @@ bool prove_recovery(OrderSearch& search) {
   const CheckTarget target = make_target_like(search.target(), relaxed);
   OrderSearch proof = search.make_variant(target, {.ends_at_first_failure = false});
   proof.search_exhaustively(search.progress().exhaustive_state_limit);
-  search.adopt_cancellation(proof);
+  search.finish_variant(proof);
   return std::ranges::all_of(proof.properties(), &PropertyEvidence::is_proved);
 }
 
@@ -108,7 +127,10 @@ void run_walk_stage(OrderSearch& search, std::uint64_t budget) {
     orders = std::clamp(static_cast<std::size_t>(work / kWorkPerOrder),
                         search.orders().epoch_order_count(), orders);
   }
-  const std::uint64_t seed = budget;  // A greater budget does not repeat the same walks.
+  // A greater budget does not repeat the same walks.
+  const std::uint64_t seed = search.options().max_states || progress.has_explored_all_states
+                                 ? budget
+                                 : kWorkPerState * kPlannedStates;
   search.walk(orders, seed, progress.work() + work);
 }
 
@@ -138,17 +160,24 @@ std::optional<SearchResult> search_probes(OrderSearch& search, const std::vector
                                      .ends_at_overflow = search.settings().ends_at_overflow,
                                      .max_faults = probe.max_faults});
     probed.search_levels_up_to(probe.max_delays, probe.max_work);
-    search.adopt_cancellation(probed);
+    search.finish_variant(probed);
     if (probed.has_failure()) return conclude_search(probed, search.progress().coverage);
   }
   return std::nullopt;
 }
 
 SearchResult run_stages(OrderSearch& search) {
-  StageResult earlier{.budget = choose_initial_budget(search.options())};
-  // The required levels may take three times the budget, since there is no verdict without them.
+  StageResult earlier{.budget = choose_initial_budget(search.target(), search.options())};
+  // The required levels may exceed the budget, since there is no verdict without them.
   const bool has_bound = search.requested_delays().has_value();
-  const std::uint64_t limit = has_bound ? UINT64_MAX : 3 * earlier.budget;
+  const std::uint64_t limit =
+      has_bound
+          ? UINT64_MAX
+          : 3 * (search.options().max_states ? earlier.budget : kWorkPerState * kPlannedStates);
+  // Most failures need only one of the faults, and the runs with one are far fewer.
+  if ((!has_bound || search.options().outcome) && has_default_checks(search.target()) &&
+      has_deep_failover(search.target()) && search.target().scenario->faults.size() > 1)
+    search.search_single_faults(earlier.budget);
   search.search_levels_up_to(search.progress().required_level,
                              search.options().outcome ? earlier.budget : limit);
   if (!has_bound) {
@@ -162,7 +191,10 @@ SearchResult run_stages(OrderSearch& search) {
   const std::uint32_t delays = std::min(search.progress().required_level, kRequiredDelays);
   std::vector<Probe> probes;
   if (needs_probes && search.options().adds_clients)
-    probes = plan_probes(scenario, delays, earlier.budget, search.progress().work());
+    probes =
+        plan_probes(scenario, delays,
+                    std::max(search.progress().remaining_work(earlier.budget), earlier.budget / 4),
+                    search.progress().work());
   if (const auto failed = search_probes(search, probes)) return *failed;
   SearchResult result = conclude_search(search);
   result.always_recovers = earlier.always_recovers;
@@ -181,11 +213,12 @@ SearchResult search_in_stages(const CheckTarget& target, const SearchOptions& op
   scenario::Scenario scenario = *target.scenario;
   const bool has_stated_capacity = scenario.network.max_messages_in_flight.has_value();
   std::optional<CheckTarget> with_longer_links;
-  while (true) {
+  for (std::uint64_t work = 0;;) {
     const int capacity = scenario.network.link_capacity();
     settings.ends_at_overflow = !has_stated_capacity && capacity < scenario::kMaxLinkCapacity;
     OrderSearch search(with_longer_links ? *with_longer_links : target, options, context, settings);
     SearchResult result = run_stages(search);
+    result.work = work += search.total_work();
     if (!search.needs_longer_links() || search.is_cancelled()) return result;
     scenario.network.max_messages_in_flight =
         std::min<int>(8 * capacity, scenario::kMaxLinkCapacity);

@@ -183,7 +183,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
             "Check only the runs in which a link, timer or node is held back at most K times")
       ->type_name("K");
   add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
-            "Number of timed runs for the frequency in each cell (default: 200)");
+            "Number of timed runs for the frequency in each cell (default: up to 200)");
   command
       .add_flag_callback(
           "--no-frequency", [&options] { options.runs = 0; }, "Make no timed runs")

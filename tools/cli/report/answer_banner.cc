@@ -216,8 +216,10 @@ std::string describe_default_pass(const CheckTarget& target, const SearchResult&
       fmt::format("{}{} ends in an outage or data loss{}.", format_no_run(result),
                   result.answer == Answer::pass ? "" : " that was tried", format_version(target));
   if (!verdict.runs.empty())
-    text.insert(0, make_sentence(fmt::format("{} in {} of runs", outcome_name(verdict.kind()),
-                                             verdict.format_share(verdict.kind()))) +
+    text.insert(0, make_sentence(fmt::format(
+                       "{} in {}", outcome_name(verdict.kind()),
+                       format_share_of_runs(find_or_default(verdict.runs, verdict.kind()),
+                                            verdict.count_runs()))) +
                        " ");
   else if (contains(run::list_fault_rules(*target.scenario), sim::FaultKind::abort,
                     &scenario::FaultSpec::kind))

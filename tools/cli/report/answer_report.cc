@@ -209,8 +209,8 @@ std::string describe_searched_runs(const CheckTarget& target, const SearchResult
 // Whether the assumption leaves a part of this scenario unchecked. The others are standard.
 bool is_about_input(const scenario::Assumption& assumption) {
   static const std::set<std::string> kNames = {
-      "no-failure-detection", "suppressed-heartbeats", "untracked-keys", "no-keys",
-      "other-cluster",        "server-only",           "unreached-steps"};
+      "no-failure-detection", "suppressed-heartbeats", "untracked-keys",  "no-keys",
+      "other-cluster",        "server-only",           "unreached-steps", "bystander-faults"};
   return kNames.contains(assumption.name);
 }
 

@@ -86,7 +86,9 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
     parts.push_back((check.server ? "only in the model: " : "only in the search: ") +
                     found->headline);
   }
-  if (runs == 0 && kind == OutcomeKind::data_loss)
+  // With few runs, no empty row may suggest that its outcome is rare.
+  if (runs == 0 &&
+      (kind == OutcomeKind::data_loss || (!parts.empty() && estimate.runs.size() < 20)))
     parts.insert(
         parts.begin(),
         "under " + format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
@@ -217,8 +219,10 @@ std::string describe_clients(const Estimate& estimate) {
   const auto is_lasting = [](auto* run) {
     return run->get(Measure::down_slots) + run->get(Measure::lost_keys) > 0;
   };
-  std::ranges::stable_sort(
-      runs, {}, [&](auto* run) { return std::pair(is_lasting(run), count_failed_commands(*run)); });
+  std::ranges::stable_sort(runs, {}, [&](auto* run) {
+    return std::tuple(is_lasting(run), run->get(Measure::error_time) == frequency::kForever,
+                      count_failed_commands(*run));
+  });
   const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
   std::string text = (estimate.size.slots > 0 ? "In the moving slots, typically " : "Typically, ") +
                      describe_errors(*median);

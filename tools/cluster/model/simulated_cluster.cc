@@ -37,9 +37,9 @@ class ExternalClient final : public sim::Actor {
   void receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                sim::Effects&) override {
     ClientEvent& event = events_->emplace_back(ClientEvent{.node = from});
-    const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
-    event.node_exited = response == nullptr;  // the only other message announces the node's exit
-    if (response == nullptr) return;
+    event.node_exited = typeid(message) != typeid(protocol::ReplyMessage);  // the only other kind
+    if (event.node_exited) return;
+    const auto* response = static_cast<const protocol::ReplyMessage*>(&message);
     event.connection = response->connection;
     event.reply = response->reply;
     event.solicited = response->solicited;
@@ -83,7 +83,8 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   prepare_for_timed_runs(scenario);
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}},
-                             .retransmits = options.timing.has_value()};
+                             .retransmits = options.timing.has_value(),
+                             .is_timed_run = options.timing.has_value()};
   if (options.timing) live.random_seed = options.seed;
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
@@ -332,7 +333,7 @@ bool SimulatedCluster::is_partitioned(const std::string& node) const {
 
 bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = options_.observer};
-  report_role_changes(nodes());
+  if (!options_.timing) report_role_changes(nodes());  // post() may have run a command.
   if (until || listener_ != nullptr) {
     record.until = [&](const sim::World&) {  // runs after every event
       report_role_changes(driver_->touched());
@@ -382,6 +383,7 @@ void SimulatedCluster::inject_together(const std::vector<sim::Fault>& faults) {
     if (fault.kind == sim::FaultKind::crash && fault.recovery && listener_ != nullptr)
       listener_->on_event({NodeEvent::Kind::start, fault.actor});
   }
+  if (options_.timing) report_role_changes(nodes());
   if (!is_killed) return;
   advance(kDrainTime);  // The peers of a crashed node detect the closed connections.
   collect_replies();

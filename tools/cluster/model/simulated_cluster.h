@@ -78,6 +78,7 @@ class SimulatedCluster final : public Cluster {
   std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                              const std::vector<std::string>& keys) override;
   bool may_store_keys(const std::string& node, protocol::Slot slot) const override;
+  bool may_time_out() const override;
   bool is_partitioned(const std::string& node) const override;
   std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;

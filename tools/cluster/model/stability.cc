@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "models/node/step_codes.h"
 #include "sim/base/assert.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
@@ -66,6 +67,26 @@ bool is_in_sync(const sim::World& world, const Node& replica) {
   const bool is_attached = replica.state().memory.replicating_from == record.master &&
                            master.state().memory.attached.contains(replica.me());
   return is_attached && replica.state().memory.offset >= master.state().memory.offset;
+}
+
+// The timers that are left out matter only to an election, which has its own, or to a wrong flag.
+bool SimulatedCluster::may_time_out() const {
+  using enum node::StepKind;
+  if (!options_.timing) return true;  // A program may still be connected.
+  for (const sim::ActorId actor : nodes()) {
+    if (!is_live(*world_, actor)) continue;
+    if (world_->is_silent(actor)) return true;
+    const node::DurableState& config = get_node(*world_, actor).state().config;
+    const bool is_master = !config.nodes.at(config.me).replica;
+    for (const sim::EnabledStep& step : world_->enabled_steps(actor)) {
+      if (is_master && node::step_kind(step.code) == election_timeout) continue;  // It has won.
+      if (world_->permits_step(actor, step) &&
+          !contains(std::array{ping, report_timeout, fail_undo_timeout, vote_cooldown},
+                    node::step_kind(step.code)))
+        return true;
+    }
+  }
+  return false;
 }
 
 bool SimulatedCluster::wait_until_stable(sim::Duration limit) {

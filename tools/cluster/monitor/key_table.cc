@@ -14,6 +14,11 @@ KeyTable::KeyTable(const scenario::Scenario& scenario) {
       for (const auto& name : names) initial[slot.value].push_back(name.value);
     }
   }
+  // Unused capacity takes no pages, but a copy for the first new key of a client would.
+  std::size_t capacity = 0;
+  for (const auto& [slot, names] : initial) capacity += 2 * names.size();
+  names_.reserve(capacity);
+  all_.reserve(capacity);
   for (auto& [slot, names] : initial) {
     std::ranges::sort(names);
     names.erase(std::unique(names.begin(), names.end()), names.end());

@@ -35,7 +35,8 @@ SnapshotResult find_lost_key(const Evidence& evidence) {
   std::string unknown;
   for (const scenario::NodeSpec& node : history.scenario.nodes) {
     if (!node.joined && !is_member(node.name.value, evidence.members)) continue;
-    for (const std::string& key : node.key_names()) {
+    for (const auto& [key, at] :
+         node.keys | std::views::transform(&scenario::KeysInSlot::names) | std::views::join) {
       if (history.values.is_traffic_key(key)) continue;  // Its writes are checked instead.
       const std::optional<bool> exists = has_copy(key, evidence.members);
       if (!exists.has_value()) unknown = kUnknownKeys;

@@ -113,6 +113,12 @@ Quiescence await_quiescence(Cluster& cluster, const PrecedingRun& run,
     unchanged = is_same ? unchanged + interval : sim::Duration{};
     latest = std::move(current);
     if (unchanged >= long_period) return Quiescence::reached;
+    // In a node timeout, all nodes have exchanged headers twice. Only which nodes they gossip about
+    // is random.
+    const bool knows_all = std::ranges::all_of(
+        latest.views, [&](const auto& view) { return view.size() == cluster.endpoints().size(); });
+    if (unchanged >= run.node_timeout && knows_all && !latest.is_pending && !cluster.may_time_out())
+      return Quiescence::reached;
     if (!is_same || !latest.has_converged()) continue;
     if (!options.is_healthy || options.is_healthy()) return Quiescence::reached;
   }

@@ -2,6 +2,7 @@
 
 #include "models/operator/operator.h"
 #include "sim/base/text.h"
+#include "sim/trace/fingerprint.h"
 
 namespace slotlab::run {
 namespace {
@@ -125,7 +126,7 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
   const sim::Duration pause =
       is_ordinary ? sample_ordinary_pause(member) : sample_random_pause(member);
   const CommandTime time = is_ordinary && !is_poll ? sample_command_time(member) : CommandTime();
-  context_.loop.schedule(pause, [this, &member, take, time] {
+  context_.loop.schedule(pause, [this, &member, take = std::move(take), time] {
     // It may disable the step.
     if (handlers_.before_step) handlers_.before_step(member.name, time.receiver);
     step_time_ = time;
@@ -155,13 +156,14 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
       context_.trace({sim::EventKind::drop_reply, member.name, name},
                      member.name + " does not receive this reply");
     }
-    on_reply(is_lost ? std::nullopt : reply);
+    is_lost ? on_reply(std::nullopt) : on_reply(reply);
     if (!args.empty()) handlers_.on_client_reply({name, args, is_lost ? std::nullopt : reply});
     handlers_.after_reply();
     wake_waiting_operators();
   };
   if (member.sent.size() == kMaxRememberedCommands) member.sent.clear();
-  if (context_.request.ordinary && member.sent.emplace(node, command.args).second) {
+  if (context_.request.ordinary &&
+      member.sent.insert(sim::xxhash64(sim::canonical_bytes(command.args), index(node))).second) {
     last_new_command_ = member.last_new_command = context_.cluster.now();
     member.repeated_steps = 0;
   }

@@ -21,7 +21,7 @@ class ActorGroup final : private cluster::ActorHost {
     std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
     unsigned replies_to_drop = 0;      // injected fault: the actor misses this many replies
     // For ordinary timing. An actor that only repeats itself is polling or retrying.
-    std::set<std::pair<sim::ActorId, protocol::Args>> sent = {};
+    std::set<std::uint64_t> sent = {};  // hashes of the receivers and commands
     sim::Instant last_new_command = {};
     unsigned repeated_steps = 0;  // since then
     std::uint32_t greatest_phase = 0;

@@ -194,18 +194,19 @@ void RunContext::call(const std::string& caller, const std::string& node,
   const sim::ActorId clients = compiled.roles->clients;  // They keep the history of their own keys.
   const bool is_client = clients != sim::kNoActor && caller == compiled.system->name(clients);
   const scenario::KeyWrite write = scenario::classify_write(args, connections_[{node, connection}]);
-  const NodeBefore before = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
-  auto on_result = [=, this, handler = std::move(handler)](const auto& reply) {
+  NodeBefore state = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
+  auto on_result = [=, this, sent = args, before = std::move(state),
+                    handler = std::move(handler)](const auto& reply) mutable {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
       trace({sim::EventKind::reply, caller, node, {text}},
             fmt::format("{} <- {}: {}", caller, node, text));
     }
-    const cluster::Exchange exchange{node, args, reply};
+    const cluster::Exchange exchange{node, std::move(sent), reply};  // There is only one reply.
     track_admin_command(exchange, before);
     observe_reply(exchange);
     track_writes(exchange, before);
-    connections_[{node, connection}].record_reply(args, reply && reply->is_error());
+    connections_[{node, connection}].record_reply(exchange.args, reply && reply->is_error());
     handler(reply);
   };
   loop.call(node, args, connection, cluster::kCommandTimeout + time.total, std::move(on_result),

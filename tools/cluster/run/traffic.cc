@@ -130,13 +130,15 @@ Traffic::Request Traffic::make_request(std::uint64_t weight) {
 // A client that does not know the owner asks any running node, if possible one that is in service.
 std::string Traffic::select_node(const Target& target) {
   if (!target.node.empty()) return target.node;
-  std::vector<std::string> nodes =
-      filter_to_vector(context_.scenario.node_names(), [&](const std::string& node) {
-        return context_.is_up(node) && !context_.loop.foreign_nodes.contains(node);
-      });
-  const auto is_refusing = [&](const std::string& node) { return refusing_.contains(node); };
+  std::vector<const std::string*> nodes;
+  nodes.reserve(context_.cluster.endpoints().size());
+  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
+    if (context_.is_up(node.name) && !context_.loop.foreign_nodes.contains(node.name))
+      nodes.push_back(&node.name);
+  }
+  const auto is_refusing = [&](const std::string* node) { return refusing_.contains(*node); };
   if (!std::ranges::all_of(nodes, is_refusing)) std::erase_if(nodes, is_refusing);
-  return nodes.empty() ? context_.cluster.endpoints().front().name : sample(random_, nodes);
+  return nodes.empty() ? context_.cluster.endpoints().front().name : *sample(random_, nodes);
 }
 
 void Traffic::send(Request request) {

@@ -1,5 +1,6 @@
 #include "tools/cluster/workload/event_loop.h"
 
+#include <boost/container/small_vector.hpp>
 #include <utility>
 
 #include "sim/base/ranges.h"
@@ -30,7 +31,7 @@ bool EventLoop::has_complete_call() const {
 void EventLoop::deliver_replies() {
   if (calls_.empty()) return;
   delivered_ = cluster_.count_completed_calls();
-  std::vector<std::pair<ReplyHandler, CallResult>> complete;
+  boost::container::small_vector<std::pair<ReplyHandler, CallResult>, 1> complete;
   std::erase_if(calls_, [&](PendingCall& pending) {
     CallResult result = cluster_.poll(pending.id);
     if (!result.complete) return false;

@@ -84,8 +84,9 @@ void RoutingClient::execute_on(const std::string& node, protocol::Args args,
 }
 
 void RoutingClient::send_to(const std::string& node) {
+  node_ = node;
   loop_.call(node, args_, connection_, timing_.timeout,
-             [this, node](const auto& reply) { on_reply({node, args_, reply}); });
+             [this](const auto& reply) { on_reply({node_, std::move(args_), reply}); });
 }
 
 bool RoutingClient::follow(const protocol::Redirection& redirection) {
@@ -105,9 +106,10 @@ bool RoutingClient::follow(const protocol::Redirection& redirection) {
 void RoutingClient::on_reply(const Exchange& exchange) {
   if (observer_) observer_(exchange);
   const auto redirection = exchange.redirection();
+  if (redirection) args_ = exchange.args;
   if (redirection && follow(*redirection)) return;
   if (!exchange.succeeded()) {
-    owners_.erase(protocol::key_slot(args_[1]));
+    owners_.erase(protocol::key_slot(exchange.args[1]));
     ++failures_;
   }
   std::exchange(on_done_, {})(exchange);  // cleared first: the handler may call execute() again

@@ -71,6 +71,7 @@ class RoutingClient {
   std::size_t failures_ = 0;  // selects the node to ask if a slot's owner is unknown
   // The current command.
   protocol::Args args_;
+  std::string node_;  // that has got them last
   ExchangeHandler on_done_;
   unsigned redirections_ = 0;
 };

@@ -6,6 +6,7 @@
 #include <map>
 #include <numeric>
 
+#include <set>
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -51,6 +52,15 @@ std::string format_grid_cell(const Cell& cell) {
                          answer.runs.upper_bound(answer.kind()) != answer.runs.end();
   return colour_answer(answer, crash_points::label_answer(answer) +
                                    format_marks(cell, answer.kind()) + (has_worse ? "+" : ""));
+}
+
+// Returns "200 timed runs", or "100 to 200 timed runs" if the cells differ in their cost.
+std::string format_run_counts(const std::vector<Cell>& cells) {
+  std::set<std::size_t> counts;
+  for (const Cell& cell : cells) counts.insert(cell.estimate.runs.size());
+  if (counts.size() > 1) counts.erase(0);
+  return (counts.size() > 1 ? format_number(*counts.begin()) + " to " : "") +
+         format_count(*counts.rbegin(), "timed run");
 }
 
 // Returns the share of a step in the time of the procedure, or "" without timed runs.
@@ -186,9 +196,9 @@ std::string format_crash_grid(const CrashGrid& grid) {
   }
   std::vector<std::string> marks = explain_marks(grid.cells);
   text += "The fault occurs before or during the step. A failure is in capitals.\n";
-  if (const std::size_t runs = grid.cells.front().estimate.runs.size()) {
+  if (!grid.cells.front().estimate.runs.empty()) {
     text += fmt::format("A share is of {}; with 0 %, only the search has that outcome.\n",
-                        format_count(runs, "timed run"));
+                        format_run_counts(grid.cells));
     marks.emplace_back("+ some runs end worse");
   }
   return marks.empty() ? text : text + wrap_list("", marks);
@@ -266,7 +276,7 @@ Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
       "\n{}\nA share is of {}. rare: 0 %, but the worst that the search finds.\n"
       "At risk: the time in which such a fault has either outcome (95 % interval).\n"
       "Methods whose intervals overlap have the same rank.\n",
-      format_table(table), format_count(cells.front().estimate.runs.size(), "timed run"));
+      format_table(table), format_run_counts(cells));
   if (const auto marks = explain_marks(cells); !marks.empty()) report.text += wrap_list("", marks);
   if (const AnswerScope& scope = cells.front().answer.scope;
       scope.other_masters == 0 && !scope.kept_nodes.empty())

@@ -392,7 +392,8 @@ def test_last_frame_is_the_state_of_the_headline(browser, slotlab, tmp_path):
 def test_all_clear_shows_a_run_with_the_fault(browser, slotlab, tmp_path):
     question = "--crash B --between start,1 --masters 3 --delays 0 --runs 3".split()
     assert open_answer(browser, slotlab, tmp_path, *question)["outcome"] == "unfinished"
-    assert "unfinished in 100 %" in browser.text(".result") and "down" in browser.text("#shards")
+    assert "unfinished in 3 of only 3" in browser.text(".result")
+    assert "down" in browser.text("#shards")
 
 
 def test_causes_lead_to_their_events(browser, slotlab, tmp_path):

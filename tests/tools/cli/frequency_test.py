@@ -314,7 +314,7 @@ def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
 
 def test_runs_that_stop_early_are_counted(slotlab):
     args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
-    slotlab.expect(0, "NO FAILURE FOUND Unfinished in 100 % of runs", "check", *args)
+    slotlab.expect(0, "NO FAILURE FOUND Unfinished in 3 of only 3 runs", "check", *args)
 
 
 @pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])

@@ -13,6 +13,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -364,11 +365,13 @@ class BystanderReducer {
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
       for (oper::Step step : full_.operators[i].steps) {
-        if (step.to.value == name) {
-          step.label = step.to = {};
+        const std::string subject = find_step_subject(full_, step);
+        if (subject == name) {
+          (step.to.value == name ? step.to.value : step.until->nodes.front()).clear();
+          step.label = {};
           step.repeats.reset();
           role.steps.push_back({.op = i, .after = before, .step = std::move(step)});
-        } else if (is_involved(step.to.value)) {
+        } else if (is_involved(subject)) {
           ++before;
         }
       }
@@ -461,8 +464,9 @@ class BystanderReducer {
     const oper::Plan& steps = full_.get_operator(spec.operator_name).steps;
     const sim::Window window = make_window(full_, spec, sim::kNoActor);
     for (const std::size_t i : {window.first, window.last}) {
-      if (i < steps.size() && is_pruned(steps[i].to.value))
-        kept_.insert({steps[i].to.value, find_initial_shard(full_, steps[i].to.value)});
+      if (i >= steps.size()) continue;
+      const std::string& subject = find_step_subject(full_, steps[i]);
+      if (is_pruned(subject)) kept_.insert({subject, find_initial_shard(full_, subject)});
     }
   }
 
@@ -519,7 +523,8 @@ class BystanderReducer {
     for (OperatorSpec& op : reduced.operators) {
       if (op.tool) std::erase_if(op.tool->weights, [&](auto& each) { return is_gone(each.first); });
     }
-    erase_steps(reduced, [&](const oper::Step& step) { return is_pruned(step.to.value); });
+    erase_steps(reduced,
+                [&](const oper::Step& step) { return is_pruned(find_step_subject(full_, step)); });
     return reduced;
   }
 
@@ -554,7 +559,6 @@ std::string format_kept_nodes(const Scenario& full, const Scenario& reduced) {
 
 std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
   SIM_ASSERT(!has_ranges(scenario));
-  if (!can_prune(scenario)) return std::nullopt;
   Scenario full = scenario;
   if (std::ranges::any_of(full.views, &ViewSpec::relies_on_epochs)) {
     const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);  // They depend on positions.
@@ -562,6 +566,10 @@ std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
       if (!full.nodes[i].replica_of) full.nodes[i].epoch = {.value = epochs[i]};
     }
   }
+  // The views of a join are the same for all members, and single out none of them.
+  const bool restores_views = has_default_views(scenario) && has_predictable_moves(scenario);
+  if (restores_views) full.views.clear();
+  if (!can_prune(restores_views ? full : scenario)) return std::nullopt;
   std::set<std::string> spare;
   if (full.operators.size() == 1) spare = reduce_step_sources(full);
   for (OperatorSpec& op : full.operators) {
@@ -571,6 +579,7 @@ std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
   const NodeNames pruned = filter_to_vector(
       full.node_names(), [&](const std::string& name) { return reduced.node(name) == nullptr; });
   if (pruned.empty()) return std::nullopt;
+  if (restores_views) separate_unjoined_nodes(reduced);
   std::string summary = fmt::format("the search keeps {} of {} nodes: {}", reduced.nodes.size(),
                                     full.nodes.size(), format_kept_nodes(full, reduced));
   if (!spare.empty())

@@ -180,7 +180,8 @@ class InvolvementFinder {
   void add_dependency(const std::optional<Sourced<std::string>>& label) {
     if (!label) return;
     for (const OperatorSpec& op : scenario_.operators) {
-      if (const auto* step = find_by(op.steps, &oper::Step::label, *label)) involve(step->to.value);
+      if (const auto* step = find_by(op.steps, &oper::Step::label, *label))
+        involve(find_step_subject(scenario_, *step));
     }
   }
 
@@ -188,7 +189,9 @@ class InvolvementFinder {
     add_dependency(step.wait_for);
     if (step.only_if) add_dependency(step.only_if->step);
     if (!is_notification(step)) involve(step.to.value);
-    for (const std::string& node : list_named_nodes(step)) involve(node);
+    if (find_step_subject(scenario_, step) == step.to.value) {
+      for (const std::string& node : list_named_nodes(step)) involve(node);
+    }
     for (const oper::Condition& condition : oper::list_conditions(step)) {
       raise(step.to.value, Involvement::failover);  // The procedure depends on its view.
       const auto slot = static_cast<protocol::Slot>(condition.number);
@@ -253,10 +256,7 @@ class InvolvementFinder {
 
 // Removes the queries, and the views that only separate the nodes that have not joined.
 Scenario remove_observations(Scenario scenario) {
-  Scenario plain = scenario;
-  plain.views.clear();
-  separate_unjoined_nodes(plain);
-  if (scenario.views == plain.views) scenario.views.clear();
+  if (has_default_views(scenario)) scenario.views.clear();
   for (OperatorSpec& op : scenario.operators)
     std::erase_if(op.steps,
                   [](const oper::Step& step) { return step.send && is_query(*step.send); });
@@ -307,6 +307,21 @@ auto list_uses(const Scenario& scenario, const std::string& name,
 }
 
 }  // namespace
+
+bool has_default_views(const Scenario& scenario) {
+  Scenario plain = scenario;
+  plain.views.clear();
+  separate_unjoined_nodes(plain);
+  return scenario.views == plain.views;
+}
+
+const std::string& find_step_subject(const Scenario& scenario, const oper::Step& step) {
+  const NodeSpec* const receiver = scenario.node(step.to.value);
+  const bool awaits_member = receiver && !receiver->joined && step.until && is_query(*step.send) &&
+                             step.until->test == oper::Condition::Test::master &&
+                             step.until->nodes.size() == 1 && list_named_nodes(step).size() == 1;
+  return awaits_member ? step.until->nodes.front() : step.to.value;
+}
 
 std::vector<Involvement> find_involvement(const Scenario& scenario) {
   return InvolvementFinder(scenario).by_node();

@@ -67,4 +67,11 @@ bool is_notification(const oper::Step& step);
 // Returns the nodes in the arguments and conditions of a step.
 std::vector<std::string> list_named_nodes(const oper::Step& step);
 
+// Whether the views, if any, only separate the nodes that have not joined from the others.
+bool has_default_views(const Scenario& scenario);
+
+// Returns the node without which the step would not exist. That is its receiver, unless it waits
+// until a joining node has learned of one member.
+const std::string& find_step_subject(const Scenario& scenario, const oper::Step& step);
+
 }  // namespace slotlab::scenario

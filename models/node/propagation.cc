@@ -14,18 +14,21 @@ namespace {
 
 using protocol::ReplicatedCommand;
 
-// Forwards a write to the target of each export that covers its slot.
-void feed_exports(Context& context, const protocol::KeyWrite& write) {
+// Forwards a write to the target of each export that covers its slot. Null is a deletion.
+void feed_exports(Context& context, SlotClass slot, const std::string& key,
+                  const StoredValue* stored) {
   // Valkey ends the export of a slot that another node has taken before it deletes the keys.
   if (context.todo.check_exports && context.settings.migrations == AtomicMigration::by_source &&
-      context.config().owner[write.slot] != context.me()) {
+      context.config().owner[slot] != context.me()) {
     return;
   }
   for (const Job& job : context.state.jobs.list) {
     const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
-    if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;
+    if (job.is_import || !streaming || !job.slots.has(slot)) continue;
     auto message = make_job_message(job, protocol::JobMessage::Kind::write);
-    message->writes = {write};
+    protocol::KeyWrite& write = message->writes.emplace_back(
+        protocol::KeyWrite{.slot = slot, .removed = stored == nullptr, .key = key});
+    if (stored) std::tie(write.value, write.ttl_ms) = std::tie(stored->value, stored->ttl_ms);
     context.effects.send(context.actor_of(job.target), protocol::kMigration, std::move(message));
   }
 }
@@ -74,7 +77,8 @@ void propagate_command(Context& context, ReplicatedCommand command) {
 
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored, std::uint8_t rdb_version) {
-  feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
+  feed_exports(context, slot, key, &stored);
+  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.slot = slot;
   command.key = key;
@@ -82,23 +86,23 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
   command.ttl_ms = stored.ttl_ms;
   command.rdb_version = rdb_version;
   command.is_restore = context.settings.timed_guards && context.command == "restore-asking";
-  propagate_command(context, std::move(command));
+  propagate(context, std::move(command));
 }
 
 void propagate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys) {
-  for (const std::string& key : keys)
-    feed_exports(context, {.slot = slot, .removed = true, .key = key});
+  for (const std::string& key : keys) feed_exports(context, slot, key, nullptr);
   replicate_delete(context, slot, keys);
 }
 
 void replicate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys) {
   SIM_ASSERT(!keys.empty());
+  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;
   command.key = keys.front();
   command.args.assign(keys.begin() + 1, keys.end());
-  propagate_command(context, std::move(command));
+  propagate(context, std::move(command));
 }
 
 void propagate_job(Context& context, const Job& job) {

@@ -77,6 +77,7 @@ void Planner::move_slots(const std::vector<SlotMove>& moves) {
     if (!is_atomic(tool_.version)) {
       slot_ = move.slot;
       move_slot(move.from, move.to, false);
+      if (i == 0) plan_.steps.reserve(plan_.steps.size() * moves.size());
       continue;
     }
     if (ranges.empty() || ranges.back().last + 1 != move.slot) ranges.push_back({move.slot, 0});

@@ -10,10 +10,11 @@
 #include "models/protocol/slots.h"
 #include "sim/base/encoder.h"
 #include "sim/base/flat_map.h"
+#include "sim/base/text.h"
 
 namespace slotlab::protocol {
 
-using Keys = std::map<std::string, std::string>;  // by name, each with its value
+using Keys = std::map<std::string, std::string, ShortTextLess>;  // by name, each with its value
 
 // An empty slot takes no memory, and copies share the keys of a slot until one changes them.
 // A change to a slot invalidates the references to its keys.

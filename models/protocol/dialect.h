@@ -98,7 +98,6 @@ inline constexpr std::uint8_t kLastCommonRdbVersion = 11;  // of Redis and Valke
 std::vector<std::string> dialect_names();  // baseline first
 std::vector<std::string> version_names();  // dialect_names(), then the intermediate versions
 std::string_view rule_name(Rule rule);     // such as "bump-on-import"
-std::string_view rule_summary(Rule rule);  // one sentence
 std::string rule_description(Rule rule);   // the summary, and any further sentences
 std::optional<Rule> find_rule(std::string_view name);
 // Returns true if the rule affects slot ownership. Each such rule decides the verdict of some

@@ -23,7 +23,6 @@ const RuleRow& row(Rule rule) { return kRuleRows[static_cast<std::size_t>(rule)]
 }  // namespace
 
 std::string_view rule_name(Rule rule) { return row(rule).name; }
-std::string_view rule_summary(Rule rule) { return row(rule).summary; }
 
 std::string rule_description(Rule rule) {
   const std::string summary(row(rule).summary), remark(row(rule).remark);

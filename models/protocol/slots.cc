@@ -45,14 +45,18 @@ SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
     starts.add(static_cast<Slot>(range.last + 1));
   }
   SlotClasses classes;
-  classes.class_of_.assign(kSlots, kNotCovered);
+  classes.words_.resize(kSlots / 64);
   for (const SlotRange& range : merge_covered(covered)) {
     for (Slot first = range.first, end; first <= range.last; first = end) {
       end = static_cast<Slot>(std::min<std::size_t>(starts.next(first + 1u), range.last + 1u));
-      std::fill(classes.class_of_.begin() + first, classes.class_of_.begin() + end,
-                static_cast<std::uint16_t>(classes.ranges_.size()));
       classes.ranges_.push_back({first, static_cast<Slot>(end - 1)});
+      classes.words_[first / 64u].starts |= std::uint64_t{1} << first % 64;
     }
+  }
+  std::size_t earlier = 0;
+  for (Word& word : classes.words_) {
+    word.earlier = earlier;
+    earlier += static_cast<std::size_t>(std::popcount(word.starts));
   }
   classes.gap_after_.resize(classes.count());
   for (std::size_t c = classes.count(); c-- > 0;) {

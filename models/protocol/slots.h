@@ -4,6 +4,7 @@
 // representation is exact; with all 16384 slots named, it equals the server's slot table.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -44,8 +45,12 @@ class SlotClasses {
   SlotRange range(SlotClass c) const { return ranges_[c]; }
   std::uint32_t size(SlotClass c) const { return ranges_[c].size(); }
   std::optional<SlotClass> find_class(Slot slot) const {  // nullopt if the slot is not covered
-    if (slot >= class_of_.size() || class_of_[slot] == kNotCovered) return std::nullopt;
-    return class_of_[slot];
+    if (slot / 64u >= words_.size()) return std::nullopt;
+    const auto [starts, earlier] = words_[slot / 64u];
+    const auto count =
+        earlier + static_cast<std::size_t>(std::popcount(starts << (63 - slot % 64)));
+    if (count == 0 || ranges_[count - 1].last < slot) return std::nullopt;
+    return static_cast<SlotClass>(count - 1);
   }
   // Returns the first class after `c` that is not adjacent to its predecessor, or count().
   std::size_t gap_after(std::size_t c) const { return gap_after_[c]; }
@@ -54,11 +59,13 @@ class SlotClasses {
   std::vector<SlotClass> anchors;
 
  private:
-  static constexpr std::uint16_t kNotCovered = 0xffff;
-
   std::vector<SlotRange> ranges_;         // ascending, disjoint
   std::vector<std::uint16_t> gap_after_;  // indexed by class
-  std::vector<std::uint16_t> class_of_;   // indexed by slot
+  struct Word {                           // for 64 slots
+    std::uint64_t starts = 0;             // a bit for each that starts a class
+    std::size_t earlier = 0;              // the number of classes that start before them
+  };
+  std::vector<Word> words_;
 };
 
 // A bitset of slot classes. Equality does not depend on the reserved capacity.

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 
+#include <fmt/compile.h>
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
@@ -251,7 +252,7 @@ std::vector<std::string> generate_keys(Slot slot, const std::set<std::string>& l
   const std::string tag = protocol::find_hash_tag({slot, slot});
   std::vector<std::string> names;
   for (std::size_t number = 1; listed.size() + names.size() < count; ++number) {
-    std::string name = fmt::format("k{}{{{}}}", number, tag);
+    std::string name = fmt::format(FMT_COMPILE("k{}{{{}}}"), number, tag);
     if (!listed.contains(name)) names.push_back(std::move(name));
   }
   return names;

@@ -42,7 +42,10 @@ class FlatMap {
   // ERRORS: throws std::out_of_range if the key is absent.
   const Value& at(Key key) const { return require_found(find(key))->second; }
   Value& at(Key key) { return const_cast<Value&>(std::as_const(*this).at(key)); }
-  Value& operator[](Key key) { return emplace(key, Value{}).first->second; }
+  Value& operator[](Key key) {
+    const auto at = find(key);
+    return (at != end() ? at : emplace(key, Value{}).first)->second;
+  }
 
   // Does nothing if the key already exists.
   std::pair<iterator, bool> emplace(Key key, Value value) {
@@ -74,10 +77,20 @@ class FlatMap {
     if (guess < size() && entries_[guess].first == key) return static_cast<std::ptrdiff_t>(guess);
     return search(key);
   }
+  // The keys are distinct integers, so their distances from the first and the last one bound the
+  // index. Both bounds are exact for a range of consecutive keys at that end.
   std::ptrdiff_t search(Key key) const {
-    const auto at = const_cast<FlatMap*>(this)->lower_bound(key);
-    const bool found = at != entries_.end() && at->first == key;
-    return found ? at - entries_.begin() : static_cast<std::ptrdiff_t>(size());
+    const std::ptrdiff_t count = std::ssize(entries_);
+    if (empty() || key < entries_.front().first || entries_.back().first < key) return count;
+    const auto distance = [&](Key from, Key to) {
+      return static_cast<std::ptrdiff_t>(
+          std::min(static_cast<std::size_t>(to) - static_cast<std::size_t>(from), size() - 1));
+    };
+    const auto high = begin() + distance(entries_.front().first, key);
+    if (high->first == key) return high - begin();
+    auto low = end() - 1 - distance(key, entries_.back().first);
+    if (low->first != key) low = std::ranges::lower_bound(low, high, key, {}, &Entry::first);
+    return low->first == key ? low - begin() : count;
   }
   const_iterator require_found(const_iterator at) const {
     if (at == end()) throw std::out_of_range("FlatMap::at");

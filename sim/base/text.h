@@ -2,6 +2,7 @@
 // validation. They are locale-independent: case conversion affects ASCII letters only.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <concepts>
 #include <cstddef>
@@ -42,7 +43,20 @@ std::string& append_number(std::string& out, Number value) {
 
 std::string to_lower(std::string_view text);
 std::string to_upper(std::string_view text);
-bool equals_ignore_case(std::string_view a, std::string_view b);
+
+// The order of std::less, without a call of memcmp. Faster for strings that differ early.
+struct ShortTextLess {
+  bool operator()(std::string_view a, std::string_view b) const {
+    const auto [x, y] = std::ranges::mismatch(a, b);
+    return y != b.end() &&
+           (x == a.end() || static_cast<unsigned char>(*x) < static_cast<unsigned char>(*y));
+  }
+};
+
+inline bool equals_ignore_case(std::string_view a, std::string_view b) {
+  const auto fold = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return a.size() == b.size() && std::ranges::equal(a, b, {}, fold, fold);
+}
 
 // Splits at each separator and keeps empty parts, so n separators give n + 1 parts.
 std::vector<std::string_view> split(std::string_view text, char separator);

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include <typeinfo>
 #include "sim/base/assert.h"
 #include "sim/base/encoder.h"
 #include "sim/system/event.h"
@@ -43,6 +44,14 @@ class Message {
 // different types with equal encodings.
 std::string encode_message(const Message& message);
 void encode_message(Encoder& out, const Message& message);  // appends the same bytes
+// Returns null if `message` has another type. Much faster than dynamic_cast, which compares names.
+// The libraries are static, so each type has one std::type_info.
+template <class T>
+const T* cast_message(const Message& message) {
+  static_assert(std::is_final_v<T>);
+  return &typeid(message) == &typeid(T) ? static_cast<const T*>(&message) : nullptr;
+}
+
 using MessagePtr = std::shared_ptr<const Message>;
 
 // Actor-defined identifier of an internal step.

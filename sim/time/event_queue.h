@@ -27,7 +27,8 @@ struct TimerHandle {
 
 // A binary heap of handles plus a table of entries. Cancelling and postponing are lazy: the stale
 // handle stays in the heap and is dropped or reinserted when it reaches the top. This is cheap for
-// typical timers, which are postponed many times and expire once.
+// typical timers, which are postponed many times and expire once. A handle that precedes the whole
+// heap, as that of a message usually does, is kept in a short sorted list instead.
 template <class Payload>
 class EventQueue {
  public:
@@ -71,15 +72,14 @@ class EventQueue {
   // The time of the first entry. REQUIRES: !empty().
   Instant next_time() const {
     SIM_ASSERT(!empty());
-    return heap_.front().at;
+    return first().at;
   }
 
   // Removes and returns the first entry. REQUIRES: !empty().
   std::pair<TimerHandle, Payload> pop() {
     SIM_ASSERT(!empty());
-    const TimerHandle first = heap_.front();
-    std::pair<TimerHandle, Payload> out{first, std::move(entries_[first.entry].payload)};
-    release(first.entry);
+    std::pair<TimerHandle, Payload> out{first(), std::move(entries_[first().entry].payload)};
+    release(first().entry);
     discard_stale();
     return out;
   }
@@ -98,9 +98,21 @@ class EventQueue {
     }
   };
 
-  void add(const TimerHandle& handle) {
+  static constexpr std::size_t kMaxEarly = 32;
+
+  const TimerHandle& first() const { return early_.empty() ? heap_.front() : early_.back(); }
+  void add(TimerHandle handle) {
     entries_[handle.entry].in_heap = handle.sequence;
     entries_[handle.entry].in_heap_at = handle.at;
+    if (heap_.empty() || IsLater{}(heap_.front(), handle)) {
+      early_.push_back(handle);
+      auto at = early_.end() - 1;
+      for (; at != early_.begin() && IsLater{}(handle, at[-1]); --at) *at = at[-1];
+      *at = handle;
+      if (early_.size() <= kMaxEarly) return;
+      handle = early_.front();
+      early_.erase(early_.begin());
+    }
     // Many timers are cancelled long before they are due. They would make the heap ever deeper.
     if (heap_.size() > 2 * entries_.size()) {
       std::erase_if(heap_, [&](const TimerHandle& each) {
@@ -116,18 +128,19 @@ class EventQueue {
     entries_[entry].in_heap = 0;
     free_.push_back(entry);
   }
-  // Drops or reinserts stale handles until the top of the heap is current.
+  // Drops or reinserts stale handles until the first is current.
   void discard_stale() {
-    while (!heap_.empty()) {
-      const TimerHandle first = heap_.front();
-      HeapEntry& entry = entries_[first.entry];
-      if (entry.handle.sequence == first.sequence) return;
-      std::pop_heap(heap_.begin(), heap_.end(), IsLater{});
-      heap_.pop_back();
-      if (entry.in_heap == first.sequence) add(entry.handle);
+    while (!early_.empty() || !heap_.empty()) {
+      const std::uint64_t sequence = first().sequence;
+      HeapEntry& entry = entries_[first().entry];
+      if (entry.handle.sequence == sequence) return;
+      if (early_.empty()) std::pop_heap(heap_.begin(), heap_.end(), IsLater{});
+      (early_.empty() ? heap_ : early_).pop_back();
+      if (entry.in_heap == sequence) add(entry.handle);
     }
   }
 
+  std::vector<TimerHandle> early_;  // in descending order, and earlier than all of `heap_`
   std::vector<TimerHandle> heap_;
   std::vector<HeapEntry> entries_;
   std::vector<std::uint32_t> free_;

@@ -44,7 +44,9 @@ BANS = [
     Ban(r"\bstd::unordered_\w+|<unordered_(?:map|set)>", "std::unordered_*",
         "use std::map or std::set"),
     Ban(r"\bboost::unordered_\w+|<boost/unordered", "a hash container", "use std::map",
-        ("sim/search/", "sim/liveness/", "sim/statespace/", "sim/bounded/")),
+        ("sim/search/", "sim/liveness/", "sim/statespace/", "sim/bounded/",
+         # These two only look up entries, so the order cannot matter.
+         "models/node/commands/command_table.cc", "tools/cluster/call_table.h")),
     Ban(r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b|(?<![\w.>])s?rand\s*\(",
         "a library random generator", "use sim/random"),
     Ban(r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",

@@ -18,7 +18,7 @@ CallId CallTable::add(const ConnectionKey& connection) {
   for (const CallId call : index.returned) calls_.erase(call);
   index.returned.clear();
   index.pending.push(next_);
-  calls_.try_emplace(calls_.end(), next_)->second.connection = position;
+  calls_[next_].connection = position;
   return next_++;
 }
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <boost/container/flat_map.hpp>
-#include <map>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,7 +42,7 @@ class CallTable {
   std::size_t find_or_add(const ConnectionKey& connection);
   void complete_oldest(ConnectionIndex& connection, std::optional<protocol::Reply> reply);
 
-  std::map<CallId, Call> calls_;
+  boost::unordered_flat_map<CallId, Call> calls_;
   std::vector<ConnectionIndex> connections_;
   boost::container::flat_multimap<std::uint32_t, std::size_t> by_number_;
   CallId next_ = 1;

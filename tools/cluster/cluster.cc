@@ -29,16 +29,19 @@ std::uint64_t Cluster::count_events() {
 }
 
 std::string Cluster::find_name(const std::string& address) const {
-  const auto port =
-      read_number<std::uint16_t>(std::string_view(address).substr(address.rfind(':') + 1));
+  const std::size_t colon = address.rfind(':');
+  const auto port = read_number<std::uint16_t>(std::string_view(address).substr(colon + 1));
   const Endpoint* const node = find_first_if(endpoints(), [&](const Endpoint& each) {
-    return each.port == port && each.address() == address;
+    return each.port == port && each.ip == std::string_view(address).substr(0, colon);
   });
   return node ? node->name : "";
 }
 
 std::size_t Cluster::node_index(const std::string& node) const {
-  if (const auto position = find_index(endpoints(), node, &Endpoint::name)) return *position;
+  const std::vector<Endpoint>& all = endpoints();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all[i].name[0] == node[0] && all[i].name == node) return i;  // The first saves a call.
+  }
   throw FaultError("unknown node '" + node + "'");
 }
 
@@ -84,9 +87,10 @@ const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_vi
 
 bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
   for (std::size_t i = 0; i + min_operands < args.size(); ++i) {
-    const std::size_t end = name.find(' ');
-    if (!equals_ignore_case(name.substr(0, end), args[i])) return false;
-    if (end == std::string_view::npos) return true;
+    const std::size_t end = args[i].size();
+    if (end < name.size() && name[end] != ' ') return false;
+    if (!equals_ignore_case(name.substr(0, end), args[i]) || contains(args[i], ' ')) return false;
+    if (end == name.size()) return true;
     name.remove_prefix(end + 1);
   }
   return false;

@@ -39,7 +39,7 @@ struct CallResult {
 
 // A key as a node stores it, whether or not the node serves it.
 struct StoredKey {
-  std::string digest;                     // equal for equal values
+  std::string digest;                     // of a binary; equal for equal values
   std::optional<std::string> value = {};  // known only for model nodes
 };
 using StoredKeys = std::vector<std::optional<StoredKey>>;  // nullopt for a missing key

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include "models/node/handover_hooks.h"
 #include "models/node/modules.h"
 #include "models/protocol/command_versions.h"
@@ -11,24 +12,22 @@ namespace slotlab::node {
 namespace {
 
 // Lengths are cheaper to compare than text.
-constexpr auto by_length_and_text = [](std::string_view a, std::string_view b) {
-  return std::pair(a.size(), a) < std::pair(b.size(), b);
-};
+using SpecsByName = boost::unordered_flat_map<std::string_view, std::vector<const CommandSpec*>>;
 
-const std::vector<const CommandSpec*>& specs_by_name() {
-  static const std::vector<const CommandSpec*> kSorted = [] {
-    std::vector<const CommandSpec*> specs;
-    for (const CommandSpec& spec : command_specs()) specs.push_back(&spec);
-    std::ranges::stable_sort(specs, by_length_and_text, &CommandSpec::name);
+const SpecsByName& specs_by_name() {
+  static const SpecsByName kSpecs = [] {
+    SpecsByName specs;
+    for (const CommandSpec& spec : command_specs()) specs[spec.name].push_back(&spec);
     return specs;
   }();
-  return kSorted;
+  return kSpecs;
 }
 
 // REQUIRES: `name` is lower case.
 const CommandSpec* find_spec(const Context& context, std::string_view name) {
-  for (const CommandSpec* spec :
-       std::ranges::equal_range(specs_by_name(), name, by_length_and_text, &CommandSpec::name)) {
+  const auto* const versions = find_or_null(specs_by_name(), name);
+  if (versions == nullptr) return nullptr;
+  for (const CommandSpec* spec : *versions) {
     if (protocol::has_command(context.settings.dialect, name, spec->since)) return spec;
   }
   return nullptr;
@@ -128,6 +127,7 @@ std::vector<std::string> extract_keys(const CommandSpec& spec, const Args& args)
   if (spec.arg_kind != ArgKind::keys) return keys;
   const int count = static_cast<int>(args.size());
   const int last = spec.last < 0 ? count + spec.last : spec.last;
+  keys.reserve(args.size() - 1);
   for (int i = spec.first; i <= last && i < count; i += spec.step) {
     keys.push_back(args[static_cast<std::size_t>(i)]);
   }

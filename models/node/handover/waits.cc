@@ -145,12 +145,12 @@ void send_in_stream(Context& context, NodeId to, sim::MessagePtr message) {
 }
 
 const sim::Message& get_body(const sim::Message& sent) {
-  const auto* tagged = dynamic_cast<const StreamMessage*>(&sent);
+  const auto* tagged = sim::cast_message<StreamMessage>(sent);
   return tagged == nullptr ? sent : *tagged->body.message;
 }
 
 bool is_outdated(const NodeState& state, const sim::Message& sent) {
-  const auto* tagged = dynamic_cast<const StreamMessage*>(&sent);
+  const auto* tagged = sim::cast_message<StreamMessage>(sent);
   return tagged != nullptr && tagged->history != state.memory.history.id;
 }
 

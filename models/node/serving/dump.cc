@@ -99,7 +99,7 @@ Reply restore_asking(Context& context, const Args& args) {
 std::string make_dump_payload(const NodeSettings& settings, std::string_view value) {
   const std::string version =
       settings.mixed_versions ? std::to_string(settings.dialect.rdb_version) : "";
-  return fmt::format("{}{}:{}", kPayloadPrefix, version, value);
+  return std::string(kPayloadPrefix).append(version).append(1, ':').append(value);
 }
 
 std::vector<CommandSpec> dump_commands() {

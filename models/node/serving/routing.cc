@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include <fmt/compile.h>
 #include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"
@@ -33,7 +34,7 @@ Reply cluster_down(std::string_view text) {
 
 Reply redirect(const Context& context, std::string_view code, Slot slot, NodeId to) {
   const protocol::Identity& target = context.settings.directory[to];
-  return Reply::error(fmt::format("{} {} {}:{}", code, slot,
+  return Reply::error(fmt::format(FMT_COMPILE("{} {} {}:{}"), code, slot,
                                   preferred_endpoint(context.settings, to), target.port));
 }
 
@@ -78,7 +79,8 @@ std::optional<Reply> lookup_keys(const Context& context, const RoutedRequest& re
   lookup.slot_class = slot;
   if (slot) lookup.owner = context.state.config.owner[*slot];
   const bool cross_slot = std::ranges::any_of(
-      request.keys, [&](const std::string& key) { return protocol::key_slot(key) != lookup.slot; });
+      request.keys | std::views::drop(1),
+      [&](const std::string& key) { return protocol::key_slot(key) != lookup.slot; });
   if (lookup.owner == kNoNode && !(cross_slot && context.rule(Rule::crossslot_first))) {
     context.record(Effect::redirect, Trigger::unassigned, {.slot = slot});
     return cluster_down("Hash slot not served");

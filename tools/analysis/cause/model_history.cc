@@ -121,13 +121,14 @@ History list_initial_reasons(const properties::ActorRoles& roles, const sim::Sys
   for (const sim::ActorId actor : roles.nodes) {
     const node::NodeState& state = properties::node_state(initial, actor);
     const node::DurableState& config = state.config;
-    append_range(history, list_initial_reasons({.name = initial.system().name(actor),
-                                                .master = name(config.nodes.at(config.me).master),
-                                                .owner = name(config.owner[slot]),
-                                                .importing_from = name(config.importing_from[slot]),
-                                                .migrating_to = name(config.migrating_to[slot]),
-                                                .keys = state.keys[slot]},
-                                               roles.slots.range(slot)));
+    append_range(history,
+                 list_initial_reasons({.name = initial.system().name(actor),
+                                       .master = name(config.nodes.at(config.me).master),
+                                       .owner = name(config.owner[slot]),
+                                       .importing_from = name(config.importing_from[slot]),
+                                       .migrating_to = name(config.migrating_to[slot]),
+                                       .keys = {state.keys[slot].begin(), state.keys[slot].end()}},
+                                      roles.slots.range(slot)));
   }
   return history;
 }

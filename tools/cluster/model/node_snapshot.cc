@@ -119,7 +119,7 @@ std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& 
       end = stored.end();
     }
     if (next == end) continue;
-    result[i] = {.digest = next->second, .value = next->second};
+    result[i].emplace().value = next->second;
     ++next;
   }
   return result;

@@ -37,9 +37,9 @@ class ExternalClient final : public sim::Actor {
   void receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                sim::Effects&) override {
     ClientEvent& event = events_->emplace_back(ClientEvent{.node = from});
-    event.node_exited = typeid(message) != typeid(protocol::ReplyMessage);  // the only other kind
+    const auto* response = sim::cast_message<protocol::ReplyMessage>(message);
+    event.node_exited = response == nullptr;  // the only other kind
     if (event.node_exited) return;
-    const auto* response = static_cast<const protocol::ReplyMessage*>(&message);
     event.connection = response->connection;
     event.reply = response->reply;
     event.solicited = response->solicited;
@@ -130,16 +130,14 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
     return {min == max ? min.us : random.between(min.us, max.us)};
   };
   sim::SendTime time;
-  if (typeid(message) == typeid(protocol::Packet)) {
+  if (const auto* packet = sim::cast_message<protocol::Packet>(message)) {
     if (timing) time.write = sample(scenario::Delay::socket_write);
-    if (static_cast<const protocol::Packet&>(message).header.first_after_start)
-      time.wait = sample(scenario::Delay::reconnect);
-  } else if (timing && typeid(message) == typeid(protocol::JobMessage)) {
-    const auto& job = static_cast<const protocol::JobMessage&>(message);
-    if (job.kind == protocol::JobMessage::Kind::snapshot)
+    if (packet->header.first_after_start) time.wait = sample(scenario::Delay::reconnect);
+  } else if (const auto* job = sim::cast_message<protocol::JobMessage>(message)) {
+    if (timing && job->kind == protocol::JobMessage::Kind::snapshot)
       time.wait.us =
           sample_snapshot_delay(migrations, timing->get(scenario::Delay::latency), random).us +
-          job.writes.size() * sample(scenario::Delay::snapshot_key).us;
+          job->writes.size() * sample(scenario::Delay::snapshot_key).us;
   }
   return time;
 }
@@ -155,17 +153,15 @@ sim::Duration compute_work_time(const ClusterOptions& options, const sim::Proces
     const bool frees_lazily = node.settings().dialect.descends_from(protocol::Release::valkey_8_0);
     return frees_lazily ? scenario::KeyTimes{times.dump, times.restore + times.removal, {}} : times;
   };
-  if (typeid(message) == typeid(protocol::Command)) {
-    const protocol::Args& args = static_cast<const protocol::Command&>(message).args;
-    if (is_call_of(args, "RESTORE-ASKING", /*min_operands=*/1)) return get_times(args[1]).restore;
-  } else if (typeid(message) == typeid(protocol::ReplicatedCommand)) {
-    const auto& command = static_cast<const protocol::ReplicatedCommand&>(message);
-    if (command.is_restore && command.master == node.state().memory.replicating_from)
-      return get_times(command.key).restore;
-  } else if (typeid(message) == typeid(protocol::ReplyMessage)) {
+  if (const auto* command = sim::cast_message<protocol::Command>(message)) {
+    if (is_call_of(command->args, "RESTORE-ASKING", /*min_operands=*/1))
+      return get_times(command->args[1]).restore;
+  } else if (const auto* write = sim::cast_message<protocol::ReplicatedCommand>(message)) {
+    if (write->is_restore && write->master == node.state().memory.replicating_from)
+      return get_times(write->key).restore;
+  } else if (const auto* response = sim::cast_message<protocol::ReplyMessage>(message)) {
     const auto& migration = node.state().memory.migration;
-    if (migration && !migration->copy &&
-        !static_cast<const protocol::ReplyMessage&>(message).reply.is_error())
+    if (migration && !migration->copy && !response->reply.is_error())
       return get_times(migration->keys.front()).removal;
   }
   return {};
@@ -235,10 +231,13 @@ SimulatedCluster::SimulatedCluster(scenario::Scenario scenario, const ClusterOpt
 
 ConnectionKey SimulatedCluster::resolve_connection(const std::string& node,
                                                    std::uint32_t connection) const {
-  return {node, find_or_default(reopened_, ConnectionKey{node, connection}, connection)};
+  ConnectionKey key{node, connection};
+  key.second = find_or_default(reopened_, key, connection);
+  return key;
 }
 
 void SimulatedCluster::collect_replies() {
+  if (events_->empty()) return;
   for (; collected_events_ < events_->size(); ++collected_events_) {
     ClientEvent& event = (*events_)[collected_events_];
     const std::string& name = world_->system().name(event.node);
@@ -340,8 +339,8 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
       return until && until();
     };
   }
-  driver_->run(time, record);
-  return until && until();
+  const bool is_met = driver_->run(time, record).stop_reason == sim::StopReason::condition_met;
+  return is_met || (until && until());
 }
 
 sim::Action SimulatedCluster::prepare_fault(const sim::Fault& fault, std::size_t count) {

@@ -223,17 +223,15 @@ void History::record_reply(const Exchange& exchange) {
     }
   } else if (const auto write = scenario::classify_write(args);
              write.kind == scenario::KeyWrite::plain) {
-    for (const auto& [key, value] : write.keys) record_write(node, {"GET", key}, value);
+    for (const auto& [key, value] : write.keys) record_write(node, values.keys.add(key), value);
   } else if (const auto element = parse_element_write(args)) {  // such as SADD k x
-    record_write(node, element->read_command, element->element);
+    const KnownKey key = values.keys.add(element->read_command[1]);
+    observer_.set_read_command(key, element->read_command);
+    record_write(node, key, element->element);
   }
 }
 
-// `read_command` names the key and reads it back, as in "GET k" or "SMEMBERS k".
-void History::record_write(const std::string& node, const protocol::Args& read_command,
-                           const KeyContent& content) {
-  const KnownKey key = values.keys.add(read_command[1]);
-  observer_.set_read_command(key, read_command);
+void History::record_write(const std::string& node, KnownKey key, const KeyContent& content) {
   if (!was_disrupted_ && !risks_.was_any_added() && failovers().empty()) {
     observer_.refresh_keys(node, {key});  // The view is costly, and no risk depends on it yet.
     return;

@@ -46,6 +46,8 @@ class History final : private ClusterListener {
   void record_command(const std::string& node, const protocol::Args& args);
   // Call as soon as a client has received a reply. It records SET, MSET, DEL and workload writes.
   void record_reply(const Exchange& exchange);
+  // The same for an acknowledged write whose key is known.
+  void record_write(const std::string& node, KnownKey key, const KeyContent& content);
   // Call when an operator has stopped a node. That is no fault, so its absence excuses nothing.
   void record_shutdown(const std::string& node) { shut_down_.insert(node); }
   bool is_shut_down(const std::string& node) const { return shut_down_.contains(node); }
@@ -112,8 +114,6 @@ class History final : private ClusterListener {
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;
   void on_promotion(const std::string& node);
-  void record_write(const std::string& node, const protocol::Args& read_command,
-                    const KeyContent& content);
   std::optional<Rating> excuse_wrong_read(const std::string& key, const KeyContents& expected,
                                           const std::set<std::string>& lost_nodes) const;
   Rating rate_stale_read(KnownKey key, const std::string& node, const ObservedNode& owner) const;

@@ -4,6 +4,7 @@
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "tools/cluster/monitor/checks.h"
 
 namespace slotlab::cluster {
@@ -72,7 +73,7 @@ Judgement judge_unserved(const Evidence& evidence, const char* check, const std:
 std::optional<bool> lists_key(const NodeSnapshot& node, protocol::Slot slot,
                               const std::string& key) {
   const auto* const keys = find_or_null(node.keys, slot);
-  if (keys && std::ranges::binary_search(*keys, key)) return true;
+  if (keys && std::ranges::binary_search(*keys, key, ShortTextLess())) return true;
   return keys && node.error.empty() ? std::optional(false) : std::nullopt;
 }
 

@@ -4,6 +4,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cluster {
 
@@ -20,7 +21,7 @@ KeyTable::KeyTable(const scenario::Scenario& scenario) {
   names_.reserve(capacity);
   all_.reserve(capacity);
   for (auto& [slot, names] : initial) {
-    std::ranges::sort(names);
+    std::ranges::sort(names, ShortTextLess());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     KnownKeys& in_slot = by_slot_[slot];
     for (const std::string_view name : names) {
@@ -34,8 +35,8 @@ KeyTable::KeyTable(const scenario::Scenario& scenario) {
 KnownKey KeyTable::add(const std::string& name) {
   const KnownKey key{static_cast<std::uint32_t>(all_.size()), protocol::key_slot(name)};
   KnownKeys& keys = by_slot_[key.slot];
-  const auto next =
-      std::ranges::partition_point(keys, [&](KnownKey each) { return names_[each.index] < name; });
+  const auto next = std::ranges::partition_point(
+      keys, [&](KnownKey each) { return ShortTextLess()(names_[each.index], name); });
   if (next != keys.end() && names_[next->index] == name) return *next;
   keys.insert(next, key);
   names_.push_back(name);
@@ -45,8 +46,8 @@ KnownKey KeyTable::add(const std::string& name) {
 std::optional<KnownKey> KeyTable::find(const std::string& name) const {
   const KnownKeys* const keys = find_or_null(by_slot_, protocol::key_slot(name));
   if (keys == nullptr) return std::nullopt;
-  const auto next =
-      std::ranges::partition_point(*keys, [&](KnownKey each) { return names_[each.index] < name; });
+  const auto next = std::ranges::partition_point(
+      *keys, [&](KnownKey each) { return ShortTextLess()(names_[each.index], name); });
   if (next == keys->end() || names_[next->index] != name) return std::nullopt;
   return *next;
 }

@@ -38,14 +38,22 @@ std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys) 
   const Values& values = end.history.values;
   std::vector<KnownKeys> batches;
   std::map<std::vector<bool>, KnownKeys> by_holders;
+  std::vector<std::span<const std::string>>
+      listed;  // by the nodes that have any; sorted like `keys`
+  for (const NodeSnapshot& node : end.members.nodes) {
+    const auto* const names = find_or_null(node.keys, keys.front().slot);
+    if (node.in_sync != true && names && !names->empty()) listed.emplace_back(*names);
+  }
   std::vector<bool> holders;
   for (const KnownKey key : keys) {
     const std::string& name = values.keys.name(key);
     if (!values.find_register(key) || values.is_unchecked(name)) continue;
     if (is_unacknowledged_traffic(values, key)) continue;
     holders.clear();
-    for (const NodeSnapshot& node : end.members.nodes)
-      holders.push_back(node.in_sync != true && lists_key(node, key.slot, name) == true);
+    for (std::span<const std::string>& rest : listed) {
+      while (!rest.empty() && rest.front() < name) rest = rest.subspan(1);
+      holders.push_back(!rest.empty() && rest.front() == name);
+    }
     KnownKeys& batch = by_holders[holders];
     if (batch.size() == kMaxBatch) batches.push_back(std::exchange(batch, {}));
     batch.push_back(key);
@@ -57,14 +65,19 @@ std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys) 
 // Returns the replies to GET. An importing node refuses MGET for keys that it lacks.
 std::vector<std::optional<protocol::Reply>> read_values(const KeyTable& table,
                                                         const KnownKeys& batch,
-                                                        RoutingClient& reader) {
+                                                        RoutingClient& reader, bool is_refused) {
+  const auto read = [&](const protocol::Args& command) {
+    return is_refused ? reader.read_while_down(command) : reader.read_even_if_down(command);
+  };
   protocol::Args args = {"MGET"};
+  args.reserve(batch.size() + 1);
   for (const KnownKey key : batch) args.push_back(table.name(key));
-  const auto all = batch.size() > 1 ? reader.read_even_if_down(args) : std::nullopt;
-  if (all && all->items.size() == batch.size()) return {all->items.begin(), all->items.end()};
+  auto all = batch.size() > 1 ? read(args) : std::nullopt;
+  if (all && all->items.size() == batch.size())
+    return {std::move_iterator(all->items.begin()), std::move_iterator(all->items.end())};
   std::vector<std::optional<protocol::Reply>> replies(batch.size());
   for (std::size_t i = 0; i < batch.size() && (i == 0 || replies[0]); ++i)
-    replies[i] = reader.read_even_if_down({"GET", args[i + 1]});
+    replies[i] = read({"GET", args[i + 1]});
   return replies;
 }
 
@@ -247,9 +260,9 @@ Evidence Monitor::observe_end() {
 void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader,
                             properties::SlotKeys& counts, Evidence& end) {
   const Values& values = history_.values;
-  const auto replies = read_values(values.keys, batch, reader);
   const bool is_refused =
       !end.unserved_slots.empty() && !reader.read({"GET", values.keys.name(batch.front())});
+  const auto replies = read_values(values.keys, batch, reader, is_refused);
   std::set<std::pair<std::optional<properties::Excuse::Kind>, bool>> kinds;  // that have examples
   bool has_permanent_violation = false, is_observed = false;
   for (std::size_t i = 0; i < batch.size(); ++i) {
@@ -258,7 +271,7 @@ void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader,
     if (is_user_key(values, batch[i])) ++counts.total;
     if (values.wrong_reads.contains(key) || !values.find_register(batch[i])->is_exact())
       end.values[key] = reply;
-    if (reply && values.accepts(key, *reply)) {
+    if (reply && values.accepts(batch[i], *reply)) {
       if (is_refused && is_user_key(values, batch[i])) ++counts.refused;
       continue;
     }

@@ -51,9 +51,11 @@ NodeObserver::NodeObserver(Cluster& cluster, const scenario::Scenario& scenario,
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     ObservedNode& node = nodes_[spec.name.value];
     node.is_master = !spec.replica_of;
-    for (const scenario::KeysInSlot& in_slot : spec.keys) {
-      for (const auto& name : in_slot.names)
-        node.keys.set(*keys.find(name.value), &initial_contents_);
+    for (const auto& [slot, names] : spec.keys) {
+      KnownKeys stored = find_or_default(keys.by_slot(), slot.value);
+      if (stored.size() != names.size())  // Another node has the rest.
+        stored = map_to_vector(names, [&](const auto& name) { return *keys.find(name.value); });
+      for (const KnownKey key : stored) node.keys.set(key, &initial_contents_);
     }
   }
 }
@@ -119,9 +121,11 @@ bool NodeObserver::read_batch(const std::string& name, std::span<const KnownKey>
 // key. A replica's value is therefore recognized by its digest, once it has been read on a master.
 const KeyContents* NodeObserver::find_contents(const std::string& name, KnownKey key,
                                                const StoredKey& stored) {
-  if (const KeyContents* known = find_or_null(contents_by_digest_, stored.digest)) return known;
+  if (stored.value == client::kInitialValue) return &initial_contents_;
+  const std::string& digest = stored.value ? *stored.value : stored.digest;
+  if (const KeyContents* known = find_or_null(contents_by_digest_, digest)) return known;
   const auto add = [&](const protocol::Reply& value) {
-    return &(contents_by_digest_[stored.digest] = list_key_contents(value));
+    return &(contents_by_digest_[digest] = list_key_contents(value));
   };
   if (stored.value) return add(protocol::Reply::bulk(*stored.value));  // a model node
   if (!node(name).is_master) return nullptr;

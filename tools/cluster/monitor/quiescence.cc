@@ -103,9 +103,12 @@ Quiescence await_quiescence(Cluster& cluster, const PrecedingRun& run,
   if (!options.advance(kFirstPoll)) return Quiescence::unknown;
   Observation latest = observe_views(cluster, run.membership);
   for (sim::Duration elapsed, unchanged; elapsed < limit;) {
-    // The longer nothing changes, the rarer the polls, but one falls on the end of the long period.
+    // The longer nothing changes, the rarer the polls, but one falls on the end of each period.
     const sim::Duration backoff = std::max(short_period, sim::Duration{unchanged.us / 2});
-    const sim::Duration interval = std::min(backoff, sim::Duration{long_period.us - unchanged.us});
+    const bool may_end_early =
+        unchanged + short_period <= run.node_timeout && !cluster.may_time_out();
+    const sim::Duration period = may_end_early ? run.node_timeout : long_period;
+    const sim::Duration interval = std::min(backoff, sim::Duration{period.us - unchanged.us});
     if (!options.advance(interval)) return Quiescence::unknown;
     elapsed = elapsed + interval;
     Observation current = observe_views(cluster, run.membership);

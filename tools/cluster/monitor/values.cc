@@ -66,9 +66,20 @@ client::Register& Values::edit_register(const std::string& key) {
   const auto value =
       keys.is_initial(known) ? client::RegisterValue(client::kInitialValue) : std::nullopt;
   registers_.resize(keys.all().size());
-  std::unique_ptr<client::Register>& entry = registers_[known.index];
-  if (!entry) entry = std::make_unique<client::Register>(value);
+  std::shared_ptr<client::Register>& entry = registers_[known.index];
+  if (entry.use_count() != 1)
+    entry = std::make_shared<client::Register>(entry ? *entry : client::Register(value));
   return *entry;
+}
+
+void Values::assign(KnownKey key, const std::set<client::RegisterValue>& values) {
+  constexpr std::size_t kMaxShared = 256;
+  if (assigned_.size() == kMaxShared) assigned_.clear();
+  std::shared_ptr<client::Register>& shared = assigned_[values];
+  if (!shared)
+    shared = std::make_shared<client::Register>(client::Register::make_ambiguous(values));
+  registers_.resize(keys.all().size());
+  registers_[key.index] = shared;
 }
 
 KnownKeys Values::list_keys() const {
@@ -89,9 +100,13 @@ std::vector<protocol::Slot> Values::list_slots() const {
 }
 
 bool Values::accepts(const std::string& key, const protocol::Reply& reply) const {
+  return is_unchecked(key) || accepts(keys.find(key).value(), reply);
+}
+
+bool Values::accepts(KnownKey key, const protocol::Reply& reply) const {
   const bool is_nil = reply.type == protocol::Reply::Type::nil;
   const client::RegisterValue value = is_nil ? std::nullopt : client::RegisterValue(reply.text);
-  if (is_unchecked(key)) return true;
+  if (is_unchecked(keys.name(key))) return true;
   const client::Register* const known = find_register(key);
   return known == &get_unchanged_register() ? value == client::kInitialValue
                                             : known->possible_values().contains(value);

@@ -59,12 +59,15 @@ class Values {
   const client::Register* find_register(KnownKey key) const;
   const client::Register* find_register(const std::string& key) const;
   client::Register& edit_register(const std::string& key);
+  // Replaces the register by one that may hold any of `values`.
+  void assign(KnownKey key, const std::set<client::RegisterValue>& values);
   // Returns the keys that have one, by slot and then by name.
   KnownKeys list_keys() const;
   std::vector<protocol::Slot> list_slots() const;  // of those, ascending
 
   // Whether a successful GET may have this reply. REQUIRES: `key` is unchecked, or has a register.
   bool accepts(const std::string& key, const protocol::Reply& reply) const;
+  bool accepts(KnownKey key, const protocol::Reply& reply) const;
   bool has_denied_access() const { return has_denied_access_; }
   bool is_scenario_key(const std::string& key) const;  // an initial key, or one of the clients
   std::set<std::string> list_scenario_keys() const;
@@ -84,7 +87,9 @@ class Values {
  private:
   std::set<std::string> client_keys_;
   // By KnownKey::index. An initial key that is unchanged has none.
-  std::vector<std::unique_ptr<client::Register>> registers_;
+  std::vector<std::shared_ptr<client::Register>> registers_;
+  // The recent results of assign(), which most keys of the traffic share.
+  std::map<std::set<client::RegisterValue>, std::shared_ptr<client::Register>> assigned_;
   std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
   std::optional<std::string> writer_of_any_key_;       // such as EVAL
   bool has_denied_access_ = false;

@@ -34,7 +34,7 @@ std::string name_traffic_key(const std::string& prefix, protocol::Slot slot) {
 }
 
 Traffic::Traffic(RunContext& context, const ActorGroup& actors)
-    : context_(context), actors_(actors) {
+    : context_(context), actors_(actors), is_refusing_(context.cluster.endpoints().size()) {
   const auto& [rate, prefix] = context.request.ordinary->traffic;
   if (rate == 0) return;
   interval_.us = sim::seconds(1).us / rate;
@@ -42,8 +42,9 @@ Traffic::Traffic(RunContext& context, const ActorGroup& actors)
   const cluster::KeyTable& table = history_.values.keys;
   const std::set<std::string> client_keys = scenario::list_client_keys(context.scenario);
   for (const auto& [slot, keys] : table.by_slot()) {
-    Target target{name_traffic_key(prefix, slot)};
-    if (!table.find(target.own_key)) continue;
+    const std::optional<cluster::KnownKey> own_key = table.find(name_traffic_key(prefix, slot));
+    if (!own_key) continue;
+    Target target{*own_key};
     target.readable_keys = filter_to_vector(
         keys, [&](cluster::KnownKey key) { return !client_keys.contains(table.name(key)); });
     target.node = context.scenario.find_owner(slot)->name.value;
@@ -112,33 +113,43 @@ bool Traffic::has_exceeded_limit() const { return sent_ >= kMaxSimulatedCommands
 
 Traffic::Request Traffic::make_request(std::uint64_t weight) {
   Target& target = *sample(random_, target_list_);
-  const auto sample_key = [&] {
-    return history_.values.keys.name(sample(random_, target.readable_keys));
-  };
+  const auto sample_key = [&] { return sample(random_, target.readable_keys); };
   const std::uint64_t tenth = random_.below(10);
-  if (tenth < 5) return {&target, {"GET", sample_key()}, weight};
-  if (tenth < 6) return {&target, {"MGET", sample_key(), sample_key()}, weight};
+  if (tenth < 5) return {&target, {sample_key()}, weight};
+  if (tenth < 6) return {&target, {sample_key(), sample_key()}, weight};
   if (tenth < 8 && !std::exchange(target.is_writing, true))
-    return {&target, {"SET", target.own_key, fmt::format("v{}", ++target.version)}, weight};
-  std::string key = target.own_key;
-  key.insert(history_.values.traffic_prefix.size(), std::to_string(sent_));
-  history_.values.edit_register(key);  // The monitor must know it if a crash precedes the reply.
-  if (weight > 1) history_.values.weights[key] = weight;
-  return {&target, {"SET", key, "v1"}, weight};
+    return {&target, {target.own_key}, weight, ++target.version};
+  cluster::Values& values = history_.values;
+  std::string name = values.keys.name(target.own_key);
+  name.insert(values.traffic_prefix.size(), std::to_string(sent_));
+  const cluster::KnownKey key = values.keys.add(name);
+  values.assign(key, {cluster::kKeyAbsent});  // A crash may precede the reply.
+  if (weight > 1) values.weights[name] = weight;
+  return {&target, {key}, weight, /*written=*/1};
+}
+
+protocol::Args Traffic::make_args(const Request& request) const {
+  protocol::Args args;
+  args.reserve(3);
+  args.emplace_back(request.written > 0 ? "SET" : request.keys.size() > 1 ? "MGET" : "GET");
+  for (const cluster::KnownKey key : request.keys) args.push_back(history_.values.keys.name(key));
+  if (request.written > 0) args.emplace_back("v") += std::to_string(request.written);
+  return args;
 }
 
 // A client that does not know the owner asks any running node, if possible one that is in service.
 std::string Traffic::select_node(const Target& target) {
   if (!target.node.empty()) return target.node;
-  std::vector<const std::string*> nodes;
-  nodes.reserve(context_.cluster.endpoints().size());
-  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    if (context_.is_up(node.name) && !context_.loop.foreign_nodes.contains(node.name))
-      nodes.push_back(&node.name);
+  const std::vector<cluster::Endpoint>& all = context_.cluster.endpoints();
+  std::vector<std::size_t> nodes;
+  nodes.reserve(all.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (context_.is_up(all[i].name) && !context_.loop.foreign_nodes.contains(all[i].name))
+      nodes.push_back(i);
   }
-  const auto is_refusing = [&](const std::string* node) { return refusing_.contains(*node); };
+  const auto is_refusing = [&](std::size_t node) -> bool { return is_refusing_[node]; };
   if (!std::ranges::all_of(nodes, is_refusing)) std::erase_if(nodes, is_refusing);
-  return nodes.empty() ? context_.cluster.endpoints().front().name : *sample(random_, nodes);
+  return all[nodes.empty() ? 0 : sample(random_, nodes)].name;
 }
 
 void Traffic::send(Request request) {
@@ -155,7 +166,7 @@ void Traffic::send(Request request) {
   request.sent = now();
   const Target& target = *request.target;
   request.version = target.is_writing ? std::nullopt : std::optional(target.version);
-  protocol::Args args = request.args;
+  protocol::Args args = make_args(request);
   const std::string node = select_node(target);
   client->execute_on(node, std::move(args),
                      [this, client, node, sent = std::move(request)](const auto& exchange) {
@@ -166,12 +177,13 @@ void Traffic::send(Request request) {
 
 // After a failed connection or CLUSTERDOWN, a client reloads its whole map of the slots.
 void Traffic::on_exchange(const cluster::Exchange& exchange) {
-  refusing_.erase(exchange.node);
+  const auto redirection = exchange.redirection();
+  const bool is_refused =
+      !redirection && classify_reply(exchange, /*wait=*/{}) == ClientError::cluster_down;
+  is_refusing_[context_.cluster.node_index(exchange.node)] = is_refused;
   if (exchange.succeeded()) return;
-  const bool is_refused = classify_reply(exchange, /*wait=*/{}) == ClientError::cluster_down;
-  if (is_refused) refusing_.insert(exchange.node);
   Target& target = targets_.at(protocol::key_slot(exchange.args[1]));
-  if (const auto redirection = exchange.redirection()) {
+  if (redirection) {
     target.node =
         redirection->is_ask ? exchange.node : context_.cluster.find_name(redirection->address);
   } else if ((!exchange.reply || is_refused) && target.node == exchange.node) {
@@ -187,7 +199,7 @@ void Traffic::on_done(const Request& request, const cluster::Exchange& exchange,
   std::optional<ClientError> error = classify_reply(exchange, wait);
   if (!error) report_.longest_wait = std::max(report_.longest_wait, wait);
   follow_outage(request, error);
-  if (request.args[0] == "SET") {
+  if (request.written > 0) {
     record_write(request, exchange);
   } else if (!error && !has_valid_values(request, *exchange.reply)) {
     error = ClientError::wrong_value;
@@ -202,32 +214,33 @@ void Traffic::on_done(const Request& request, const cluster::Exchange& exchange,
 }
 
 void Traffic::record_write(const Request& request, const cluster::Exchange& exchange) {
-  const std::string &key = request.args[1], &value = request.args[2];
+  const cluster::KnownKey key = request.keys.front();
+  const std::string& value = exchange.args[2];
   Target& target = *request.target;
   const bool is_new_key = key != target.own_key;
   if (!is_new_key) target.is_writing = false;
   if (exchange.reply && exchange.reply->is_error()) return;
   if (!is_new_key && !exchange.reply) target.unanswered.insert(value);
-  client::Register& known = history_.values.edit_register(key);
   cluster::KeyContents valid = is_new_key ? cluster::KeyContents() : target.unanswered;
-  if (!exchange.reply) valid = known.possible_values();
+  if (!exchange.reply) valid = history_.values.find_register(key)->possible_values();
   valid.insert(value);
-  known = client::Register::make_ambiguous(valid);
+  history_.values.assign(key, valid);
   if (!exchange.reply) return;
-  history_.record_reply(exchange);
+  history_.record_write(exchange.node, key, value);
   if (!context_.request.records) return;
-  last_writes_[key] = {
+  last_writes_[exchange.args[1]] = {
       now(),
-      {sim::EventKind::command, "client", exchange.node, request.args},
-      fmt::format("client -> {}: {}, acknowledged", exchange.node, join_with_spaces(request.args))};
+      {sim::EventKind::command, "client", exchange.node, exchange.args},
+      fmt::format("client -> {}: {}, acknowledged", exchange.node,
+                  join_with_spaces(exchange.args))};
 }
 
 bool Traffic::has_valid_values(const Request& request, const protocol::Reply& reply) const {
   const Target& target = *request.target;
-  for (std::size_t i = 1; i < request.args.size(); ++i) {
-    const std::string& key = request.args[i];
+  for (std::size_t i = 0; i < request.keys.size(); ++i) {
+    const cluster::KnownKey key = request.keys[i];
     if (key == target.own_key && request.version != target.version) continue;  // concurrent
-    if (!history_.values.accepts(key, i <= reply.items.size() ? reply.items[i - 1] : reply))
+    if (!history_.values.accepts(key, i < reply.items.size() ? reply.items[i] : reply))
       return false;
   }
   return true;
@@ -260,8 +273,8 @@ void Traffic::follow_outage(const Request& request, std::optional<ClientError> e
   if (!is_probe) outage_start_ = request.sent;
   const sim::Duration gap =
       std::max(sim::milliseconds(1), compute_sampling_gap(now() - *outage_start_));
-  context_.loop.schedule(gap, [this, target = request.target, key = request.args[1]] {
-    if (may_probe_) send({target, {"GET", key}, /*weight=*/0});
+  context_.loop.schedule(gap, [this, target = request.target, key = request.keys.front()] {
+    if (may_probe_) send({target, {key}, /*weight=*/0});
   });
 }
 

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include <boost/container/static_vector.hpp>
 #include "tools/cluster/run/actor_group.h"
 
 namespace slotlab::run {
@@ -76,7 +77,7 @@ class Traffic {
 
  private:
   struct Target {  // a slot
-    std::string own_key;
+    cluster::KnownKey own_key;
     cluster::KnownKeys readable_keys = {};
     std::string node = {};                 // the owner, as far as the clients know, or ""
     std::uint64_t version = 0;             // of the last write of `own_key`
@@ -85,8 +86,9 @@ class Traffic {
   };
   struct Request {
     Target* target = nullptr;
-    protocol::Args args;
-    std::uint64_t weight = 1;  // the commands for which it counts; 0 for a probe
+    boost::container::static_vector<cluster::KnownKey, 2> keys;
+    std::uint64_t weight = 1;   // the commands for which it counts; 0 for a probe
+    std::uint64_t written = 0;  // SET: the number in its value
     sim::Instant sent = {};
     std::optional<std::uint64_t> version = {};  // of the target then; unset during a write
   };
@@ -97,6 +99,7 @@ class Traffic {
   void schedule_next();
   Request make_request(std::uint64_t weight);
   std::string select_node(const Target& target);
+  protocol::Args make_args(const Request& request) const;
   void send(Request request);
   void on_exchange(const cluster::Exchange& exchange);
   void on_done(const Request& request, const cluster::Exchange& exchange,
@@ -124,8 +127,8 @@ class Traffic {
   std::optional<ClientError> last_error_;
   std::optional<sim::Instant> outage_start_;  // of the key that is being probed
   std::optional<std::pair<sim::Instant, std::uint64_t>>
-      first_error_;                 // with the commands before it
-  std::set<std::string> refusing_;  // the nodes whose last reply was CLUSTERDOWN
+      first_error_;                // with the commands before it
+  std::vector<bool> is_refusing_;  // by node: its last reply was CLUSTERDOWN
   std::map<std::string, sim::TraceEvent> last_writes_;
   ClientReport report_;
 };

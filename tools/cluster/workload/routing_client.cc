@@ -103,11 +103,14 @@ bool RoutingClient::follow(const protocol::Redirection& redirection) {
   return true;
 }
 
-void RoutingClient::on_reply(const Exchange& exchange) {
+void RoutingClient::on_reply(Exchange exchange) {
   if (observer_) observer_(exchange);
   const auto redirection = exchange.redirection();
-  if (redirection) args_ = exchange.args;
-  if (redirection && follow(*redirection)) return;
+  if (redirection) {
+    args_.swap(exchange.args);
+    if (follow(*redirection)) return;
+    args_.swap(exchange.args);
+  }
   if (!exchange.succeeded()) {
     owners_.erase(protocol::key_slot(exchange.args[1]));
     ++failures_;
@@ -118,16 +121,23 @@ void RoutingClient::on_reply(const Exchange& exchange) {
 std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
   // One attempt for the cached owner, and one for each node as the first contact.
   for (std::size_t attempt = 0; attempt <= loop_.cluster().endpoints().size(); ++attempt) {
-    std::optional<Exchange> result;
-    execute(args, [&](const Exchange& exchange) { result = exchange; });
-    while (!result) loop_.run(timing_.timeout, [&] { return result.has_value(); });
-    if (result->succeeded()) return result->reply;
+    CallResult result;
+    execute(args, [&](const Exchange& exchange) {
+      result.complete = true;
+      if (exchange.succeeded()) result.reply = exchange.reply;
+    });
+    while (!result.complete) loop_.run(timing_.timeout, [&] { return result.complete; });
+    if (result.reply) return std::move(result.reply);
   }
   return std::nullopt;
 }
 
 std::optional<protocol::Reply> RoutingClient::read_even_if_down(const protocol::Args& args) {
-  if (const auto reply = read(args)) return reply;
+  if (auto reply = read(args)) return reply;
+  return read_while_down(args);
+}
+
+std::optional<protocol::Reply> RoutingClient::read_while_down(const protocol::Args& args) {
   Cluster& cluster = loop_.cluster();
   for (const Endpoint& node : cluster.endpoints()) {
     if (loop_.foreign_nodes.contains(node.name)) continue;
@@ -136,7 +146,7 @@ std::optional<protocol::Reply> RoutingClient::read_even_if_down(const protocol::
     exchange.reply = read_from_down_cluster(cluster, exchange.node, args, !target.empty());
     if (!exchange.succeeded()) continue;
     if (observer_) observer_(exchange);
-    return exchange.reply;
+    return std::move(exchange.reply);
   }
   return std::nullopt;
 }

@@ -50,6 +50,8 @@ class RoutingClient {
   // Like read(), but also reads from an owner that refuses clients only because the cluster is
   // down, so that the loss of one master does not hide the keys of the others. For final checks.
   std::optional<protocol::Reply> read_even_if_down(const protocol::Args& args);
+  // The same, if read() is known to fail.
+  std::optional<protocol::Reply> read_while_down(const protocol::Args& args);
 
   // Makes redirections to this "hostname:port" lead to `node`.
   void add_address(const std::string& address, const std::string& node) {
@@ -59,7 +61,7 @@ class RoutingClient {
  private:
   std::string select_node(protocol::Slot slot) const;
   void send_to(const std::string& node);
-  void on_reply(const Exchange& exchange);
+  void on_reply(Exchange exchange);
   bool follow(const protocol::Redirection& redirection);  // false: too many, or unknown target
 
   EventLoop& loop_;

@@ -63,7 +63,7 @@ struct BoundedOptions {
   unsigned threads = 1;                 // at least 1; ignored with a communicator
   Budget budget = {};
   Communicator* communicator = nullptr;  // the ranks that share the work; null for one process
-  // Called about twice a second with a line such as "level 1: 20,000 states".
+  // Called about twice a second with a line such as "1 delay: 20,000 states".
   std::function<void(const std::string&)> progress = nullptr;
 };
 

@@ -232,7 +232,7 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
     }
     if (states() > options_.max_states && !collector_.is_finished()) return StopCause::states;
     collector_.report_progress(
-        fmt::format("level {}: {}", max_delays, format_count(states(), "state")));
+        fmt::format("{}: {}", format_count(max_delays, "delay"), format_count(states(), "state")));
   }
   if (is_truncated_) return StopCause::depth;
   return std::nullopt;

@@ -1,5 +1,6 @@
-// The budget of a default `check`. Each stage plans a small part of it, takes more only if there is
-// no answer otherwise, and passes on the rest. See docs/internals/search.md.
+// The budget of a default `check`. Each stage plans a part of it, and passes on the rest. It is no
+// hard limit: the levels that a verdict needs and the usual number of timed runs can exceed it.
+// See docs/internals/search.md.
 //
 // Work estimates CPU time, but is the same on every machine and for any number of threads. Its unit
 // is a transition in a search of six nodes with a fault, which takes about 0.7 us.

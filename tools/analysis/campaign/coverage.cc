@@ -159,7 +159,7 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
 }  // namespace
 
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
-  if (result.runs == 0) return "no run was completed";
+  if (result.runs == 0) return "no run with random timing was completed";
   const std::string gap = options.is_from_file() ? find_gap_of_file(options, result)
                                                  : find_gap_of_generator(options, result);
   if (!gap.empty() || result.runs_without_verdict == 0) return gap;

@@ -300,6 +300,18 @@ frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisCont
                                    context);
 }
 
+// Returns "" if the recoveries and the alternatives have their results.
+std::string describe_incomplete_advice(const CheckResult& result) {
+  if (const auto stop = result.recoveries.stopped_by) return format_stop_cause(*stop);
+  for (const auto& [resume, fix] : result.recoveries.runs) {
+    if (!resume.has_outcome || !fix.has_outcome) return "the end of a recovery is unknown";
+  }
+  for (const Alternative& each : result.alternatives) {
+    if (each.estimate.is_stopped) return each.estimate.unchecked;
+  }
+  return {};
+}
+
 }  // namespace
 
 CheckResult answer_question(Question question, AnalysisContext context) {
@@ -315,8 +327,9 @@ CheckResult answer_question(Question question, AnalysisContext context) {
     if (needs_timed_runs(asked) &&
         (wants.frequency || asked.servers || search.answer != Answer::fail))
       result.estimate = frequency::estimate_frequency(
-          *asked.target, {asked.runs, asked.seed.value_or(1), select_backend(asked)}, asked.search,
-          context);
+          *asked.target,
+          {asked.runs, asked.seed.value_or(1), select_backend(asked), asked.max_default_runs},
+          asked.search, context);
     search = found.select(find_most_frequent(count_failures(result.estimate)));
     result.counterexamples = found.list();
     result.unsearched = found.unsearched;
@@ -345,8 +358,6 @@ CheckResult answer_question(Question question, AnalysisContext context) {
   // What does the next command do?
   if (run && wants.recoveries && !asked.servers && has_one_migration(asked.target->whole()))
     result.recoveries = recover_runs(result, context);
-  if (const auto stop = result.recoveries.stopped_by)
-    result.verdict = add_unchecked(result.verdict, format_stop_cause(*stop));
 
   // Would another method or server do better?
   if (run && wants.alternatives && !asked.servers && result.fixes.empty() &&
@@ -354,6 +365,7 @@ CheckResult answer_question(Question question, AnalysisContext context) {
                                          : result.estimate->runs.size()) > 0)
     result.alternatives = try_alternatives(*asked.target, *result.estimate, *wants.alternatives,
                                            asked.search, context);
+  result.verdict = add_unchecked(result.verdict, describe_incomplete_advice(result));
   return result;
 }
 

@@ -204,8 +204,9 @@ std::vector<MethodRow> compare_methods(const Variation& load, const SearchOption
     MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
       CheckTarget target = make_method_target(method, i, load);
-      row.cells[i] = make_cell(answer_question(
-          make_cell_question(std::move(target), each, runs, !load.masters), context));
+      Question question = make_cell_question(std::move(target), each, runs, !load.masters);
+      question.max_default_runs = frequency::kUsualRuns;
+      row.cells[i] = make_cell(answer_question(std::move(question), context));
     }
     row = add_risk(std::move(row));
   }

@@ -28,10 +28,8 @@ struct RunResult {
   auto members() { return std::tie(run, stopped_by, error); }
 };
 
-// A unit of OrdinaryRun::work takes 5 us on the model, or as long as seven transitions of a search.
-constexpr std::uint64_t kWorkPerEvent = 7, kWorkPerBinaryEvent = 70;
-// With so many runs, a share is known to within ten points. More are made only if they are cheap.
-constexpr std::uint64_t kUsualRuns = 100;
+// A unit of OrdinaryRun::work takes the model as long as about five transitions of a search.
+constexpr std::uint64_t kWorkPerEvent = 5, kWorkPerBinaryEvent = 70;
 
 // Returns at least 1.
 std::uint64_t compute_mean_work(const Estimate& estimate) {
@@ -43,9 +41,10 @@ std::uint64_t compute_mean_work(const Estimate& estimate) {
 }
 
 // The search does not take away the usual number of runs, nor more than half of the budget.
-std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t work_left) {
+std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t most,
+                               std::uint64_t work_left) {
   const std::uint64_t each = compute_mean_work(first_runs);
-  std::uint64_t wanted = each * kMaxDefaultRuns <= kCheckWork / 7 ? kMaxDefaultRuns : kUsualRuns;
+  std::uint64_t wanted = each * most <= kCheckWork / 10 ? most : kUsualRuns;
   if (!first_runs.server.empty()) wanted = kMaxDefaultRuns / 10;
   if (each * wanted <= kCheckWork) return wanted;
   const std::uint64_t count =
@@ -215,13 +214,14 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     add_run(run, search.fail_on, estimate);
     if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
     if (!options.runs && run.seed - options.seed + 1 == kMinDefaultRuns)
-      runs = select_run_count(estimate, search.work);
+      runs = select_run_count(estimate, options.max_default_runs, search.work);
   };
   const std::optional<sim::StopCause> stop = make_runs(
       {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},
       make, add);
   estimate.spare_runs =
-      std::max(runs / (options.runs ? 2 : 6), kCheckWork / 25 / compute_mean_work(estimate));
+      std::max(runs / (options.runs ? 2 : 6), kCheckWork / 35 / compute_mean_work(estimate));
+  estimate.is_stopped = stop.has_value();
   if (stop) estimate.unchecked = format_stop_cause(*stop);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
     estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";

@@ -17,12 +17,15 @@ namespace slotlab::frequency {
 inline constexpr std::uint64_t kMaxRuns = 1'000'000;
 // The limits of the default number on the model.
 inline constexpr std::uint64_t kMinDefaultRuns = 3, kMaxDefaultRuns = 200;
+// With so many runs, a share is known to within ten points. More are made only if they are cheap.
+inline constexpr std::uint64_t kUsualRuns = 100;
 
 struct EstimateOptions {
   // 0..kMaxRuns. The default is what the budget allows, and at most 20 on binaries.
   std::optional<std::uint64_t> runs = {};
   std::uint64_t seed = 1;  // of the first run
   Backend backend = make_model_backend();
+  std::uint64_t max_default_runs = kMaxDefaultRuns;  // at least kUsualRuns
 };
 
 struct Estimate {
@@ -33,6 +36,7 @@ struct Estimate {
   std::vector<OrdinaryRun> runs = {};  // with an outcome and all faults, in the order of seeds
   std::vector<OrdinaryRun> other_runs = {};  // They are not counted, but can fail.
   std::string unchecked = {};  // why a run has no outcome or was not made, as a clause, or ""
+  bool is_stopped = false;     // by a limit or an interrupt, which `unchecked` names
   // How many more such runs the budget has for the recoveries, and likewise for the alternatives.
   std::uint64_t spare_runs = 0;
 

@@ -41,7 +41,7 @@ std::string make_sentence(std::string clause) {
   if (contains(kWords, clause.substr(0, clause.find_first_of(" :")))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }
-  return clause.ends_with('.') ? clause : clause + ".";
+  return clause.ends_with('.') || clause.ends_with(".\"") ? clause : clause + ".";
 }
 
 std::string abbreviate_command(const std::vector<std::string>& args) {

@@ -266,7 +266,8 @@ BoundedSearch OrderSearch::make_request() const {
 
 sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch request) {
   request.options.progress = [&](const std::string& text) {
-    context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
+    context_.on_progress(
+        fmt::format("initial state {} of {}, {}", order + 1, orders_.size(), text));
   };
   SearchResult found = search(*orders_.target(order), request);
   if (found.bounded->walks > 0)

@@ -36,12 +36,13 @@ RecoveryCounts count_recovered_runs(const Recoveries& recoveries,
   return counts;
 }
 
-// Returns "repairs 3 and loses data in 12".
+// Returns "repairs 3" or "repairs 3 and loses data in 12".
 std::string describe_effect(const RecoveryCounts& counts) {
-  return fmt::format("repairs {} and loses {}data in {}{}",
-                     find_or_default(counts.outcomes, OutcomeKind::done),
-                     counts.lost_before > 0 ? "more " : "", counts.loses_data,
-                     counts.unknown > 0 ? fmt::format(", with {} unknown", counts.unknown) : "");
+  std::string text = fmt::format("repairs {}", find_or_default(counts.outcomes, OutcomeKind::done));
+  if (counts.loses_data > 0)
+    text += fmt::format(" and loses {}data in {}", counts.lost_before > 0 ? "more " : "",
+                        counts.loses_data);
+  return counts.unknown > 0 ? fmt::format("{}, with {} unknown", text, counts.unknown) : text;
 }
 
 std::string describe_effect(const RecoveredRun& run) {

@@ -16,6 +16,7 @@
 #include "sim/parallel/budget.h"
 #include "tools/analysis/learn/narration.h"
 #include "tools/analysis/search/timeline.h"
+#include "tools/cli/commands/report/node_table.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -65,46 +66,6 @@ std::string format_repl_help() {
   };
   std::ranges::for_each(learn::list_controls(), add);
   for (const auto& each : kReplCommands) add({each.name, each.argument.usage, each.description});
-  return format_table(rows, 2);
-}
-
-std::string name_or_none(const properties::ActorRoles& roles, protocol::NodeId id) {
-  return id == protocol::kNoNode ? "none" : roles.directory[id].name;
-}
-
-// Returns one node's view of a slot, such as "A, migrating to B, 2 keys".
-std::string format_slot_view(const properties::ActorRoles& roles, const node::NodeState& state,
-                             protocol::SlotClass slot) {
-  const protocol::NodeId target = state.config.migrating_to[slot];
-  const protocol::NodeId source = state.config.importing_from[slot];
-  std::string text = name_or_none(roles, state.config.owner[slot]);
-  if (target != protocol::kNoNode) text += ", migrating to " + roles.directory[target].name;
-  if (source != protocol::kNoNode) text += ", importing from " + roles.directory[source].name;
-  if (!state.keys[slot].empty()) text += ", " + format_count(state.keys[slot].size(), "key");
-  return text;
-}
-
-// Returns a table with a row for each node, and a column for each slot that is not part of a range.
-std::string format_node_table(const learn::Driver& driver) {
-  const properties::ActorRoles& roles = *driver.model().roles;
-  std::vector<TableRow> rows = {{"node", "role", "epoch"}};
-  std::vector<protocol::SlotClass> shown_slots;
-  for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
-    // Skip ranges, and anchor slots, which only stand for a master's other slots and never migrate.
-    if (roles.slots.size(slot) > 1 || roles.anchor_owner[slot] != sim::kNoActor) continue;
-    shown_slots.push_back(slot);
-    rows.front().push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
-  }
-  for (const sim::ActorId id : roles.nodes) {
-    const node::NodeState& state = driver.get_node(id).state();
-    const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
-    const sim::Status status = driver.world().environment().status[index(id)];
-    std::string role = mine.replica ? "replica of " + name_or_none(roles, mine.master) : "master";
-    if (status != sim::Status::up) role += ", " + red(cluster::format_status(status));
-    const std::string epoch = mine.replica ? "" : std::to_string(mine.config_epoch);
-    rows.push_back({name_or_none(roles, state.config.me), role, epoch});
-    for (const auto slot : shown_slots) rows.back().push_back(format_slot_view(roles, state, slot));
-  }
   return format_table(rows, 2);
 }
 

@@ -7,6 +7,7 @@
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/os/descriptors.h"
+#include "tools/cli/commands/report/node_table.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
@@ -84,6 +85,18 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
   return options;
 }
 
+// Returns "" unless a person reads the reply, and it is that of `help` or `state`.
+std::string format_for_terminal(const serve::ClusterServer& server, const serve::Json& reply) {
+  if (isatty(STDOUT_FILENO) == 0) return "";
+  if (!reply.contains("nodes")) return reply.value("help", "");
+  std::string text = format_node_table(server.cluster(), server.scenario());
+  for (const auto& [name, op] : server.nodes().operators()) {
+    if (op->is_running())
+      text += fmt::format("  next step: {} of {}\n", op->plan()[op->phase()].label.value, name);
+  }
+  return text;
+}
+
 ExitStatus serve(const ServeOptions& args) {
   if (args.trace) require_writable("--trace", *args.trace, sim::kTraceFile);
   const std::string text = scenario::read_file(args.file);
@@ -107,7 +120,7 @@ ExitStatus serve(const ServeOptions& args) {
                 .control_port = args.control,
                 .input = STDIN_FILENO,
                 .input_is_stream = is_stream,  // A file is instead executed at startup.
-                .gives_help_as_text = isatty(STDOUT_FILENO) != 0,
+                .format_input_reply = format_for_terminal,
                 .on_input_reply = [](const std::string& line) { write_out(line); },
                 .on_input_error =
                     [&](const std::string& error) { input_error = input_error.value_or(error); }});

@@ -159,8 +159,9 @@ class SocketFrontend::Impl final : public Transport {
   void write_control_reply(std::uint64_t request_id, const Json& reply) {
     const std::string line = reply.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     if (request_id == kInputRequest) {
-      const bool is_text = options_.gives_help_as_text && reply.contains("help");
-      return options_.on_input_reply(is_text ? reply["help"].get<std::string>() : line);
+      const auto& format = options_.format_input_reply;
+      const std::string text = format ? format(*server_, reply) : "";
+      return options_.on_input_reply(text.empty() ? line : text);
     }
     if (control_peers_.contains(request_id)) queue_output(control_peers_.at(request_id), line);
   }

@@ -19,7 +19,8 @@ struct FrontendOptions {
   int input = -1;                  // a descriptor with further control commands; -1 for none
   // If true, `input` is served as it arrives, until it ends. If false, it is executed at startup.
   bool input_is_stream = false;
-  bool gives_help_as_text = false;  // the reply to `help` from `input` is not JSON
+  // Optional. Returns the text that replaces a reply to `input`, or "" to keep its JSON.
+  std::function<std::string(const ClusterServer&, const Json&)> format_input_reply = {};
   std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
   // Receives the error message of a failed command from `input`, before on_input_reply is called.
   std::function<void(const std::string&)> on_input_error = [](const std::string&) {};

@@ -1,0 +1,17 @@
+// The table of the command `state` in `step` and `serve`. It has a row for each node, and a column
+// for each slot that is not part of a larger range.
+#pragma once
+
+#include <string>
+
+#include "models/scenario/scenario.h"
+#include "tools/analysis/learn/driver.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cli {
+
+std::string format_node_table(const learn::Driver& driver);
+// Also has a column for each range whose owner is no longer that of `scenario` in some view.
+std::string format_node_table(cluster::Cluster& cluster, const scenario::Scenario& scenario);
+
+}  // namespace slotlab::cli

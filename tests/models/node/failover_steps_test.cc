@@ -41,6 +41,14 @@ TEST(Timers, FalseSuspicionUsesBudget) {
   EXPECT_FALSE(slow->fair);
 }
 
+TEST(Timers, AutomaticElectionDoesNotWaitForManualFailover) {
+  Harness a1(A1);
+  a1.run_handler([](Context& context) { on_fail_packet(context, C, A); });
+  a1.take(make_step(StepKind::election_scheduled));
+  EXPECT_TRUE(a1.state.memory.election.scheduled);
+  EXPECT_FALSE(a1.has_reason("wait/manual"));
+}
+
 TEST(Timers, EnabledStepsHaveDistinctCodesAndLabels) {
   Harness a1(A1);
   a1.run_handler([](Context& context) { on_fail_packet(context, C, A); });

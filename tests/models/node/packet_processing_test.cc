@@ -119,6 +119,9 @@ TEST(ReceivedIdentity, MismatchIsSaved) {
   TestNode a(A);
   a.receive_from(to_actor(C), make_packet_of_d(PacketType::pong));
   EXPECT_TRUE(a.state.written.nodes.at(C).no_addr);
+  a.receive_from(to_actor(C), make_packet_of_d(PacketType::pong));
+  EXPECT_FALSE(a.todo.save);  // only once
+  EXPECT_FALSE(has_effect(a, Effect::lose_address));
 }
 
 TEST(ReceivedIdentity, MismatchFlagsNeitherMyselfNorHandshake) {

@@ -66,7 +66,9 @@ TEST(UpdateSlots, AnyClaimWinsAfterOwnerStopsClaiming) {
   EXPECT_EQ(c.owner(kSlot7), A);
   EXPECT_TRUE(c.state.memory.not_claiming.has(kSlot7));
   EXPECT_TRUE(c.has_reason("list-dropped"));
-  c.receive(heartbeat_claiming(c, B, 2));  // smaller than A's 5
+  c.receive(heartbeat_without(c, A));
+  EXPECT_FALSE(c.has_reason("list-dropped"));  // Only the first is a change.
+  c.receive(heartbeat_claiming(c, B, 2));      // smaller than A's 5
   EXPECT_EQ(c.owner(kSlot7), B);
   EXPECT_FALSE(c.state.memory.not_claiming.has(kSlot7));
 }

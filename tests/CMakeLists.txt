@@ -27,11 +27,21 @@ function(slotlab_test_program name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
+# slotlab_test(<name> <list of labels> <command>...). The timeout only ends a test that hangs.
+function(slotlab_test name labels)
+  set(seconds 1800)
+  if(labels MATCHES "huge|exhaustive|mutants" OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    set(seconds 14400)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${seconds})
+endfunction()
+
 # slotlab_gtest(<name> <program> <GoogleTest filter> [LABELS label...] [ENVIRONMENT NAME=VALUE...])
 function(slotlab_gtest name program filter)
   cmake_parse_arguments(ARG "" "" "LABELS;ENVIRONMENT" ${ARGN})
-  add_test(NAME ${name} COMMAND ${program} --gtest_brief=1 --gtest_filter=${filter})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}")
+  slotlab_test(${name} "${ARG_LABELS}" ${program} --gtest_brief=1 --gtest_filter=${filter})
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "${ARG_ENVIRONMENT}")
 endfunction()
 
 # The first python3 on PATH may lack pytest. Prefer an active conda environment, then the system.
@@ -48,17 +58,22 @@ if(NOT SLOTLAB_PYTHON)
   message(WARNING "The Python tests will fail: install pytest or set SLOTLAB_PYTHON")
 endif()
 
-# slotlab_pytest(<name> [FILE file] [LABELS label...] [ARGS pytest-option...])
+# slotlab_pytest(<name> [SPLIT] [FILE file] [LABELS label...] [ARGS pytest-option...])
 # Registers one pytest file, by default <name>.py, with CTest. See conftest.py for the options.
+# With SPLIT, the cases that are marked `long` are a test of their own in the suite of that name.
 function(slotlab_pytest name)
-  cmake_parse_arguments(ARG "" "FILE" "LABELS;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "SPLIT" "FILE" "LABELS;ARGS" ${ARGN})
   if(NOT ARG_FILE)
     set(ARG_FILE ${name}.py)
   endif()
-  add_test(NAME ${name}
-    COMMAND ${SLOTLAB_PYTHON} -B -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_FILE}
-            --slotlab=$<TARGET_FILE:slotlab> ${ARG_ARGS})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}")
+  set(command ${SLOTLAB_PYTHON} -B -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_FILE}
+    --slotlab=$<TARGET_FILE:slotlab> ${ARG_ARGS})
+  if(ARG_SPLIT AND NOT SLOTLAB_SANITIZE)  # The sanitizers select by another mark.
+    string(REGEX REPLACE "_test$" _long_test long_name ${name})
+    slotlab_test(${long_name} "slow;long" ${command} -m long)
+    list(APPEND command -m "not long")
+  endif()
+  slotlab_test(${name} "${ARG_LABELS}" ${command})
 endfunction()
 
 set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
@@ -97,7 +112,7 @@ set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories
 slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
 slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
-slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS slow)
+slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS slow long)
 slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABELS slow long)
 # live/ registers Soak.* for each server.
 slotlab_gtest(tools_test tools_test -${slow}:Soak.* LABELS sanitize)
@@ -117,12 +132,13 @@ slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
   LABELS slow ENVIRONMENT SLOTLAB_CASES=30)
 slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=500)
-slotlab_gtest(outcomes_test properties_test Outcomes.* LABELS slow ENVIRONMENT SLOTLAB_CASES=400)
+slotlab_gtest(outcomes_test properties_test Outcomes.*
+  LABELS slow long ENVIRONMENT SLOTLAB_CASES=400)
 slotlab_gtest(worst_outcome_test properties_test WorstOutcome.*
   LABELS slow long ENVIRONMENT SLOTLAB_CASES=10)
 slotlab_gtest(worst_outcome_huge_test properties_test WorstOutcome.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=200)
-slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS slow)
+slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS slow long)
 slotlab_gtest(recovery_search_huge_test properties_test RecoveryHuge.* LABELS slow huge)
 slotlab_gtest(soundness_test properties_test
   -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*:Recovery.*

@@ -59,8 +59,8 @@ def pytest_sessionfinish(session):
 
 
 @pytest.fixture(scope="session")
-def slotlab(pytestconfig):
-    """The program under test."""
+def timed(pytestconfig):
+    """The program under test with its default options, and so with timed runs."""
     from harness import Slotlab  # imported late so that pytest rewrites its assertions
 
     path = pytestconfig.getoption("slotlab").resolve()
@@ -68,15 +68,22 @@ def slotlab(pytestconfig):
     return Slotlab(path)
 
 
+@pytest.fixture(scope="module")
+def slotlab(request, timed):
+    """The program under test, with the options that the file states in the mark `check_options`."""
+    mark = request.node.get_closest_marker("check_options")
+    return type(timed)(timed.path, mark.args) if mark else timed
+
+
 @pytest.fixture(scope="session")
-def live_options(pytestconfig, slotlab):
+def live_options(pytestconfig, timed):
     """The binaries for a test against real servers, and the matching dialect."""
     server = shutil.which(pytestconfig.getoption("server"))  # DEBUG RESTART needs the full path
     assert server, "server not found; install redis-server or pass --server=PATH"
     banner = subprocess.check_output([server, "--version"], text=True).lower()
     dialect = "-".join(re.match(r"(\w+) server v=([\d.]+)", banner).groups())
     return types.SimpleNamespace(
-        slotlab=slotlab.path, server=server, tool=pytestconfig.getoption("tool"), dialect=dialect
+        slotlab=timed.path, server=server, tool=pytestconfig.getoption("tool"), dialect=dialect
     )
 
 

@@ -61,15 +61,14 @@ MEASURED = (
 class Slotlab:
     """Runs the program under test as a subprocess, by default in the repository root."""
 
-    def __init__(self, path, makes_timed_runs=False):
+    def __init__(self, path, check_options=()):
         self.path = str(path)
-        self.makes_timed_runs = makes_timed_runs  # They add seconds to each question.
+        self.check_options = check_options  # for `check` and `crash-points`
 
     def run(self, *args, cwd=ROOT, timeout=HANG_SECONDS, **options):
         """Returns the completed process with its output as text."""
-        asks_question = args[:1] in (("check",), ("crash-points",))
-        if asks_question and not self.makes_timed_runs:
-            args = (args[0], "--no-frequency", *args[1:])
+        if args[:1] in (("check",), ("crash-points",)):
+            args = (args[0], *self.check_options, *args[1:])
         return subprocess.run(
             [self.path, *map(str, args)],
             cwd=cwd,

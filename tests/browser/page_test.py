@@ -10,6 +10,8 @@ from selenium.webdriver import Keys
 
 from harness import ROOT, WRONG_ORDER, serve_page
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
 AXE = ROOT / "build/browser/node_modules/axe-core/axe.min.js"
 STEP_4 = "B> CLUSTER SETSLOT 749 NODE B"

@@ -1,5 +1,6 @@
 """The CI scripts fail on a skipped test, a failed stage and a missing package manager."""
 
+import json
 import os
 import pathlib
 import re
@@ -83,6 +84,23 @@ def test_servers_names_the_missing_package_manager(tmp_path):
     result = run(DEV, "servers", env={"PATH": tmp_path, "HOME": tmp_path})
     assert result.returncode == 1
     assert "install micromamba, mamba or conda" in result.stderr
+
+
+def test_without_dpkg_cmake_names_what_is_missing(tmp_path, write_file):
+    for tool in ("bash", "dirname", "grep", "mkdir", "cat"):
+        (tmp_path / tool).symlink_to(shutil.which(tool))
+    write_file("#!/bin/sh\necho Could NOT find Boost; exit 1\n", "cmake").chmod(0o755)
+    result = run(shutil.copy(DEV, tmp_path), "build", env={"PATH": tmp_path, "HOME": tmp_path})
+    assert result.returncode == 1
+    assert "Could NOT find Boost" in result.stderr
+
+
+def test_every_test_has_a_timeout(pytestconfig):
+    build = pytestconfig.getoption("slotlab").parent
+    tests = json.loads(run("ctest", "--test-dir", build / "tests", "--show-only=json-v1").stdout)
+    assert len(tests["tests"]) > 50
+    for test in tests["tests"]:
+        assert "TIMEOUT" in [each["name"] for each in test.get("properties", [])], test["name"]
 
 
 @pytest.mark.parametrize("page, prefix", [("README.md", ""), ("dev", "Next:  ")])

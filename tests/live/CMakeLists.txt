@@ -66,13 +66,11 @@ foreach(server IN LISTS servers)
   endif()
   if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
     slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live exhaustive)
-    set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
   endif()
   if(SLOTLAB_SIMULATES_PROCESSES)
     set(compare FILE compare_server_test.py ARGS --server=${server} -k)
     slotlab_pytest(live_compare_${release} ${compare} "table or sample" LABELS slow live)
     slotlab_pytest(live_walks_${release} ${compare} thousand LABELS slow live exhaustive)
-    set_tests_properties(live_walks_${release} PROPERTIES TIMEOUT 7200)
   endif()
 endforeach()
 
@@ -90,12 +88,10 @@ slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults"
   LABELS slow live realtime)
 slotlab_pytest(live_runtime_faults FILE runtimes_test.py ARGS -k all_faults
   LABELS slow live exhaustive)
-set_tests_properties(live_runtime_faults PROPERTIES TIMEOUT 3600)
 
 # Installs the releases that it needs.
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live exhaustive)
-  set_tests_properties(live_regressions PROPERTIES TIMEOUT 3600)
 endif()
 
 # docs/findings.md. These tests also install their releases.
@@ -110,5 +106,4 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
   slotlab_pytest(live_findings_all ${findings} "affected or workaround or same_finding" --exhaustive
     LABELS slow live exhaustive)
-  set_tests_properties(live_findings_all PROPERTIES TIMEOUT 7200)
 endif()

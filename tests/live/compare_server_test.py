@@ -18,6 +18,8 @@ from harness import (
     wait_for_sigint_handler,
 )
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # Redis 7.0 does not broadcast an epoch bump or a demotion.
 WRONG_DIALECT = "redis-7.0+epoch-change-broadcast"
 BACKPORTED = ["same-shard-keeps-slots", "single-master-marks-fail", "failover-moves-slots"]

@@ -4,6 +4,8 @@ import pytest
 
 from harness import ROOT, Slotlab, install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 REDIS, VALKEY = "redis-8.8.0", "valkey-9.1.0"
 NONE = "NO FAILURE FOUND"
 
@@ -51,7 +53,7 @@ def test_failure_is_confirmed(slotlab, release, question):
 def test_two_of_three_masters_crash_together(slotlab, release):
     """Neither is replaced. If they crashed in turn, both could be."""
     args = ["--crash", "A+B", "--delays", 0, "--runs", 3, "--server", install_server(release)]
-    report = Slotlab(slotlab.path, makes_timed_runs=True).json("check", *args, status=1)
+    report = Slotlab(slotlab.path).json("check", *args, status=1)
     assert {replay["status"] for replay in report["server"]["replays"]} == {"confirmed"}
     timed_runs = report["timed_runs"]
     assert timed_runs["server"] and timed_runs["failed"]["runs"] == 3

@@ -13,6 +13,8 @@ import pytest
 import catalog
 from harness import ROOT, install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CURRENT = (catalog.REDIS[-1], catalog.VALKEY[-1])
 # These need a MIGRATE that blocks a node, which a server does not log.
 UNNAMED_ON_BINARIES = ("reshard-during-atomic-migration", "moves-both-ways")

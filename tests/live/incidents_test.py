@@ -4,6 +4,8 @@ import pytest
 
 from harness import install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-8191], keys: {3300: [b]}}

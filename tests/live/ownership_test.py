@@ -7,6 +7,8 @@ import pytest
 
 from harness import ROOT, install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # Only releases before 6.2 lack the broadcast, and the matrix has none.
 FILES = [path for path in (ROOT / "tests/data/ownership").iterdir() if path.stem != "no-broadcast"]
 

@@ -6,6 +6,8 @@ Each pair was confirmed on ordinary servers, without Slotlab. `./dev servers` in
 import pytest
 from harness import ROOT, install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 PAIRS = [
     (12344, "7.0.12", "7.2.0", {"views-agree", "slot-has-owner"}, "3300"),
     (11176, "7.0.4", "7.0.10", {"no-server-crash"}, "also_propagate"),

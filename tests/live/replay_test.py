@@ -7,6 +7,8 @@ import pytest
 
 from harness import ROOT, record_trace
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [3300, anchor], keys: {3300: ["{b}1", "{b}2"]}}

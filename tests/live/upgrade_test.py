@@ -6,6 +6,8 @@ import pytest
 
 from harness import ROOT, install_server, record_trace
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SCENARIOS = sorted(ROOT.glob("scenarios/upgrade/*.yaml"))
 SCENARIOS.append(ROOT / "scenarios/findings/reshard-with-old-replica.yaml")
 # These start with an old replica of a new master, which only Valkey 9.1 can synchronize.

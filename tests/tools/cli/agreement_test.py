@@ -13,6 +13,8 @@ import pytest
 from catalog import read_guarded
 from harness import ROOT, SEED, SIX_NODES, THREE_NODES
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 DATA = ROOT / "tests/data/agreement"
 ORDER = [None, "transient", "documented", "permanent"]
 

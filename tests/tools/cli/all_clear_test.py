@@ -4,6 +4,8 @@ import pytest
 
 from harness import THREE_NODES
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-5460], keys: {3300: [b]}}

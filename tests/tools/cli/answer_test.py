@@ -6,6 +6,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 BETWEEN = ("--crash", "B", "--between", "4,5")
 MODIFIED = "redis-7.0-vote-persisted"
 SHORT = """title: t
@@ -52,12 +54,14 @@ operator: {migrate: 7, to: B}
     assert "B1 is promoted in place of B, but without slot 7, and deletes the key" in text
 
 
+@pytest.mark.long
 def test_pass_does_not_deny_a_documented_loss(slotlab):
     text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
     assert re.match("DOCUMENTED LOSS Data loss: no .* of B, their 3 keys are lost", flatten(text))
     slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
 
 
+@pytest.mark.long
 def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
     # The CLUSTER SETSLOT manual gives the loop as the reason for the order of steps 1 and 2.
     banner = flatten(slotlab.output("check", "--order", "2,1,3,4,5,6", status=1).split("\n\n")[0])
@@ -127,6 +131,7 @@ def test_end_of_the_run_is_judged(slotlab, name, status, message):
     assert message in flatten(slotlab.output("check", *args, status=status).split("\n\n")[0])
 
 
+@pytest.mark.long
 def test_order_and_its_fix(slotlab):
     text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
     assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
@@ -177,6 +182,7 @@ def test_between_keeps_a_repeated_fault(slotlab, tmp_path):
     assert path.read_text().count("pause: [C1]") == 2
 
 
+@pytest.mark.long
 def test_saved_scenario_gives_the_same_result(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     first = slotlab.json("check", *BETWEEN, "--out", path, status=1)
@@ -184,6 +190,7 @@ def test_saved_scenario_gives_the_same_result(slotlab, tmp_path):
     assert slotlab.json("check", path, status=1)["trace"] == first["trace"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("delays, status", [(0, 0), (1, 1)])
 def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status):
     path = tmp_path / "mine.yaml"
@@ -218,6 +225,7 @@ def test_invalid_variation(slotlab, options, message):
     slotlab.expect_error(message, "check", *options)
 
 
+@pytest.mark.long
 def test_range_is_checked_through_representatives(slotlab):
     args = ("check", "--masters", 4, "--slots", "0-99")
     assert "4 masters" in slotlab.expect(1, "2 of 100 moving slots", *args, "--verbose")
@@ -278,6 +286,7 @@ def test_representatives_cover_slots_that_are_treated_differently(
     slotlab.expect(1, message, "check", path)
 
 
+@pytest.mark.long
 def test_window_opens_for_every_slot(slotlab):
     # Only the steps of B's own slots are hurt by its crash.
     args = ("--slots", "5000-6000", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0)
@@ -375,6 +384,7 @@ def test_redirections_and_collision_take_one_command(slotlab):
     slotlab.expect(0, "A collides with B and takes epoch 3", "check", "epochs/collision")
 
 
+@pytest.mark.long
 @pytest.mark.no_sanitize
 def test_grid_agrees_with_check(slotlab):
     text = slotlab.output("crash-points", "--process", "B", "--delays", 0, status=1)

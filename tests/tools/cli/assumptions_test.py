@@ -10,6 +10,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 DATA = ROOT / "tests/data/assumptions"
 RIGHT_WITH_FAULTS = ROOT / "scenarios/manual/right-order.yaml"
 ELECTION = DATA / "election-bound-reported-as-violation.yaml"
@@ -136,6 +138,7 @@ def assert_inconclusive(slotlab, path, reason):
     assert reason.lower() in " ".join(result.stdout.lower().split())
 
 
+@pytest.mark.long
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     message = "bounded no violation with up to 2 delays"
     slotlab.expect(0, message, "check", DATA / "plain-failover.yaml", "--verbose")

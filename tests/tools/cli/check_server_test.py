@@ -10,6 +10,8 @@ import pytest
 
 from harness import HANG_SECONDS, RIGHT_ORDER, ROOT, SMALL_MODEL, WRONG_ORDER, record_trace
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SERVER = ("--server", "redis-server")
 FINDING = "scenarios/findings/two-reshards-at-once.yaml"
 NEEDS_BUMP = "scenarios/epochs/source-greatest.yaml"

@@ -27,6 +27,8 @@ from harness import (
     wait_until,
 )
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CHECK_KEYS = [
     "format",
     "status",
@@ -438,6 +440,7 @@ def test_time_limit_below_one_second_is_reported(slotlab):
     assert report["bounds_hit"] == ["0.2 s"]
 
 
+@pytest.mark.long
 @pytest.mark.no_sanitize
 def test_memory_limit(slotlab):
     model = "textbook:migrate-core/3-right-1-1-all-equal-safety"

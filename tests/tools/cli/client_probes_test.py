@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 IMPORTING = "to: B, send: CLUSTER SETSLOT 7 IMPORTING A"
 MIGRATING = "to: A, send: CLUSTER SETSLOT 7 MIGRATING B"
 MIGRATE = "migrate-keys: 7, from: A, to: B"

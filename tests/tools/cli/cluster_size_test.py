@@ -8,6 +8,8 @@ import pytest
 from harness import SEED, Slotlab
 from questions import generate_question
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # Valkey 9.1.0 confirms a loss on five masters; see tests/live/field_test.py.
 SOURCE_CRASH = ("--dialect", "valkey-9", "--crash", "A", "--between", "4,5", "--delays", 1)
 HARMLESS = ("--crash", "C", "--between", "1,2", "--delays", 0)
@@ -38,7 +40,7 @@ def test_larger_cluster_moves_the_same_slots(slotlab):
 
 
 def test_timed_runs_have_all_nodes(slotlab):
-    timed = Slotlab(slotlab.path, makes_timed_runs=True)
+    timed = Slotlab(slotlab.path)
     small, large = (check(timed, *HARMLESS, "--masters", n, "--runs", 1) for n in (8, 30))
     assert small["states"] == large["states"]
     # Step 6 goes to one master after the other.
@@ -69,6 +71,7 @@ def test_fault_can_occur_at_the_step_of_any_bystander(slotlab):
     slotlab.output("crash-points", "--masters", 8, "--process", "operator", "--delays", 0)
 
 
+@pytest.mark.long
 def test_sources_of_a_rebalance_have_representatives(slotlab, write_file):
     path = write_file(
         "title: t\ncluster: {masters: 12, replicas: 1}\n"

@@ -5,7 +5,9 @@ tests/live/field_test.py confirms their failures on servers.
 
 import pytest
 
-from harness import ROOT, Slotlab
+from harness import ROOT
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 IGNORES_ERRORS = (
     (ROOT / "tests/data/field/migrate-errors-ignored.yaml").read_text().replace("0-4095", "7")
@@ -13,15 +15,11 @@ IGNORES_ERRORS = (
 STOPS = IGNORES_ERRORS.replace(", on-error: continue, on-no-reply: skip", "")
 
 
-@pytest.fixture(name="timed")
-def make_timed(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
-
-
 def count_damaged_runs(report):
     return report["timed_runs"]["failed"]["runs"]
 
 
+@pytest.mark.long
 def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
     args = ("--failover", "B", "--between", "2,3", "--keys", 100, "--runs", 10)
     report = timed.json("check", *args, "--out", tmp_path / "a.yaml", status=1)
@@ -46,6 +44,7 @@ def test_failover_needs_a_replica(slotlab):
     slotlab.expect_error("replica", "check", "--failover", "A", "--replicas", 0)
 
 
+@pytest.mark.long
 @pytest.mark.no_sanitize
 def test_failover_is_a_row_of_crash_points(slotlab):
     slotlab.expect(1, "fails over", "crash-points", "--process", "B", "--delays", 0)

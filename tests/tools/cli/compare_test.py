@@ -155,6 +155,7 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
     slotlab.expect(1, "Unused: --accept routing", *args, "--accept", "routing")
 
 
+@pytest.mark.long
 def test_rule_that_only_a_later_run_shows_gets_an_example(slotlab):
     changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["findings"]
     assert all(change["example"] for change in changes if change["runs"] > 0)

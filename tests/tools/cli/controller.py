@@ -73,7 +73,7 @@ def fetch_views(masters):
 
 def parse_view(text):
     """Returns the node's ID, owned slots and open slots from its local view."""
-    line = next(l for l in text.splitlines() if "myself" in l).split()
+    line = next(each for each in text.splitlines() if "myself" in each).split()
     own = set()
     for token in line[8:]:
         if token[0] != "[":

@@ -10,6 +10,8 @@ import pytest
 from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT
 from harness import UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 PERMUTE = "--permute-steps"
 # Without fairness, the operator may idle forever between steps 5 and 4, whatever the fault is.
 FAIR_WRONG_ORDER = (ROOT / WRONG_ORDER).read_text().replace("may-abort: true", "fair: true")
@@ -97,6 +99,7 @@ def test_covers_every_step_and_process(slotlab):
     assert "PASS" not in {cell["answer"] for cell in cells}  # a bounded search proves nothing
 
 
+@pytest.mark.long
 @pytest.mark.no_sanitize
 def test_builtin_procedures(slotlab):
     for tool in "reshard", "rebalance":

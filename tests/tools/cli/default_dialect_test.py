@@ -6,6 +6,8 @@ import pytest
 
 from harness import ROOT, SIX_NODES, THREE_NODES, serve_page
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SIZED = "title: t\ncluster: {masters: 3, replicas: 0}\noperator: {migrate: 7, to: B}\n"
 
 

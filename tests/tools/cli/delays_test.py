@@ -6,6 +6,8 @@ import pytest
 
 from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, mask_json
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # With one delay, an election can expire. The replica then tries again.
 FAILOVER = """title: t
 cluster:
@@ -40,6 +42,7 @@ def select(report, verdict):
     return {entry["name"] for entry in report["properties"] if entry["verdict"] == verdict}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", LEVEL_0_VIOLATIONS)
 def test_level_0_of_the_ladder(slotlab, number):
     # Files 5 to 8 also expect violations that need delays.

@@ -19,6 +19,8 @@ import pytest
 from catalog import format_table, replace_block
 from harness import HANG_SECONDS, ROOT, make_workspace, mask_text
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
 # These take minutes, so they get a smaller search and no timed runs.
@@ -110,7 +112,8 @@ def matches(example, actual):
         r"(?:[^\n]*\n)*?" if line.strip() == "..." else re.escape(mask_text(line.rstrip())) + r"\n"
         for line in example
     )
-    return re.fullmatch(pattern, "".join(mask_text(l.rstrip()) + "\n" for l in actual)) is not None
+    text = "".join(mask_text(line.rstrip()) + "\n" for line in actual)
+    return re.fullmatch(pattern, text) is not None
 
 
 def update_output(example, actual):
@@ -132,6 +135,7 @@ def test_output_matching():
     assert update_output(["a", "b", "c", "...", "z"], list("axycdez")) == [*"axyc", "...", "z"]
 
 
+@pytest.mark.long
 @for_each_page(lambda path: [example.command for example in find_examples(path)])
 def test_example_output(start_shell, pytestconfig, document, backend):
     mismatches = []

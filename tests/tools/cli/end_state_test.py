@@ -4,6 +4,8 @@ import pytest
 
 from harness import ROOT, Slotlab
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-5460], keys: {3300: [b]}, epoch: 1}
@@ -233,7 +235,7 @@ def test_bans_of_forget_do_not_renew_each_other_forever(slotlab, write_file):
     forget = "to: {}, send: CLUSTER FORGET A1, ignore-errors: ERR Unknown node"
     steps = [*map(forget.format, ["A", "B", "C", "B1", "C1"]), "to: A1, send: CLUSTER RESET SOFT"]
     path = write_file(operator(*steps, cluster="title: t\ncluster: {masters: 3, replicas: 1}\n"))
-    timed = Slotlab(slotlab.path, makes_timed_runs=True)
+    timed = Slotlab(slotlab.path)
     timed.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)
 
 

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 FOUR_NODES = """title: t
 cluster:
   A: {slots: [7, anchor]}

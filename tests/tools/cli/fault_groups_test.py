@@ -4,14 +4,9 @@ import re
 
 import pytest
 
-from harness import SEED, Slotlab
+from harness import SEED
 
 MIGRATION = "operator: {migrate: 7, from: A, to: B}\n"
-
-
-@pytest.fixture(name="slotlab", scope="module")
-def slotlab_with_timed_runs(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 @pytest.fixture
@@ -97,6 +92,7 @@ def test_step_allows_the_groups_of_the_scenario(slotlab, write_fault):
     assert result.returncode == 2 and "do not allow 'crash A+C'" in result.stderr
 
 
+@pytest.mark.long
 def test_crash_points_names_the_fault_that_it_ignores(slotlab, write_fault):
     path = write_fault("crash: A+B1", rest=MIGRATION)
     args = [path, "--process", "A", "--delays", 0, "--no-frequency"]

@@ -10,7 +10,7 @@ import re
 
 import pytest
 
-from harness import SEED, Slotlab, mask_json
+from harness import SEED, mask_json
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Without the migrating state, A accepts writes of keys that have moved.
@@ -41,11 +41,6 @@ timed-runs: {latency: 100us, command: 100us, config-write: 700us, after-last-ste
 """
 
 
-@pytest.fixture(name="slotlab", scope="module")
-def slotlab_with_timed_runs(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
-
-
 def estimate(slotlab, *args, status=1, seed=SEED):
     return slotlab.json("check", *args, "--delays", 0, "--seed", seed, status=status)["timed_runs"]
 
@@ -74,6 +69,7 @@ def assert_share(hits, n, accepted, true):
     assert hits in counts
 
 
+@pytest.mark.long
 def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconfig):
     path, runs, samples = write_file(QUARTER), 120, pytestconfig.getoption("scenarios") or 100
     seeds = range(SEED, SEED + runs * samples, runs)
@@ -99,7 +95,7 @@ def test_a_window_selects_the_instants(slotlab, write_file):
     assert count(estimate(slotlab, *args, "2,3", status=0), "failed") == 0
 
 
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab):
     # SOURCE: a real server lost the slot in 1 of 40 trials that killed it on that reply, and in 0
     # of 140 with a random pause. The model does in 74 of 5,000 runs.
@@ -145,7 +141,7 @@ def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
 
 
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slotlab):
     """Of 200 runs, 147 have an outage, and none loses data."""
     args = ("check", "--crash", "A", "--keys", 100)
@@ -179,6 +175,7 @@ def test_documented_losses_are_counted_separately(slotlab):
     assert (count(result, "data loss"), count(result, "failed")) == (4, 0)
 
 
+@pytest.mark.long
 def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
     # A window has a mean of 1.83 ms and a deviation of 0.3 ms, so the mean of 40 one of 0.05 ms.
     # The bounds are ten such deviations away.
@@ -203,6 +200,7 @@ def test_invalid_conditions(slotlab, write_file, value):
     slotlab.expect_error(f"{path}:11:", "check", path)
 
 
+@pytest.mark.long
 def test_threads_do_not_change_the_result(slotlab):
     args = ("check", "--restart", "any", "--keys", 20, "--delays", 0, "--runs", 20, "--json")
     one, two = (mask_json(slotlab.output(*args, "--threads", n, status=1)) for n in (1, 2))
@@ -222,7 +220,7 @@ def test_each_dialect_has_its_frequency(slotlab):
     "dialect, accepted, true",
     [("redis-8", (0.29, 0.79), (0.468, 0.611)), ("valkey-9", (0, 0.09), (0, 0.019))],
 )
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_the_estimate_agrees_with_ordinary_servers(slotlab, dialect, accepted, true):
     args = (RESHARD, "--crash", "A", "--keys", 100, "--dialect", dialect, "--runs", 200)
     result = slotlab.run("check", *args, "--delays", 0, "--seed", SEED, "--json")
@@ -295,7 +293,7 @@ operators:
         ("--restart B --between 3,4", "1us", "no-undone-failover", 49 / 200, (0.279, 0.320)),
     ],
 )
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_races_at_the_end_of_a_fault(slotlab, write_file, question, save, kind, on_server, true):
     path = write_file(SHORT_TIMEOUT + f"timed-runs: {{config-write: {save}}}\n")
     result = estimate(slotlab, path, *question.split(), "--traffic", 0, "--runs", 2000)
@@ -305,6 +303,7 @@ def test_races_at_the_end_of_a_fault(slotlab, write_file, question, save, kind, 
     assert_share(hits, 2000, (on_server - tolerance, on_server + tolerance), true)
 
 
+@pytest.mark.long
 def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
     """A failover of the destination hides keys only if some have moved."""
     path = write_file(SHORT_TIMEOUT + "  f: {steps: [{step: f, to: B1, send: CLUSTER FAILOVER}]}\n")
@@ -362,6 +361,7 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     assert slotlab.output(*orders, status=1).startswith("FAIL")
 
 
+@pytest.mark.long
 def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_path):
     path = tmp_path / "question.yaml"
     args = ("--crash", "A", "--keys", 100, "--max-depth", 1, "--runs", 40, "--seed", SEED)
@@ -390,6 +390,7 @@ def test_the_duration_is_that_of_all_steps(slotlab, write_file):
     assert result["extent"]["duration_us"]["median"] == 16 * 1000 + 300 + 1000
 
 
+@pytest.mark.long
 def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
     # SOURCE: tests/bench/real_reshards.json has damage in 15 of 30 trials, with faster steps.
     args = (write_file(NO_STEP_2), "--slots", "0-99", "--runs", 60)
@@ -399,6 +400,7 @@ def test_traffic_finds_the_writes_that_a_procedure_loses(slotlab, write_file):
     assert count(estimate(slotlab, *args, "--traffic", 0), "failed") == 0
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "question",
     [
@@ -439,6 +441,7 @@ def test_a_file_with_its_own_properties_gets_traffic_on_request(slotlab):
     assert estimate(slotlab, *args, "--traffic", 50, status=0)["traffic"] == 50
 
 
+@pytest.mark.long
 def test_concurrent_reshards_leave_slots_without_an_owner(slotlab, write_file):
     # SOURCE: tests/bench/real_reshards.json, with 1,000 slots each: 30 of 30 trials.
     path = write_file("""title: t
@@ -451,6 +454,7 @@ operators:
     assert result["slots"] == 600 and count(result, "slots_without_owner") > 0
 
 
+@pytest.mark.long
 def test_a_procedure_that_usually_stops_is_inconclusive(slotlab, write_file):
     # SOURCE: on Redis 8.8.0, a source that lost its last slot gave that error in 5 of 5 drains.
     path = write_file("""title: t
@@ -525,7 +529,7 @@ operators:
     assert estimate(slotlab, path, "--runs", 5, status=0)["stopped_runs"] == 0
 
 
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_the_fault_of_a_long_run_precedes_its_end(slotlab, write_file):
     """The windows come from other runs, whose lengths differ from this one's by up to a tenth."""
     steps = "".join(f"    - {{step: s{i}, to: A, send: CLUSTER SAVECONFIG}}\n" for i in range(100))
@@ -541,7 +545,7 @@ operator:
     assert_share(late, 3000, accepted=(0, 0.015), true=(0.002, 0.006))
 
 
-@pytest.mark.large_sample
+@pytest.mark.long
 def test_a_large_operation_says_what_its_few_runs_are_worth(slotlab):
     args = "check --slots 0-999 --keys 100 --crash none --masters 3 --delays 0".split()
     text = " ".join(slotlab.output(*args).split())

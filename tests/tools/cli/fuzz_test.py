@@ -11,6 +11,8 @@ import pytest
 
 from harness import HANG_SECONDS, RIGHT_ORDER, UNREACHABLE_STEP, wait_for_sigint_handler
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
 

@@ -7,6 +7,8 @@ import pytest
 
 from harness import HANG_SECONDS, SEED
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 FLAGS = {"crashes": "--crash", "restarts": "--restart", "fails over": "--failover"}
 STATUSES = {"passed": 0, "failed": 1, "inconclusive": 3}
 # A node has up to 21 cells, and each cell without a failure spends the whole budget of a `check`.

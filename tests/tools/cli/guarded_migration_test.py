@@ -8,6 +8,8 @@ import pytest
 from catalog import read_guarded
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 DIALECTS = ("redis-7.0", "redis-7.2", "redis-8", "valkey-8.0", "valkey-9")
 PROCEDURES = [("guarded", dialect) for dialect in DIALECTS] + [
     ("guarded-atomic-redis", "redis-8"),

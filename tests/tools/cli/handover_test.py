@@ -9,6 +9,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 KEY = "k1{41432}"  # the initial key of slot 7
 KEY_OF_6 = "k{4384}"  # slot 6 is empty
 OPEN = "B> CLUSTER SETSLOT 7 IMPORTING A; A> CLUSTER SETSLOT 7 MIGRATING B"
@@ -266,6 +268,7 @@ def test_the_entries_of_an_earlier_stream_are_ignored(play, new_stream):
     )
 
 
+@pytest.mark.long
 def test_an_atomic_migration_that_times_out_is_judged(slotlab):
     args = ["--dialect", "handover", "--atomic", "--crash", "C", "--delays", "1"]
     text = slotlab.output("check", *args)
@@ -291,6 +294,7 @@ def test_a_destination_does_not_flush_imported_keys(play, start, flush):
     play(f"{start}; advance 20ms; B> {flush}; release B A")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("question", ["--crash B --between 4,5", "--order 1,2,3,5,4,6"])
 def test_the_failures_of_the_readme_are_gone(slotlab, question):
     text = slotlab.output("check", "--dialect", "handover", *question.split(), "--delays", 1)

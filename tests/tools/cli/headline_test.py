@@ -14,15 +14,12 @@ import termios
 
 import pytest
 
-from harness import SEED, Slotlab
+from harness import SEED
 from questions import generate_question
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 FIRST_EXAMPLE = ("--crash", "B", "--between", "4,5")
-
-
-@pytest.fixture(scope="module")
-def timed(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 def flatten(text):
@@ -50,6 +47,7 @@ def generate_failing_question(seed):
     return [*args, fault, rng.choice("AB"), "--between", ",".join(window)]
 
 
+@pytest.mark.long
 def test_trace_of_generated_failures_has_their_headline(slotlab, pytestconfig, tmp_path):
     """tests/properties/outcome_test.cc compares the outcome itself with what a client finds."""
     for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 10)):
@@ -61,6 +59,7 @@ def test_trace_of_generated_failures_has_their_headline(slotlab, pytestconfig, t
             assert flatten(report.stdout).startswith(flatten(shown)), args
 
 
+@pytest.mark.long
 def test_reports_of_generated_questions_fit_one_screen(timed, pytestconfig, tmp_path):
     reports = {16: [], 32: []}
     for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 4)):
@@ -122,6 +121,7 @@ def test_client_reloads_its_map_after_a_master_is_removed(timed):
     assert extent["slots_down"]["worst"] == 0 and extent["unavailable_us"]["worst"] < 1e6
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "question, phrases",
     [
@@ -166,6 +166,7 @@ def test_shrinking_adds_no_delay(slotlab):
     assert sum(event.startswith("A -> A1: replicated DEL") for event in trace) == 2
 
 
+@pytest.mark.long
 def test_safer_alternative_is_what_its_option_gives(timed):
     question = ("check", "--crash", "A", "--masters", 3, "--keys", 100, "--delays", 0)
     own = timed.json(*question, "--runs", 40, status=1)
@@ -224,6 +225,7 @@ operators:
     timed.output("check", path, "--goal", "demoted", "--delays", 0, status=3)
 
 
+@pytest.mark.long
 def test_rebalance_after_a_crash_drains_no_other_master(slotlab, write_file):
     path = write_file("""title: t
 cluster: {masters: 3, replicas: 1}

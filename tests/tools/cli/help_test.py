@@ -4,6 +4,8 @@ import re
 import shlex
 import subprocess
 
+import pytest
+
 from harness import THREE_NODES, Connection, make_workspace
 
 # The exit status of each example, which is written without "slotlab" and on one line.
@@ -104,21 +106,39 @@ def test_each_example_has_a_status(slotlab):
     assert set(list_examples(slotlab)) == set(STATUSES)
 
 
-def test_examples_run(slotlab, tmp_path):
-    directory = make_workspace(tmp_path)
+@pytest.fixture(scope="module")
+def directory(slotlab, tmp_path_factory):
+    directory = make_workspace(tmp_path_factory.mktemp("examples"))
     with slotlab.serve(THREE_NODES) as cluster:
         connection = Connection(cluster.nodes["A"])
         (directory / "nodes.txt").write_text(connection.call("CLUSTER", "NODES"))
         connection.close()
     slotlab.run("check", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
-    failures = []
-    for example in list_examples(slotlab):
-        result = run_example(slotlab, example, directory)
-        if result.returncode != STATUSES[example]:
-            output = result.stdout[:500] + result.stderr
-            failures.append(f"{example}: exit status {result.returncode}\n{output}")
-    assert not failures, "\n".join(failures)
+    return directory
+
+
+def mark_example(example):
+    is_long = example.startswith(("crash-points", "check --masters", "check redir", "fuzz"))
+    return pytest.param(example, marks=[pytest.mark.long] if is_long else [])
+
+
+@pytest.mark.parametrize("example", map(mark_example, STATUSES))
+def test_example_runs(slotlab, directory, example):
+    result = run_example(slotlab, example, directory)
+    assert result.returncode == STATUSES[example], result.stdout[:500] + result.stderr
 
 
 def test_value_names_are_complete(slotlab):
     assert "--format FORMAT " in slotlab.run("show", "--help").stdout
+
+
+def test_commands_with_default_options(slotlab, write_file):
+    """The examples of the other commands run without added options, and learn_test has `learn`."""
+    small = write_file("""title: t
+cluster: {A: {slots: [7, anchor], keys: {7: 1}}, B: {slots: [anchor]}}
+operator: {steps: [{step: 1, to: A, send: CLUSTER BUMPEPOCH}]}
+""")
+    assert slotlab.json("check", small)["timed_runs"]["runs"] >= 100
+    assert slotlab.json("crash-points", small)["cells"]
+    program = ("redis-cli", "--cluster", "info", "{A}")  # It moves nothing, which is a failure.
+    slotlab.output("test", "serve/three-nodes", "--", *program, status=1)

@@ -8,6 +8,8 @@ import pytest
 
 from harness import ROOT, THREE_NODES, WRONG_ORDER, Connection, assert_rejected
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SCENARIO = "title: t\ncluster: {A: {slots: [0-16383]}}\n"
 CHECK = "check: {always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n"
 

@@ -7,6 +7,8 @@ import pytest
 
 from harness import RIGHT_ORDER
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # B and A1 collide unless B starts with the greater epoch. The smaller ID then takes epoch 4.
 COLLISION = """operator:
   steps:

@@ -11,6 +11,8 @@ import pytest
 
 from harness import ROOT, SEED, WRONG_ORDER, serve_page
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
 PLAYED = range(1, 14)  # level 14 is a procedure, and level 15 needs another dialect
 STEP_3 = 'A> MIGRATE B "" 0 5000 KEYS alice'  # of level 15

@@ -10,7 +10,9 @@ import subprocess
 
 import pytest
 
-from harness import HANG_SECONDS, Slotlab, wait_for_sigint_handler
+from harness import HANG_SECONDS, wait_for_sigint_handler
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 # The search has no clock, but one timed run simulates days of heartbeats on 20 nodes.
 ENDLESS_RUN = """title: t
@@ -20,11 +22,6 @@ faults: [{crash: A, restart: never}]
 servers: {node-timeout-ms: 86400000}
 """
 SHORT_SEARCH = ("--max-depth", "1", "--delays", "0")
-
-
-@pytest.fixture(name="timed")
-def make_timed(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 def signal_at_progress(slotlab, pattern, number, *args):
@@ -81,6 +78,7 @@ def test_a_repeated_sigterm_keeps_the_report(slotlab, write_file):
         assert process.communicate(timeout=HANG_SECONDS)[0].startswith(b"INCONCLUSIVE")
 
 
+@pytest.mark.long
 def test_memory_limit_ends_shrinking(slotlab):
     """The first replay of the counterexample would take the process beyond 400 MB."""
     size = ("--masters", 25, "--replicas", 3, "--delays", 0, "--threads", 1)

@@ -11,6 +11,8 @@ import pytest
 
 from harness import ROOT, SEED, install_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 DATA = ROOT / "tests/data/one-answer"
 REDIS, VALKEY = "redis-8.8.0", "valkey-9.1.0"
 

@@ -8,15 +8,10 @@ import json
 
 import pytest
 
-from harness import ROOT, SEED, Slotlab
+from harness import ROOT, SEED
 
 RUNS = 10
 SECOND = 1_000_000
-
-
-@pytest.fixture(name="slotlab", scope="module")
-def slotlab_with_timed_runs(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 def check(slotlab, *args, runs=RUNS):
@@ -118,7 +113,7 @@ operator: {migrate: 0, from: A, to: B}
     assert "only with masters" in text and "open" not in text
 
 
-@pytest.mark.large_sample
+@pytest.mark.long
 @pytest.mark.parametrize("name, status", [
     ("add-a-shard", 0), ("remove-a-shard", 0), ("rolling-failover", 1), ("zone-loss", 1)])
 def test_builtin_operation(slotlab, name, status):

@@ -9,6 +9,8 @@ import pytest
 
 from harness import ROOT, THREE_NODES, TRANSCRIPT, WRONG_ORDER, assert_rejected
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 TEST = "test serve/three-nodes --faults 0 --seeds 1 %s -- redis-cli -p {A.port} cluster delslots 1"
 SHOW = "show manual/wrong-order "
 FUZZ = "fuzz --dialect redis-7.0 --seed 2 --count 1 "

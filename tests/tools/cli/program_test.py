@@ -20,6 +20,8 @@ from harness import (
     assert_rejected,
 )
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 
 def test_help_lists_exit_statuses(slotlab):
     result = slotlab.run("--help")
@@ -276,7 +278,7 @@ def test_failed_writes(slotlab, args):
 
 def test_every_numeric_option_names_its_range(slotlab):
     # Newer versions of CLI11 check the combination of arguments before their values.
-    slotlab = Slotlab(slotlab.path, makes_timed_runs=True)  # --runs excludes --no-frequency
+    slotlab = Slotlab(slotlab.path)  # --runs excludes --no-frequency
     prerequisites = {"--stop-at": ("--server", "redis-server")}
     operands = {"show": [RIGHT_ORDER], "serve": [RIGHT_ORDER], "test": [RIGHT_ORDER, "--", "true"]}
     tried = set()

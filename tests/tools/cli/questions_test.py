@@ -5,8 +5,11 @@ import random
 
 import pytest
 
+import operations
 from harness import SEED, Slotlab
 from questions import DEFAULT_BUDGET_STATES, FIVE_TIMES_THE_BUDGET, generate_question
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 
 def check(slotlab, *args):
@@ -92,10 +95,29 @@ def test_bystander_fault_has_the_answer_of_the_unreduced_search(slotlab, pytestc
 
 @pytest.mark.parametrize("question", ("tests/data/speed/bystander-stalls.yaml", "--partition C"))
 def test_bystander_fault_has_a_conclusive_answer(slotlab, question):
-    report = check(Slotlab(slotlab.path, makes_timed_runs=True), *question.split())
+    report = check(Slotlab(slotlab.path), *question.split())
     assert (report["status"], report["bounded"]["completed_delays"]) == ("passed", 1)
     assert report["timed_runs"]["runs"] >= 100
     assert "during the failover of an uninvolved node" in str(report["assumptions"])
+
+
+@pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
+def test_bystanders_of_a_join_are_omitted_without_changing_the_answer(slotlab, write_file, dialect):
+    masters, answers = "ABCDEF", set()
+    cluster = operations.make_cluster(masters, 100) | {"New": {"joined": False}}
+    operators = operations.make_operators(random.Random(0), "new master", dialect, masters, 1, True)
+    for faults in ([], [{"crash": "A", "restart": "never"}], [{"crash": "New", "restart": "never"}],
+                   [{"crash": "D", "restart": "never"}], [{"failover": "A"}]):
+        scenario = {"title": "t", "cluster": cluster, "operators": operators, "faults": faults}
+        args = (write_file(json.dumps(scenario)), "--dialect", dialect, "--delays", 0)
+        reduced, unreduced = (check(slotlab, *args, *more) for more in ([], ["--no-reduction"]))
+        assert "of 13 nodes" in str(reduced["assumptions"])
+        assert reduced["answer"] == unreduced["answer"], faults
+        # A smaller cluster introduces a new node sooner, so the same race can take a delay.
+        if reduced["outcome"] != unreduced["outcome"]:
+            assert check(slotlab, *args[:-1], 1)["outcome"] == unreduced["outcome"], faults
+        answers.add(reduced["answer"])
+    assert {"FAIL", "NO FAILURE FOUND"} <= answers
 
 
 @pytest.mark.parametrize("name", ("two-reads", "two-observers", "health-checks"))

@@ -7,6 +7,8 @@ import pytest
 
 from harness import patch_server
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-5460], keys: {3300: [b]}}

@@ -7,16 +7,15 @@ import itertools
 import json
 import random
 import re
-import sys
 
 import pytest
 
-from harness import ROOT, SEED, serve_page
-
-sys.path += [str(ROOT / "tests/live"), str(ROOT / "tests/tools/cli")]
 import catalog
+from harness import ROOT, SEED, serve_page
 from learn_test import LEVELS
 from renaming_test import generate_violations
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 # These reasons come from the scheduler or the scenario. Any other is a note of a handler.
 NOT_NOTES = r"(fault|crash|restart|partition|refuse)\b.*|.*/start"
@@ -48,6 +47,7 @@ def assert_chain_is_in_run(slotlab, path, trace):
     return bool(result["mechanism"])
 
 
+@pytest.mark.long
 def test_generated_failures(slotlab, pytestconfig, write_file, tmp_path):
     count = pytestconfig.getoption("scenarios") or 8
     violations = itertools.islice(generate_violations(slotlab, tmp_path, "--count", 1), count)

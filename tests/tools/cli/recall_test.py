@@ -7,6 +7,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 MAX_MISSED = 2  # pairs of built-in scenario and property
 
 

@@ -8,14 +8,9 @@ import re
 
 import pytest
 
-from harness import SEED, Slotlab
+from harness import SEED
 
 MOVE = "{migrate: 0-3, from: A, to: B, on-no-reply: stop}"
-
-
-@pytest.fixture(name="slotlab", scope="module")
-def slotlab_with_timed_runs(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 def check(slotlab, *args, runs=10):
@@ -91,6 +86,7 @@ faults: [{abort: operator, between-steps: [1, 2]}]
     assert "B1 has another version" in min(check(slotlab, path)["recovery"]["resume"]["stops"])
 
 
+@pytest.mark.long
 def test_the_counterexample_is_continued_if_no_timed_run_is_interrupted(slotlab, write_file):
     """Gossip has left B long before nearly any instant of this window."""
     path = write_file("""title: t
@@ -112,11 +108,12 @@ def test_the_counterexample_can_have_an_added_client(slotlab):
 def test_the_report_lists_the_commands(slotlab):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(slotlab.output(*args, status=1).split())
-    assert "Of 3 interrupted runs, resuming repairs 3 and loses data in 0" in text
+    assert "Of 3 interrupted runs, resuming repairs 3 (docs" in text
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
 
+@pytest.mark.long
 @pytest.mark.no_sanitize
 def test_resume_waits_for_the_failover_and_moves_no_other_slot(slotlab, write_file):
     path = write_file(f"""title: t

@@ -10,7 +10,11 @@ import pathlib
 import re
 import subprocess
 
+import pytest
+
 from harness import ROOT
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 DOCUMENT = ROOT / "docs/reference/protocol.md"
 DIRECTORY = ROOT / "scenarios" / "redirections"

@@ -5,7 +5,9 @@ tests/properties/slot_reduction_test.cc compares the verdicts with those of the 
 
 import pytest
 
-from harness import ROOT, SMALL_MODEL, Slotlab
+from harness import ROOT, SMALL_MODEL
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 DATA = ROOT / "tests/data/reduction"
 TWO_MASTERS = "title: t\ncluster: {A: {slots: [0-999], keys: {%s}}, B: {slots: [1000-1999]}}\n"
@@ -14,11 +16,6 @@ SIZED = "title: t\ncluster: {masters: 3}\n"
 LISTED = """title: t
 cluster: {A: {slots: [0-5460]}, B: {slots: [5461-10922]}, C: {slots: [10923-16383]}}
 """
-
-
-@pytest.fixture
-def timed(slotlab):
-    return Slotlab(slotlab.path, makes_timed_runs=True)
 
 
 @pytest.mark.parametrize("name, lost", [("keys-in-the-middle", 15), ("counted-keys", 20)])
@@ -63,6 +60,7 @@ def test_goal_keeps_what_it_names_and_is_never_proved_unreachable(slotlab, write
     slotlab.expect_error("counts all slots", *args, "slots(B) = 1100")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "query, condition, status",
     [
@@ -120,6 +118,7 @@ def test_count_of_a_single_slot_is_reduced_like_that_of_a_range(slotlab, write_f
     slotlab.expect(0, "3 of 500 keys", "check", path, "--delays", 0)
 
 
+@pytest.mark.long
 def test_trace_of_a_reduced_tool_replays(slotlab, write_file, tmp_path):
     path = write_file(
         "title: t\ncluster: {masters: 6, replicas: 1}\n"

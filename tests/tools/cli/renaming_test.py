@@ -12,6 +12,8 @@ import re
 
 import pytest
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 WORDS = "a a1 master owns replica slot slot-7 slots the third to while yields".split()
 NEUTRAL = [f"Node{i:02}" for i in range(len(WORDS))]
 # What follows the tag of a key. The commands of a scenario cannot have a key with spaces.

@@ -4,6 +4,8 @@ import pytest
 
 from harness import RIGHT_ORDER, ROOT, TRANSCRIPT, UNREACHABLE_FAULT, WRONG_ORDER
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 COMMON_KEYS = ["format", "status", "findings", "unchecked", "assumptions"]
 FINDING_KEYS = ["property", "severity", "outcome", "cause", "seed", "reproduce"]
 STATUSES = {0: "passed", 1: "failed", 3: "inconclusive"}

@@ -12,6 +12,8 @@ import pytest
 
 from harness import ROOT, SEED, mask_json
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SCENARIOS = [
     "scenarios/manual/right-order.yaml",
     "scenarios/manual/wrong-order.yaml",

@@ -7,6 +7,10 @@ import collections
 import json
 import re
 
+import pytest
+
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # Many scenarios that were written for Redis 7.0 repeat their search in these dialects.
 OLDER_DIALECTS = ("redis-3.0", "redis-7.2", "valkey-8.0")
 

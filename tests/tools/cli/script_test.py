@@ -1,10 +1,8 @@
 """Tests of the script steps for the life of a pod and for logs, and of the causes of failures."""
 
-import re
-
 import pytest
 
-from harness import ROOT
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 CLUSTER = """title: t
 cluster:

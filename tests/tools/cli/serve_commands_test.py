@@ -10,6 +10,8 @@ import pytest
 
 from harness import ROOT, SIX_NODES, THREE_NODES, Connection
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 HOSTNAMES = ROOT / "scenarios/serve/hostnames.yaml"
 SERVER = ("--server", shutil.which("redis-server"))
 SLOT = 3300  # the slot of {b}, owned by A

@@ -138,6 +138,7 @@ def test_server_failure_is_reported(serve, capfd):
     assert "server B failed: panic: DEBUG PANIC" in capfd.readouterr().err
 
 
+@pytest.mark.long
 def test_create_a_cluster_from_empty_nodes(serve, pytestconfig):
     with serve(ROOT / "scenarios/serve/empty-nodes.yaml") as cluster:
         create = [pytestconfig.getoption("--tool"), "--cluster", "create", *cluster.seeds]

@@ -16,6 +16,8 @@ import pytest
 
 from harness import HANG_SECONDS, SIX_NODES, THREE_NODES, Connection, read_rss, wait_until
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SLOT = 3300  # the slot of {b}, owned by A
 
 
@@ -516,3 +518,16 @@ def test_help_is_text_on_a_terminal(slotlab):
         os.close(theirs)
         os.write(ours, b"help\n")
         assert next(line for line in screen if "advance" in line).startswith("advance TIME")
+
+
+def test_state_on_a_terminal_is_the_table_of_step(slotlab):
+    ours, theirs = pty.openpty()
+    command = [slotlab.path, "serve", "serve/three-nodes", "--manual-clock"]
+    with subprocess.Popen(command, stdin=theirs, stdout=theirs), open(ours) as screen:
+        os.close(theirs)
+        os.write(ours, b"step until 2\nstate\n")
+        header = next(line for line in screen if "role" in line)
+        assert "owner of" in header
+        table = header + "".join(next(screen) for _ in "ABC")
+    assert "migrating to B" in table
+    assert table in slotlab.output("step", "serve/three-nodes", "--do", "step until 2; state")

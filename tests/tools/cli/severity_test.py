@@ -8,6 +8,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 DEMO = ROOT / "scenarios/demo"
 
 
@@ -126,6 +128,7 @@ def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):
     assert result["properties"] == {"severity": "documented"}
 
 
+@pytest.mark.long
 def test_crash_points_with_failover(slotlab):
     args = ["--process", "B", "--delays", 0]
     report = slotlab.json("crash-points", *args, status=1)

@@ -4,6 +4,8 @@ import pytest
 
 from harness import compare_show_with_check
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 SCENARIOS = [
     "atomic/late-takeover",
     "failover/documented",

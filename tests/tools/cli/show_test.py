@@ -14,6 +14,8 @@ from harness import (
     save_counterexample,
 )
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 
 def test_scenario_format_rejects_a_dialect(slotlab):
     args = ("show", RIGHT_ORDER, "--format", "scenario", "--dialect", "valkey-9")

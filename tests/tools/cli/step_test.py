@@ -9,6 +9,8 @@ import pytest
 
 from harness import HANG_SECONDS, RIGHT_ORDER, ROOT, WRONG_ORDER
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 OPEN_SLOT = ("B> CLUSTER SETSLOT 749 IMPORTING A", "A CLUSTER SETSLOT 749 MIGRATING B")
 TAKE_SLOT = "B> CLUSTER SETSLOT 749 NODE B"
 

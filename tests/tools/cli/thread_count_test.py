@@ -1,6 +1,10 @@
 """Search results do not depend on the thread count. --scenarios sets the sample size."""
 
+import pytest
+
 from harness import ROOT, mask_json
+
+pytestmark = pytest.mark.check_options("--no-frequency")
 
 
 def test_result_is_independent_of_thread_count(slotlab, pytestconfig):

@@ -11,6 +11,8 @@ import pytest
 
 from harness import HANG_SECONDS, ROOT, SIX_NODES, THREE_NODES
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CONTROLLER = [
     "--",
     sys.executable,

@@ -4,6 +4,8 @@ import pytest
 
 from harness import THREE_NODES
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 CLUSTER = """title: t
 dialect: redis-8.8
 cluster:

@@ -11,6 +11,8 @@ import pytest
 
 from harness import ROOT
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 # Rules without such a case. The test fails if this list is too short or too long.
 NO_CASE = {
     "any-report-checks-quorum",

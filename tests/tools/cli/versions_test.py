@@ -7,6 +7,8 @@ import pytest
 
 from harness import ROOT, WRONG_ORDER
 
+pytestmark = pytest.mark.check_options("--no-frequency")
+
 FINDINGS = (
     "scenarios/findings/failover-before-all-have-heard.yaml",
     "scenarios/findings/new-masters-epoch-goes-back.yaml",

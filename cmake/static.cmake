@@ -2,24 +2,9 @@
 add_link_options(-static -s)
 set(OPENSSL_USE_STATIC_LIBS ON)
 
-# Debian has no static {fmt}, so this file instantiates the parts that Slotlab uses. Unlike the
-# header-only mode, it keeps all other objects identical to those of the tested release build.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/fmt.cc @ONLY CONTENT [[
-#include <fmt/format-inl.h>
-FMT_BEGIN_NAMESPACE
-namespace detail {
-template auto dragonbox::to_decimal(float) noexcept -> dragonbox::decimal_fp<float>;
-template auto dragonbox::to_decimal(double) noexcept -> dragonbox::decimal_fp<double>;
-template auto thousands_sep_impl(locale_ref) -> thousands_sep_result<char>;
-template auto decimal_point_impl(locale_ref) -> char;
-template void buffer<char>::append(const char*, const char*);
-template void vformat_to(buffer<char>&, string_view, basic_format_args<FMT_BUFFER_CONTEXT(char)>,
-                         locale_ref);
-}
-FMT_END_NAMESPACE
-]])
-add_library(slotlab_fmt STATIC ${PROJECT_BINARY_DIR}/fmt.cc)
-target_compile_definitions(slotlab_fmt PUBLIC FMT_SHARED)
+# Debian has no static {fmt}.
+add_library(slotlab_fmt INTERFACE)
+target_compile_definitions(slotlab_fmt INTERFACE FMT_HEADER_ONLY)
 add_library(fmt::fmt ALIAS slotlab_fmt)
 
 # Debian's CMake package refers to the shared library only.

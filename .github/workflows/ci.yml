@@ -1,15 +1,16 @@
-# Runs .ci/run on every push and pull request.
+# Runs .ci/run on every push and pull request, and before a release.
 name: ci
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 permissions: {contents: read}
 
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` uses system calls that the default profile denies.

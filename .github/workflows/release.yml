@@ -5,6 +5,9 @@ on:
     tags: ["v*"]
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   build:
     runs-on: ubuntu-latest
     container:
@@ -16,13 +19,12 @@ jobs:
       - name: Check that the tag matches the project version
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: ./dev nightly wasm
-      - run: ./dev test
       - run: ./dev nightly release
       - uses: actions/upload-artifact@v4
         with: {name: release, path: build/download, if-no-files-found: error}
 
   publish:
-    needs: build
+    needs: [ci, build]
     runs-on: ubuntu-latest
     permissions: {contents: write, packages: write}
     env:

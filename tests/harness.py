@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import pathlib
+import pty
 import re
 import shutil
 import signal
@@ -154,6 +155,27 @@ def serve_page(slotlab):
         assert process.wait() == 0
 
 
+def run_on_terminal(slotlab, *args, **environment):
+    master, slave = pty.openpty()
+    subprocess.run(
+        [slotlab.path, *args],
+        cwd=ROOT,
+        stdout=slave,
+        check=False,
+        timeout=HANG_SECONDS,
+        env={"TERM": "xterm", **environment},
+    )
+    os.close(slave)
+    output = b""
+    try:
+        while part := os.read(master, 65536):
+            output += part
+    except OSError:  # end of output
+        pass
+    os.close(master)
+    return output
+
+
 def wait_until(condition):
     deadline = time.monotonic() + HANG_SECONDS
     while not condition():
@@ -175,6 +197,22 @@ def read_rss(process):
 
 def wait_for_sigint_handler(process):
     wait_until(lambda: int(read_process_status(process, "SigCgt"), 16) >> (signal.SIGINT - 1) & 1)
+
+
+def find_violation(report):
+    """Returns the only violated property in a JSON report of `check`."""
+    (result,) = [each for each in report["properties"] if each["verdict"] == "violated"]
+    return result
+
+
+def list_reasons(report):
+    """Returns the node and the reason of each sentence in the cause of the only violation."""
+    return [(link["node"], link["reason"]) for link in find_violation(report)["chain"]]
+
+
+def is_unchecked(report, reason):
+    """Returns whether an entry of `unchecked` in a JSON report contains `reason`."""
+    return any(reason in each for each in report["unchecked"])
 
 
 def assert_rejected(result, *messages):

@@ -24,7 +24,7 @@ slotlab_pytest(grid_sample_test LABELS slow huge)
 slotlab_pytest(guarded_migration_test LABELS slow huge)
 slotlab_pytest(handover_test SPLIT)
 slotlab_pytest(headline_test SPLIT)
-slotlab_pytest(headline_sample_test FILE headline_test.py LABELS slow huge
+slotlab_pytest(headline_sample_test FILE report_test.py LABELS slow huge
   ARGS -k generated --scenarios=200)
 slotlab_pytest(help_test SPLIT)
 slotlab_pytest(hostile_input_test LABELS sanitize)
@@ -46,7 +46,7 @@ slotlab_pytest(reasons_sample_test FILE reasons_test.py LABELS slow huge
 slotlab_pytest(redirections_test LABELS slow long)
 slotlab_pytest(recall_test LABELS slow huge)
 slotlab_pytest(reduction_test SPLIT LABELS sanitize)
-slotlab_pytest(report_test)
+slotlab_pytest(report_test SPLIT)
 slotlab_pytest(route_test)
 slotlab_pytest(scenarios_test LABELS slow long ARGS -k "not every_dialect")
 slotlab_pytest(every_dialect_test FILE scenarios_test.py LABELS slow huge ARGS -k every_dialect)

@@ -1,15 +1,17 @@
-"""Tests `check` and `crash-points` without a file, the short forms, and the default report."""
+"""Tests `check` and `crash-points` without a file, and the short forms."""
 
 import re
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, find_violation, is_unchecked, list_reasons
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
 BETWEEN = ("--crash", "B", "--between", "4,5")
-MODIFIED = "redis-7.0-vote-persisted"
+TRANSIENT = {"property": "slot-has-owner", "severity": "transient"}
+MOVED = "procedure-done leads to slots-moved"
+CLOSED = "procedure-done leads to no-open-slots"
 SHORT = """title: t
 dialect: redis-8
 cluster: {masters: 3, replicas: 1}
@@ -18,147 +20,111 @@ max-delays: 0
 """
 
 
-def flatten(text):
-    return " ".join(text.split())
-
-
-def assert_readable(text, max_lines):
-    lines = text.splitlines()
-    assert len(lines) <= max_lines, text
-    assert max(map(len, lines)) <= 80, text
-    assert not re.search(r"no longer true|1638[0-2]|after \d+ events", text), text
-
-
 # SOURCE: the documentation of CLUSTER SETSLOT; Valkey 8 replicates the command (valkey#445).
 def test_crash_between_steps_4_and_5(slotlab):
-    text = slotlab.output("check", *BETWEEN, status=1)
-    assert_readable(text, 30)
-    assert text.startswith("FAIL  Outage: slot 7 has no owner, its 3 keys are unreadable")
-    slotlab.expect(1, "Needs 1 delay.", "check", *BETWEEN, "--verbose")
-
-
-def test_failure_that_depends_on_the_epochs_states_them(slotlab, write_file):
-    args = ("check", *BETWEEN, "--dialect", "valkey-9", "--verbose")
-    slotlab.expect(1, "Start config epochs B 1, A 2", *args)
-    path = write_file("""title: t
-dialect: valkey-9
-cluster:
-  A: {epoch: 3, slots: [7, anchor], keys: {7: 1}}
-  B: {epoch: 2, slots: [anchor]}
-  C: {epoch: 1, slots: [anchor]}
-  B1: {replica-of: B}
-operator: {migrate: 7, to: B}
-""")
-    text = flatten(slotlab.output("check", path, *BETWEEN, status=1))
-    assert "B1 lists A instead of B as the owner" in text
-    assert "B1 is promoted in place of B, but without slot 7, and deletes the key" in text
-
-
-@pytest.mark.long
-def test_pass_does_not_deny_a_documented_loss(slotlab):
-    text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert re.match("DOCUMENTED LOSS Data loss: no .* of B, their 3 keys are lost", flatten(text))
-    slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
-
-
-@pytest.mark.long
-def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
-    # The CLUSTER SETSLOT manual gives the loop as the reason for the order of steps 1 and 2.
-    banner = flatten(slotlab.output("check", "--order", "2,1,3,4,5,6", status=1).split("\n\n")[0])
-    assert "The documented order has this failure too. Because step 2" in banner
-    assert "a client is redirected in a loop, even without a fault" in banner
-    swapped = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--verbose", status=1)
-    assert "has this failure too" not in flatten(swapped) and "Needs      0 delays" in swapped
+    report = slotlab.json("check", *BETWEEN, status=1)
+    assert (report["answer"], report["outcome"]) == ("FAIL", "outage")
+    assert (report["extent"]["slots_without_owner"], report["extent"]["keys_unreadable"]) == (1, 3)
+    assert find_violation(report)["min_delays"] == 1
 
 
 def test_failure_without_a_fault_is_preferred(slotlab):
-    assert "crashes" not in slotlab.output("check", "--order", "1,2,4,5,6", status=1)
+    report = slotlab.json("check", "--order", "1,2,4,5,6", status=1)
+    assert report["trace"] and not any("crashes" in event for event in report["trace"])
 
 
 @pytest.mark.parametrize("options", ((), ("--search", "full")))
 def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file, options):
     path = ROOT / "tests/data/field/own-id.yaml"
-    slotlab.expect(1, "IMPORTING A in step 1", "check", path, *options)  # with the default client
+    report = slotlab.json("check", path, *options, status=1)
+    assert find_violation(report)["name"] == "no-lost-writes"  # with the default client
     # With the right names but steps 4 and 5 swapped, the slot has no owner only for a while.
     named = path.read_text().replace("IMPORTING B", "IMPORTING A")
     *head, fourth, fifth = named.replace("MIGRATING A", "MIGRATING B").splitlines()
     swapped = write_file("\n".join([*head, fifth, fourth]))
-    text = slotlab.output("check", swapped, *options, "--verbose")
-    assert text.startswith("PASS") and "(transient)" in text
+    report = slotlab.json("check", swapped, *options)
+    assert (report["answer"], report["tolerated"]) == ("PASS", [TRANSIENT])
 
 
-def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
-    text = slotlab.output("check", "tests/data/field/new-master-not-ready.yaml").split("\n\n")[0]
-    assert "can stop at step 3" in text and "CLUSTERDOWN" in text and "slot 7 open" in flatten(text)
-    step = "{step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}"
-    path = write_file(f"title: t\ncluster: {{masters: 2}}\noperator: {{steps: [{step}]}}\n")
-    slotlab.expect(3, "stops at step 1 with \"ERR I'm not the owner", "check", path)
+def check_end(slotlab, name, status, *options):
+    path = f"tests/data/ends/{name}.yaml"
+    return slotlab.json("check", path, "--delays", 1, *options, status=status)
 
 
 @pytest.mark.parametrize(
-    "name, status, message",
+    "name, violated, state",
     (
-        ("waits-forever", 3, "can stay forever at step 4 without the reply that it waits for"),
-        ("gives-up", 0, "can stop at step 4 without the reply that it waits for"),
-        ("second-move-fails", 1, "B still owns slot 7"),
-        ("earlier-cancel", 1, "A still owns slot 7"),
-        ("earlier-assignment", 1, "A still owns slot 7"),
-        ("partial-recovery", 1, "is still open on B"),
-        ("late-gossip-blocks-a-poll", 3, "without the reply that it waits for"),
-        ("later-operator-fails", 1, "still owns slot 7"),
-        ("unrelated-tool", 1, "still owns slot 7"),
-        ("recovery-of-one-slot", 1, "is still open"),
-        ("epoch-is-tested", 1, "has no owner"),
-        ("indirect-recovery", 1, "is still open on B"),
-        ("operator-writes", 3, "key that step 1 writes could be lost unnoticed"),
-        ("ignored-error", 3, "(CLUSTER REPLICATE A) fails in every run"),
-        ("error-before-conditional", 3, "(CLUSTER REPLICATE A) fails in every run"),
-        ("tested-error", 0, "NO FAILURE FOUND"),
-        ("conditional-move", 3, "moves the slot in no run"),
-        ("meet-misses", 3, "joins the nodes in no run"),
-        ("meet-joins", 0, "NO FAILURE FOUND"),
-        ("default-epoch", 0, "NO FAILURE FOUND"),
-        ("observer", 0, "NO FAILURE FOUND"),
-        ("rollback", 0, "can stop at step"),
-        ("source-is-promoted", 0, "NO FAILURE FOUND"),
-        ("anchor-is-lost", 0, "DOCUMENTED OUTAGE"),
+        ("second-move-fails", MOVED, "B still owns slot 7"),
+        ("earlier-cancel", MOVED, "A still owns slot 7"),
+        ("earlier-assignment", MOVED, "A still owns slot 7"),
+        ("later-operator-fails", MOVED, "slot 7"),
+        ("unrelated-tool", MOVED, "slot 7"),
+        ("partial-recovery", CLOSED, "open on B"),
+        ("recovery-of-one-slot", CLOSED, "open on B"),
+        ("indirect-recovery", CLOSED, "open on B"),
+        ("epoch-is-tested", "slot-has-owner", "slot 7"),
     ),
 )
-def test_end_of_the_run_is_judged(slotlab, name, status, message):
-    args = (f"tests/data/ends/{name}.yaml", "--delays", 1)
-    if "still open" in message:  # With a client, these procedures also lose a write.
-        args += ("--property", "procedure-done leads to no-open-slots")
-    assert message in flatten(slotlab.output("check", *args, status=status).split("\n\n")[0])
+def test_end_of_the_run_fails(slotlab, name, violated, state):
+    # With a client, the procedures that leave a slot open also lose a write.
+    options = ("--property", CLOSED) if violated == CLOSED else ()
+    report = check_end(slotlab, name, 1, *options)
+    assert find_violation(report)["name"] == violated and state in report["headline"]
 
 
-@pytest.mark.long
-def test_order_and_its_fix(slotlab):
-    text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
-    assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
-    assert "Send step 4 before step 5. No such failure is then found with 0" in flatten(text)
-    slotlab.output("check", *BETWEEN, "--delays", 0)
-    # One delay defeats the documented order too, so the fix must not be called complete.
-    text = slotlab.output("check", "demo/wrong-order")
-    assert "but not every failure" in flatten(text)
+@pytest.mark.parametrize(
+    "name, reason, stop",
+    (
+        ("waits-forever", "never ends", {"step": "4", "reply": ""}),
+        ("late-gossip-blocks-a-poll", "never ends", {"step": "m6", "reply": ""}),
+        ("operator-writes", "key that step 1 writes could be lost unnoticed", None),
+        ("ignored-error", "(CLUSTER REPLICATE A) fails in every run", None),
+        ("error-before-conditional", "(CLUSTER REPLICATE A) fails in every run", None),
+        ("conditional-move", "moves the slot in no run", None),
+        ("meet-misses", "joins the nodes in no run", None),
+    ),
+)
+def test_end_of_the_run_is_inconclusive(slotlab, name, reason, stop):
+    report = check_end(slotlab, name, 3)
+    assert is_unchecked(report, reason) and report["procedure_stop"] == stop
+
+
+@pytest.mark.parametrize(
+    "name, answer, step",
+    (
+        ("gives-up", "NO FAILURE FOUND", "4"),
+        ("rollback", "NO FAILURE FOUND", "m2"),
+        ("tested-error", "NO FAILURE FOUND", None),
+        ("meet-joins", "NO FAILURE FOUND", None),
+        ("default-epoch", "NO FAILURE FOUND", None),
+        ("observer", "NO FAILURE FOUND", None),
+        ("source-is-promoted", "NO FAILURE FOUND", None),
+        ("anchor-is-lost", "DOCUMENTED OUTAGE", None),
+    ),
+)
+def test_end_of_the_run_is_accepted(slotlab, name, answer, step):
+    report = check_end(slotlab, name, 0)
+    assert (report["answer"], (report["procedure_stop"] or {}).get("step")) == (answer, step)
 
 
 def test_default_properties_fail_only_on_permanent_damage(slotlab, write_file):
     crash = SHORT + "faults: [{crash: C, restart: never}]\n"
     report = slotlab.json("check", write_file(crash))
     assert (report["verdict"], report["as_expected"]) == ("bounded", None)
-    slotlab.expect(0, "(transient)", "check", write_file(crash), "--verbose")
-    slotlab.expect(1, "transient", "check", write_file(crash + "check: {always: [slot-has-owner]}"))
+    assert report["tolerated"] == [TRANSIENT]
+    named = write_file(crash + "check: {always: [slot-has-owner]}")
+    assert find_violation(slotlab.json("check", named, status=1))["severity"] == "transient"
     slotlab.output("check", write_file(crash + "expect: {slot-has-owner: transient}"))
 
 
 def test_mild_violation_is_no_pass_after_an_incomplete_search(slotlab):
-    text = slotlab.output("check", "--crash", "C", "--max-states", 3000, status=3)
-    assert text.startswith("INCONCLUSIVE")
+    report = slotlab.json("check", "--crash", "C", "--max-states", 3000, status=3)
+    assert report["answer"] == "INCONCLUSIVE"
 
 
 def test_finished_procedure_must_not_leave_a_slot_open(slotlab):
     args = ("check", "--replicas", 0, "--pause", "C", "--delays", 0, "--order")
-    slotlab.expect(1, "Add step 5", *args, "1,2,3,4,6")
+    assert find_violation(slotlab.json(*args, "1,2,3,4,6", status=1))["name"] == CLOSED
     slotlab.output(*args, "1,2,3,4,5")
 
 
@@ -172,7 +138,8 @@ def test_finished_procedure_must_not_leave_a_slot_open(slotlab):
     ],
 )
 def test_fault_options(slotlab, options, fault):
-    slotlab.expect(0, fault, "check", *options, "--between", "5,6", "--delays", 0, "--verbose")
+    report = slotlab.json("check", *options, "--between", "5,6", "--delays", 0)
+    assert any(fault in bound["name"] for bound in report["bounds"])
 
 
 def test_between_keeps_a_repeated_fault(slotlab, tmp_path):
@@ -200,8 +167,9 @@ def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status)
 
 def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
-    slotlab.expect(0, "runs with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
-    slotlab.expect(1, "has no owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
+    args = ("check", "demo/right-order", *BETWEEN)
+    assert slotlab.json(*args)["bounded"]["completed_delays"] == 0  # as stated
+    assert slotlab.json(*args, "--delays", 1, status=1)["extent"]["slots_without_owner"] == 1
     args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--no-reduction")
     report = slotlab.json("check", *args)
     assert "D" in report["assumptions"]["initial-order"]
@@ -227,8 +195,9 @@ def test_invalid_variation(slotlab, options, message):
 
 @pytest.mark.long
 def test_range_is_checked_through_representatives(slotlab):
-    args = ("check", "--masters", 4, "--slots", "0-99")
-    assert "4 masters" in slotlab.expect(1, "2 of 100 moving slots", *args, "--verbose")
+    report = slotlab.json("check", "--masters", 4, "--slots", "0-99", status=1)
+    assert report["masters"] == [4]
+    assert "2 of 100 moving slots" in report["assumptions"]["reduced-slots"]
 
 
 @pytest.mark.parametrize(
@@ -248,12 +217,14 @@ def test_source_loses_its_last_slot_exactly_if_the_range_covers_it(slotlab, writ
     path = write_file(text + f"operator: {operator}\n")
     assert "reduced-slots" in slotlab.json("check", path)["assumptions"]
     fewer = write_file(text + "operator: " + operator.replace("546", "54") + "\n")
-    slotlab.expect(3, "demoted: not reached", "check", fewer)
+    report = slotlab.json("check", fewer, status=3)
+    assert is_unchecked(report, "demoted is inconclusive: not reached")
 
 
 def test_range_includes_the_slots_with_keys(slotlab):
     path = ROOT / "tests/data/format/short-forms.yaml"
-    slotlab.expect(0, "3 of 100 moving slots", "check", path, "--delays", 0, "--verbose")
+    report = slotlab.json("check", path, "--delays", 0)
+    assert "3 of 100 moving slots" in report["assumptions"]["reduced-slots"]
 
 
 def format_ranged_steps(keys, taken):
@@ -268,22 +239,24 @@ def format_ranged_steps(keys, taken):
 
 
 @pytest.mark.parametrize(
-    "text, message",
+    "text, slots, damage",
     [
-        (format_ranged_steps("0-99", ["0-49", "51-99"]), "slot 50 has no owner"),
-        (format_ranged_steps("0-9", ["0-99"]), "slots 10, 99 lose all their keys"),
+        (format_ranged_steps("0-99", ["0-49", "51-99"]), "slot 50 ", {"slots_without_owner": 1}),
+        (format_ranged_steps("0-9", ["0-99"]), "slots 10, 99 ", {"keys_lost": 6}),
         (
             "operators:\n  one: {migrate: 0-99, to: B}\n"
             "  two: {wait-for: one, steps: [{step: x, to: B, send: CLUSTER DELSLOTS 50}]}",
-            "slot 50 has no owner",
+            "slot 50 ",
+            {"slots_without_owner": 1},
         ),
     ],
 )
 def test_representatives_cover_slots_that_are_treated_differently(
-    slotlab, write_file, text, message
+    slotlab, write_file, text, slots, damage
 ):
     path = write_file(f"title: t\ncluster: {{masters: 2}}\nmax-delays: 0\n{text}\n")
-    slotlab.expect(1, message, "check", path)
+    report = slotlab.json("check", path, status=1)
+    assert damage.items() <= report["extent"].items() and slots in report["headline"]
 
 
 @pytest.mark.long
@@ -308,40 +281,6 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
     slotlab.output("check", path, "--masters", 4, "--delays", 0)
 
 
-# SOURCE: the comment at the top of each file.
-@pytest.mark.parametrize(
-    "name, cause",
-    [
-        ("left-out/without-step-5", "Add step 5 (SETSLOT NODE on A)"),
-        ("left-out/without-step-4", "Add step 4 (SETSLOT NODE on B)"),
-        ("left-out/without-step-1-destination-older", "Add step 1 (SETSLOT IMPORTING on B)"),
-        ("hazards/h03-stale-migrating-state", "Add step"),
-        ("hazards/h01-import-aborted", "B stops importing slot 7 on SETSLOT STABLE"),
-        ("epochs/source-and-destination-equal", "masters have distinct config epochs"),
-        ("demo/unannounced-claim", "B crashes permanently, before"),
-        ("demo/undone-failover", "without a vote"),
-        ("lessons/08-failover-does-not-help", "on FAILOVER TAKEOVER, but without slot 7"),
-        ("atomic/stale-reads", "it has not heard that B has taken the slot"),
-        ("findings/fix-under-traffic", "S stops migrating slot 12182 on SETSLOT STABLE"),
-        ("findings/moves-both-ways", "neither can answer the other"),
-        ("findings/partial-resync-misses-importing", "but without the importing state"),
-        ("reports/source-fails-over-mid-move", "in place of S, but without the migrating state"),
-        ("reports/lost-migrate-reply", "D receives the key {b}1 by MIGRATE"),
-        ("findings/three-manual-failovers", "with the votes of an earlier election"),
-        ("findings/new-masters-epoch-goes-back", "its own config epoch from 6 to 4"),
-        ("findings/unsynced-replica-is-promoted", "A1 moves to C by replica migration"),
-        ("atomic/third-node-and-an-import", "C takes slot 3300 on SETSLOT NODE"),
-        ("reports/late-rumour-reverts-a-finished-move", "O reports that S owns it"),
-        ("hazards/h16-restart-deletes-foreign-keys", "it has keys there and A is the owner"),
-        ("tools/one-right-after-the-other", "takes slot 7 on SETSLOT NODE, and bumps its config"),
-    ],
-)
-def test_cause(slotlab, name, cause):
-    text = slotlab.output("check", name)
-    assert cause in flatten(text), text
-    assert_readable(text, 36)
-
-
 @pytest.mark.parametrize(
     "options, cause",
     [
@@ -354,48 +293,6 @@ def test_cause(slotlab, name, cause):
 def test_importing_state_is_not_blamed(slotlab, options, cause):
     (finding,) = slotlab.json("check", *options.split(), status=1)["findings"]
     assert cause in finding["cause"] and "finding 11" not in finding["cause"]
-
-
-def test_modified_server_is_explained(slotlab):
-    text = flatten(slotlab.output("check", "rules/vote-persisted", "--dialect", MODIFIED))
-    assert "modified Redis 7.0" in text and "A crashes, and forgets its vote" in text
-    assert 'Modified without vote-persisted: "A vote is written to disk' in text
-
-
-def test_harmless_conditions_are_not_named(slotlab, write_file):
-    # Every counterexample has the first step and the equal epochs, but neither matters.
-    path = write_file("""title: t
-cluster: {A: {slots: [7, 8]}, B: {slots: [9]}, C: {epoch: 5, slots: [1]}, D: {epoch: 5, slots: [2]}}
-operator:
-  steps:
-    - {step: harmless, to: C, send: CLUSTER SETSLOT 1 STABLE}
-    - {step: drop, to: A, send: CLUSTER DELSLOTS 8}
-""")
-    cause = slotlab.json("check", path, status=1)["properties"][0]["cause"]
-    assert cause == "In step 'drop', A drops slot 8 on DELSLOTS."
-    assert "Fix" not in slotlab.output("check", path, status=1)
-
-
-def test_redirections_and_collision_take_one_command(slotlab):
-    text = slotlab.output("check", "redirections/moved-ask-tryagain")
-    assert_readable(text, 30)
-    run = flatten(text.split("\n\n")[1])
-    assert re.search("MOVED 12182 A.*ASK 12182 B.*TRYAGAIN.*MOVED 12182 B", run)
-    slotlab.expect(0, "A collides with B and takes epoch 3", "check", "epochs/collision")
-
-
-@pytest.mark.long
-@pytest.mark.no_sanitize
-def test_grid_agrees_with_check(slotlab):
-    text = slotlab.output("crash-points", "--process", "B", "--delays", 0, status=1)
-    assert_readable(text, 25)
-    assert re.match("FAIL .*at most 0 delays", text)
-    assert "slotlab check --delays 0 --crash B --between " in text
-    row = re.findall(r"(?m)^  (?:\d|after) +(\w+)", text)
-    steps = ["start", *"123456", "end"]
-    for cell, after, before in zip(row, steps[:-1], steps[1:], strict=True):
-        args = ("check", "--crash", "B", "--between", f"{after},{before}", "--delays", 0, "--quiet")
-        assert slotlab.run(*args).returncode == int(cell.isupper()), (cell, before)
 
 
 @pytest.mark.parametrize(
@@ -416,23 +313,6 @@ def test_atomic_migration_moves_the_slots(slotlab, tmp_path, dialect, command):
 def test_atomic_migration_needs_a_server_that_has_it(slotlab):
     slotlab.expect_error("no atomic migration", "check", "--atomic", "--dialect", "redis-7.2")
     slotlab.expect_error("edit the file", "check", "--atomic", "manual/right-order")
-
-
-def test_list_of_dialects_states_the_severity(slotlab):
-    args = ("check", "--crash", "B", "--between", "4,5", "--dialect", "redis-8,redis-7.0")
-    assert re.search(r"FAIL +redis-8 +outage: slot 7", slotlab.output(*args, status=1))
-
-
-def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
-    # Finding 17, which Redis 7.0.15 does not have.
-    path = ROOT / "scenarios/findings/new-masters-epoch-goes-back.yaml"
-    path = write_file(path.read_text().split("\nexpect:")[0])
-    text = slotlab.output("check", path, "--dialect", "redis-7.0,redis-8", status=1)
-    assert re.fullmatch(r"(?s)FAIL +redis-8 .*\n(PASS|NO FAILURE FOUND) +redis-7.0 .*", text)
-    args = ("check", "manual/right-order", "--dialect")
-    slotlab.output(*args, "redis-7.0,redis-8", "--max-states", 1, status=3)
-    slotlab.expect_error("unknown dialect", *args, "redis-8,")
-    slotlab.expect_error("name one dialect", *args, "redis-8,valkey-9", "--verbose")
 
 
 def test_plain_crash_is_not_called_a_power_loss(slotlab, write_file):
@@ -457,16 +337,10 @@ check: {always: [no-key-loss]}
     assert "B crashes" in finding["cause"] and not re.search("synced|power", finding["cause"])
 
 
-def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
-    text = (ROOT / "scenarios/atomic/cancelled-after-the-grant.yaml").read_text()
-    text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
-    report = slotlab.output("check", write_file(text))
-    assert "owner of slot 3300" in flatten(report)
-
-
 def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file):
     text = (ROOT / "scenarios/findings/reshard-with-old-replica.yaml").read_text()
     text = text.replace("[7,", "[6, 7,").replace("  B1:", "  C: {slots: [anchor]}\n  B1:")
     step = "    - {step: other, to: A, send: CLUSTER SETSLOT 6 MIGRATING C}\n"
-    report = slotlab.output("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
-    assert "B1 receives the key k1{41432} by MIGRATE." in flatten(report)
+    report = slotlab.json("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
+    assert list_reasons(report)[0] == ("B1", "store-key/migrate")
+    assert "k1{41432}" in find_violation(report)["chain"][0]["text"]

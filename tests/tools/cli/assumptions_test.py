@@ -8,7 +8,7 @@ import xml.etree.ElementTree
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -23,39 +23,21 @@ def check(slotlab, *args):
     return json.loads(slotlab.run("check", "--json", *args).stdout)
 
 
-def run_unwrapped(slotlab, *args):
-    return " ".join(slotlab.run(*args).stdout.split())
-
-
-@pytest.mark.parametrize(
-    "args",
-    (
-        ["check"],
-        ["check", "--quiet"],
-        ["check", "--verbose"],
-        ["check", "--json"],
-        ["check", RIGHT_WITH_FAULTS],
-    ),
-)
-def test_every_output_format_lists_assumptions(slotlab, args):
-    assert "no automatic failover" in run_unwrapped(slotlab, *args, RIGHT_WITH_FAULTS)
-
-
 def test_only_applicable_assumptions_are_listed(slotlab):
-    plain = run_unwrapped(slotlab, "check", RIGHT_WITH_FAULTS)
-    for args, text in [
-        ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial epochs B < A"),
-        ([DATA / "pruning-keeps-the-stale-observer.yaml"], "heartbeats suppressed (A->C)"),
-        ([DATA / "restarted-replica.yaml"], "replica validity timeout"),
-        ([ROOT / "scenarios/upgrade/old-to-new.yaml"], "replicas start in sync"),
-        ([ROOT / "scenarios/atomic/replica-takes-over-unaware.yaml"], "failed server assertions"),
-        ([DATA / "suppression-hides-a-lost-slot.yaml"], "no backlog overflow"),
-        (["findings/failover-before-first-sync"], "equal offsets without a sync"),
-        (["upgrade/rolling-upgrade", "--delays", 0], "A1 on redis-7.2.11 until it restarts"),
-        ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
+    plain = check(slotlab, RIGHT_WITH_FAULTS)["assumptions"]
+    for args, name, text in [
+        ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial-order", "epochs B < A"),
+        ([DATA / "pruning-keeps-the-stale-observer.yaml"], "suppressed-heartbeats", "(A->C)"),
+        ([DATA / "restarted-replica.yaml"], "missing-rules", "replica validity timeout"),
+        (["upgrade/old-to-new"], "initial-sync", ""),
+        (["atomic/replica-takes-over-unaware"], "missing-rules", "failed server assertions"),
+        ([DATA / "suppression-hides-a-lost-slot.yaml"], "partial-resync", ""),
+        (["findings/failover-before-first-sync"], "missing-rules", "equal offsets without a sync"),
+        (["upgrade/rolling-upgrade", "--delays", 0], "node-versions", "A1 on redis-7.2.11 until"),
+        ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "version", "redis-6.2"),
     ]:
-        assert text in run_unwrapped(slotlab, "check", "--quiet", "--max-states", 100, *args)
-        assert text not in plain
+        assert text in check(slotlab, "--max-states", 100, *args)["assumptions"][name]
+        assert name not in plain or text not in plain[name]
     assert "no-failure-detection" not in check(slotlab, ELECTION, "--max-states", 1)["assumptions"]
 
 
@@ -69,7 +51,8 @@ def test_properties_that_have_nothing_to_check_are_flagged(slotlab, write_file, 
 
 def test_report_says_which_nodes_are_kept(slotlab, write_file):
     cluster = TWO_MASTERS + "  C: {slots: [anchor]}\n"
-    slotlab.expect(0, "1 of 3 nodes: A", "check", "--quiet", write_file(cluster + CHECK_OWNER))
+    report = slotlab.json("check", write_file(cluster + CHECK_OWNER))
+    assert report["pruned_nodes"] == ["B", "C"] and "pruned-nodes" in report["assumptions"]
     cluster += "  B1: {replica-of: B}\n  C1: {replica-of: C}\n"
     assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == []
 
@@ -133,16 +116,14 @@ def write_election(write_file, check_section, name, elections=1):
 
 
 def assert_inconclusive(slotlab, path, reason):
-    result = slotlab.run("check", path)
-    assert result.returncode == 3, result.stdout + result.stderr
-    assert reason.lower() in " ".join(result.stdout.lower().split())
+    assert is_unchecked(slotlab.json("check", path, status=3), reason)
 
 
 @pytest.mark.long
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
-    message = "bounded no violation with up to 2 delays"
-    slotlab.expect(0, message, "check", DATA / "plain-failover.yaml", "--verbose")
-    slotlab.expect(0, message, "check", ELECTION, "--delays", 2, "--verbose")
+    for args in ([DATA / "plain-failover.yaml"], [ELECTION, "--delays", 2]):
+        report = slotlab.json("check", *args)
+        assert (report["verdict"], report["bounded"]["completed_delays"]) == ("bounded", 2)
     assert_inconclusive(
         slotlab,
         write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0),
@@ -151,7 +132,8 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     path = write_election(
         write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
     )
-    slotlab.expect(0, "with no delay after 1 election", "check", path, "--verbose")
+    (result,) = slotlab.json("check", path)["properties"]
+    assert "with no delay after 1 election" in result["explanation"]
 
 
 def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_file):
@@ -165,7 +147,7 @@ def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_
 
 def test_permitted_migrate_timeout_resolves_a_deadlock(slotlab, write_file):
     path = DATA / "mutual-migrate.yaml"
-    assert "no MIGRATE timeout" in run_unwrapped(slotlab, "check", path, "--verbose")
+    assert "no-migrate-timeout" in check(slotlab, path)["assumptions"]
     path = write_file(path.read_text() + "servers: {max-migrate-timeouts: 2}\n")
     assert check(slotlab, path)["verdict"] == "holds"
 
@@ -230,20 +212,14 @@ def test_command_that_is_not_modelled_is_inconclusive(slotlab, write_file, comma
     operator = json.dumps({"on-error": "continue", "steps": steps})
     path = write_file(f"{TWO_MASTERS}operator: {operator}\n{CHECK_OWNER}")
     for command in (["check"], ["check", "--delays", 0]):
-        assert slotlab.run(*command, path).returncode == (0 if is_modelled else 3)
-        assert ("does not implement" in run_unwrapped(slotlab, *command, path)) != is_modelled
+        report = slotlab.json(*command, path, status=0 if is_modelled else 3)
+        assert is_unchecked(report, "does not implement") != is_modelled
 
 
 def test_directory_called_large_is_checked(slotlab, tmp_path, write_file):
     shutil.copy(RIGHT_WITH_FAULTS, tmp_path)
     write_file(TWO_MASTERS + CHECK_OWNER.replace("holds", "violated"), "large/own.yaml")
     assert slotlab.run("check", tmp_path).returncode == 1
-
-
-def test_omitted_builtin_scenario_is_named(slotlab, tmp_path):
-    shutil.copy(RIGHT_WITH_FAULTS, tmp_path)
-    shutil.copytree(ROOT / "scenarios/large", tmp_path / "large")
-    assert "NOT CHECKED" in slotlab.run("check", "--quiet", tmp_path).stdout
 
 
 def test_interrupted_suite_reports_the_cases_that_it_did_not_run(slotlab, tmp_path, write_file):

@@ -3,7 +3,6 @@
 import json
 import os
 import pty
-import re
 import select
 import shutil
 import signal
@@ -23,6 +22,7 @@ from harness import (
     assert_rejected,
     mask_json,
     read_rss,
+    run_on_terminal,
     wait_for_sigint_handler,
     wait_until,
 )
@@ -105,13 +105,6 @@ PROPERTY_KEYS = [
 ]
 
 
-def test_expected_violation_exits_0(slotlab):
-    assert slotlab.run("check", RIGHT_ORDER).returncode == 0
-    result = slotlab.run("check", WRONG_ORDER)
-    assert result.returncode == 0, result.stderr
-    assert result.stdout.startswith("FAIL") and "so the exit status is 0" in result.stdout
-
-
 def write_inverted(tmp_path, name):
     """Writes a copy of a scenario with all expectations inverted."""
     text = (ROOT / name).read_text(encoding="utf-8")
@@ -130,24 +123,7 @@ def test_unexpected_verdict_exits_1(slotlab, tmp_path):
 
 
 def test_textbook_model_that_holds_exits_0(slotlab):
-    assert slotlab.output("check", SMALL_MODEL).startswith("PASS")
-
-
-def test_violated_textbook_model_exits_1(slotlab):
-    text = slotlab.output("check", "textbook:migrate-core/3-wrong-0-0", status=1)
-    assert text.startswith("FAIL  The slot has no owner.\n")
-    assert "Shortest counterexample for slot-has-owner (4 events)" in text
-
-
-@pytest.mark.parametrize("target", (WRONG_ORDER, RIGHT_ORDER, SMALL_MODEL))
-def test_verbose_adds_sections_to_one_report(slotlab, target):
-    plain = slotlab.output("check", target).splitlines()
-    full = slotlab.output("check", target, "--verbose").splitlines()
-    remaining = iter(full)
-    assert all(line in remaining for line in plain if line[:4] not in ("More", "Assu"))
-    labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]
-    assert len(labels) == len(set(labels))
-    assert "Explored:" in labels
+    assert slotlab.json("check", SMALL_MODEL)["answer"] == "PASS"
 
 
 @pytest.mark.parametrize("flags", (("--max-states", "50"), ("--max-depth", "3")))
@@ -214,15 +190,6 @@ def test_json_includes_counterexample(slotlab):
     assert invariant["verdict"] == "violated"
     assert len(invariant["trace"]) == invariant["depth"] + 1  # the fault that makes it permanent
     assert "CLUSTER SETSLOT" in report["trace"][-2]
-
-
-def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
-    result = slotlab.run("check", WRONG_ORDER, "--quiet")
-    count = len(json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)["properties"])
-    verdicts, assumptions = result.stdout.split("\n\n")
-    assert len([line for line in verdicts.splitlines() if not line.startswith(" ")]) == count
-    assert max(map(len, result.stdout.splitlines())) <= 100
-    assert assumptions.startswith("Assumes: ")
 
 
 def test_property_option_selects_the_trace(slotlab, tmp_path):
@@ -337,41 +304,6 @@ def test_progress_shows_on_a_terminal(slotlab):
     os.close(master)
     for token in (b"states", b"/s", b"depth", b"frontier"):
         assert token in output
-
-
-def run_on_terminal(slotlab, *args, **environment):
-    master, slave = pty.openpty()
-    subprocess.run(
-        [slotlab.path, *args],
-        cwd=ROOT,
-        stdout=slave,
-        check=False,
-        timeout=HANG_SECONDS,
-        env={"TERM": "xterm", **environment},
-    )
-    os.close(slave)
-    output = b""
-    try:
-        while part := os.read(master, 65536):
-            output += part
-    except OSError:  # end of output
-        pass
-    os.close(master)
-    return output
-
-
-def test_verdicts_are_colored_only_on_a_terminal(slotlab):
-    output = run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet")
-    assert b"\x1b[31mVIOLATED" in output
-    assert b"\x1b[32mreached" in output
-    assert run_on_terminal(slotlab, "check", WRONG_ORDER).startswith(b"\x1b[31mFAIL")
-    for plain in (
-        run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", NO_COLOR="1"),
-        run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", TERM="dumb"),
-        slotlab.run("check", WRONG_ORDER, "--verbose").stdout.encode(),
-    ):
-        assert b"VIOLATED" in plain
-        assert b"\x1b" not in plain
 
 
 def test_junit_report_is_utf8(slotlab, tmp_path, write_file):

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from harness import SEED, Slotlab
+from harness import SEED, Slotlab, list_reasons
 from questions import generate_question
 
 pytestmark = pytest.mark.check_options("--no-frequency")
@@ -22,21 +22,24 @@ def check(slotlab, *args):
 def test_failure_on_five_masters_is_found_and_saved(slotlab, tmp_path):
     scenario, trace = tmp_path / "a.yaml", tmp_path / "a.trace"
     files = ("--out", scenario, "--trace", trace)
-    slotlab.expect(1, "keeps 8 of 10 nodes", "check", *SOURCE_CRASH, *files)
+    report = slotlab.json("check", *SOURCE_CRASH, *files, status=1)
+    assert (report["masters"][0], len(report["pruned_nodes"])) == (5, 2)
     assert slotlab.json("check", scenario, status=1)["masters"] == [5]
     assert "A1" in slotlab.run("show", trace).stdout
 
 
 def test_all_clear_names_its_sizes_and_saves_the_smaller(slotlab, tmp_path):
-    text = slotlab.output("check", *HARMLESS, "--out", tmp_path / "a.yaml")
-    assert text.startswith("NO FAILURE FOUND  On 3 and 5 masters,")
-    text = slotlab.output("check", tmp_path / "a.yaml")
-    assert text.startswith("NO FAILURE FOUND  On 3 masters,")
+    report = slotlab.json("check", *HARMLESS, "--out", tmp_path / "a.yaml")
+    assert (report["answer"], report["masters"]) == ("NO FAILURE FOUND", [3, 5])
+    report = slotlab.json("check", tmp_path / "a.yaml")
+    assert (report["answer"], report["masters"]) == ("NO FAILURE FOUND", [3])
 
 
 def test_larger_cluster_moves_the_same_slots(slotlab):
     """Of five equal shares, slot 5000 would be in that of B."""
-    slotlab.expect(1, "moves from A to B, on 5 masters", "check", *SOURCE_CRASH, "--slots", 5000)
+    report = slotlab.json("check", *SOURCE_CRASH, "--slots", 5000, status=1)
+    assert report["masters"][0] == 5
+    assert "operator -> B: CLUSTER SETSLOT 5000 IMPORTING A" in report["trace"]
 
 
 def test_timed_runs_have_all_nodes(slotlab):
@@ -77,8 +80,9 @@ def test_sources_of_a_rebalance_have_representatives(slotlab, write_file):
         "title: t\ncluster: {masters: 12, replicas: 1}\n"
         "operator: {tool: rebalance 7.0, weights: {D: 3}}\n"
     )
-    text = slotlab.expect(1, "omits the moves from 9 of the sources", "check", path, "--crash", "H")
-    assert "H crashes" in " ".join(text.split())
+    report = slotlab.json("check", path, "--crash", "H", status=1)
+    assert "omits the moves from 9 of the sources" in report["assumptions"]["pruned-nodes"]
+    assert ("H", "fault") in list_reasons(report)
 
 
 MIDDLE_SOURCE = """title: B is the second of three sources
@@ -108,7 +112,8 @@ def test_source_that_differs_from_the_others_keeps_its_moves(slotlab, write_file
     def moves_slot_10(text):
         args = ("--delays", 0, "--property", "procedure-terminates")
         checks = "check: {sometimes: [procedure-terminates]}\n"
-        return "SETSLOT 10 " in slotlab.run("check", write_file(text + checks), *args).stdout
+        (witness,) = check(slotlab, write_file(text + checks), *args)["properties"]
+        return any("SETSLOT 10 " in event for event in witness["trace"])
 
     assert not moves_slot_10(MIDDLE_SOURCE)
     assert moves_slot_10(MIDDLE_SOURCE.replace(old, new))
@@ -120,7 +125,7 @@ def test_destination_with_an_older_release_gets_a_key(slotlab, write_file):
         "  A: {slots: [0-999]}\n  B: {slots: [1000-1999], dialect: redis-7.2}\n"
         "  C: {slots: [2000-2999]}\n  D: {slots: [3000-3299], keys: {3000-3299: 1}}\n"
     )
-    assert "DUMP payload" in " ".join(slotlab.run("check", path, "--delays", 0).stdout.split())
+    assert "DUMP payload" in check(slotlab, path, "--delays", 0)["procedure_stop"]["reply"]
 
 
 def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, pytestconfig):

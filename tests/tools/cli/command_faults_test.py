@@ -5,7 +5,7 @@ tests/live/field_test.py confirms their failures on servers.
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, list_reasons
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -24,7 +24,7 @@ def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
     args = ("--failover", "B", "--between", "2,3", "--keys", 100, "--runs", 10)
     report = timed.json("check", *args, "--out", tmp_path / "a.yaml", status=1)
     assert count_damaged_runs(report) > 0
-    slotlab.expect(1, "B1 gets CLUSTER FAILOVER", "check", tmp_path / "a.yaml")
+    assert ("B1", "fault") in list_reasons(slotlab.json("check", tmp_path / "a.yaml", status=1))
 
 
 def test_failover_of_another_shard_is_harmless(timed):
@@ -37,7 +37,7 @@ def test_failover_follows_the_roles_that_the_procedure_has_changed(slotlab, writ
     - {step: w, to: A, send: CLUSTER NODES, until: master B1, retries: unlimited}"""
     path = write_file(STOPS.replace(" B", " B1").replace("steps:", promotion))
     args = ("--failover", "B1", "--between", "2,4", "--delays", 0)
-    slotlab.expect(1, "B gets CLUSTER FAILOVER", "check", path, *args)
+    assert ("B", "fault") in list_reasons(slotlab.json("check", path, *args, status=1))
 
 
 def test_failover_needs_a_replica(slotlab):
@@ -47,7 +47,8 @@ def test_failover_needs_a_replica(slotlab):
 @pytest.mark.long
 @pytest.mark.no_sanitize
 def test_failover_is_a_row_of_crash_points(slotlab):
-    slotlab.expect(1, "fails over", "crash-points", "--process", "B", "--delays", 0)
+    cells = slotlab.json("crash-points", "--process", "B", "--delays", 0, status=1)["cells"]
+    assert "fails over" in {cell["failure"] for cell in cells}
 
 
 def test_ignored_refusal_is_searched_but_not_timed(timed, write_file):
@@ -63,12 +64,7 @@ def test_refusal_is_searched_if_its_text_is_ignored(slotlab, write_file, length)
     )
     policy = f'true, ignore-errors: ["{reply[:length]}"]'
     path = write_file(IGNORES_ERRORS.replace("true, on-error: continue", policy))
-    slotlab.expect(1, "if the destination refuses MIGRATE", "check", path, "--delays", 0)
-
-
-def test_crash_points_says_that_a_cell_needs_a_refusal(slotlab, write_file):
-    args = (write_file(IGNORES_ERRORS), "--process", "operator", "--delays", 0)
-    slotlab.expect(1, "* if the destination refuses MIGRATE", "crash-points", *args)
+    assert slotlab.json("check", path, "--delays", 0, status=1)["needs_refusal"]
 
 
 def test_listed_refusal_is_timed(timed, write_file):

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT
+from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT, is_unchecked
 from harness import UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
 
 pytestmark = pytest.mark.check_options("--no-frequency")
@@ -195,7 +195,7 @@ def test_fix_repairs_each_slot_of_a_range_after_the_procedure(slotlab, write_fil
 
 def test_unreached_steps(slotlab, write_file):
     args = ("crash-points", write_file(UNREACHABLE_FAULT), "--process", "operator")
-    assert slotlab.output(*args, status=3).startswith("INCONCLUSIVE")
+    assert slotlab.json(*args, status=3)["answer"] == "INCONCLUSIVE"
 
 
 def test_truncated_orders(slotlab):
@@ -211,7 +211,7 @@ def test_malformed_constraint(slotlab, constraint):
 
 def test_orders_with_an_unreachable_fault(slotlab):
     args = ("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<5<6")
-    slotlab.expect(3, "every order reverses the steps", *args)
+    assert is_unchecked(slotlab.json(*args, status=3), "every order reverses the steps")
 
 
 def test_blocked_order_is_inconclusive(slotlab, write_file):

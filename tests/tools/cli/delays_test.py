@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, mask_json
+from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, is_unchecked, mask_json
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -53,33 +53,10 @@ def test_level_0_of_the_ladder(slotlab, number):
     assert not select(report, "inconclusive")
 
 
-@pytest.mark.parametrize("name", ["one-owner", "views-agree"])
-def test_counterexample_replays_and_is_not_called_shortest(slotlab, tmp_path, name):
-    trace = tmp_path / "run.trace"
-    args = ["check", find_ladder(4), "--delays", 0, "--property", name, "--trace", trace]
-    args.append("--verbose")
-    assert "hortest" not in slotlab.expect(0, f"Shrunk counterexample for {name}", *args)
-    slotlab.expect(1, f"{name} VIOLATED", "show", trace)
-
-
 def test_expired_election_is_not_a_violation(slotlab, write_file):
-    message = (
-        "slot-has-owner bounded no violation with up to 2 delays, "
-        "with no delay after 1 election (as expected)"
-    )
-    output = slotlab.expect(0, message, "check", write_file(FAILOVER), "--delays", 2, "--verbose")
-    assert "holds" not in output
-    assert "A delay" in output
-
-
-@pytest.mark.parametrize("dialect", ["redis-8.8", "valkey-9.1"])
-def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_path, dialect):
-    args = ["check", write_file(FAILOVER + f"dialect: {dialect}\n"), "--delays"]
-    text = slotlab.expect(0, "sample of the fair continuations", *args, 0, "--verbose")
-    assert "no delay after" not in text
-    junit = tmp_path / "results.xml"
-    slotlab.expect(0, "sample of the fair continuations", *args, 1, "--junit", junit)
-    assert "with no delay after 1 election" in " ".join(junit.read_text().split())
+    report = slotlab.json("check", write_file(FAILOVER), "--delays", 2)
+    assert (report["verdict"], report["bounded"]["completed_delays"]) == ("bounded", 2)
+    assert report["as_expected"] and "1 election" in report["bounds_hit"]
 
 
 def test_ambiguous_history_is_inconclusive(slotlab, write_file):
@@ -89,12 +66,14 @@ clients: {{sessions: {{c: {{program: [[{"SET b 1, DEL b, " * 8}GET b]]}}}}}}
 check: {{always: [linearizable]}}
 expect: {{linearizable: holds}}
 """)
-    slotlab.expect(3, "INCONCLUSIVE A key's history is too ambiguous", "check", path, "--delays", 1)
+    report = slotlab.json("check", path, "--delays", 1, status=3)
+    assert report["answer"] == "INCONCLUSIVE" and is_unchecked(report, "history is too ambiguous")
 
 
 def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
     path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
-    slotlab.expect(1, "has no owner (permanent", "check", path, "--delays", 0)
+    (finding,) = slotlab.json("check", path, "--delays", 0, status=1)["findings"]
+    assert (finding["property"], finding["severity"]) == ("slot-has-owner", "permanent")
 
 
 def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, write_file, tmp_path):
@@ -119,18 +98,23 @@ def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_pat
 
 def test_incomplete_level_is_inconclusive(slotlab):
     args = ["check", find_ladder(2), "--delays", 1, "--max-states", 5000]
-    slotlab.expect(3, "INCONCLUSIVE No violation with 0 delays, but level 1 is incomplete", *args)
+    report = slotlab.json(*args, status=3)
+    assert (report["answer"], report["findings"]) == ("INCONCLUSIVE", [])
+    assert (report["bounded"]["requested_delays"], report["bounded"]["completed_delays"]) == (1, 0)
 
 
 def test_unreached_fault_is_inconclusive(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
-    slotlab.expect(3, "INCONCLUSIVE No run reaches the fault", "check", path, "--delays", 1)
+    report = slotlab.json("check", path, "--delays", 1, status=3)
+    assert report["answer"] == "INCONCLUSIVE" and is_unchecked(report, "no run reaches the fault")
 
 
 def test_unreached_condition_is_inconclusive(slotlab, write_file):
     text = FAILOVER.split("faults:")[0]
     path = write_file(text + "check: {sometimes: [promoted]}\nexpect: {promoted: unreachable}\n")
-    slotlab.expect(3, "promoted: not reached with 0 delays", "check", path, "--delays", 0)
+    report = slotlab.json("check", path, "--delays", 0, status=3)
+    assert select(report, "inconclusive") == {"promoted"} and is_unchecked(report, "not reached")
+    assert report["bounded"]["completed_delays"] == 0
 
 
 def test_plain_check_finds_a_deep_violation_at_any_thread_count(slotlab):
@@ -155,7 +139,6 @@ def test_stages_run_under_a_limit(slotlab, limit):
 def test_bound_reached_under_a_limit_does_not_pass(slotlab):
     report = slotlab.json("check", find_ladder(2), "--max-states", 3000, status=3)
     assert (report["verdict"], report["bounded"]["completed_delays"]) == ("inconclusive", 0)
-    slotlab.expect(3, "use --delays 0 to accept", "check", find_ladder(2), "--max-states", 3000)
 
 
 # SOURCE: the state count is that of a sequential search: kMaxStacks = 1 in delay_levels.cc.
@@ -170,7 +153,8 @@ def test_level_on_several_stacks_is_complete_at_any_thread_count(slotlab):
 
 def test_liveness_without_any_election_is_inconclusive(slotlab, write_file):
     path = write_file(FAILOVER.replace("max-elections: 1", "max-elections: 0"))
-    slotlab.expect(3, "some runs need more than 0 elections", "check", path, "--delays", 1)
+    report = slotlab.json("check", path, "--delays", 1, status=3)
+    assert is_unchecked(report, "more than 0 elections")
 
 
 def test_rejects_invalid_bounds(slotlab, write_file):

@@ -131,4 +131,5 @@ def test_disabled_elections_are_not_hidden(slotlab, write_file):
     assumptions = slotlab.json("check", path)["assumptions"]
     assert assumptions["election-bound"] == "at most 0 elections per run"
     options = ["--process", "A", "--delays", 0]
-    slotlab.expect(0, "at most 0 elections per run", "crash-points", path, *options)
+    grid = slotlab.json("crash-points", path, *options)
+    assert grid["assumptions"]["election-bound"] == assumptions["election-bound"]

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from harness import SEED
+from harness import SEED, find_violation, list_reasons
 
 MIGRATION = "operator: {migrate: 7, from: A, to: B}\n"
 
@@ -47,19 +47,23 @@ def test_saved_scenario_and_trace_have_one_fault(slotlab, tmp_path, option):
 
 def test_loss_of_a_whole_shard_is_documented(slotlab, write_fault):
     path = write_fault("crash: [G+H1, H+H1], restart: never", masters=8)
-    text = slotlab.output("check", path, "--delays", 0, "--no-frequency")
-    assert text.startswith("DOCUMENTED OUTAGE")
+    report = slotlab.json("check", path, "--delays", 0, "--no-frequency")
+    assert report["answer"] == "DOCUMENTED OUTAGE"
 
 
 def test_cause_names_all_nodes(slotlab, write_fault):
     path = write_fault("crash: A+B+C1, restart: never")
-    slotlab.expect(1, "1. A+B+C1 crashes permanently. 2.", "check", path, "--runs", 1)
+    report = slotlab.json("check", path, "--runs", 1, status=1)
+    first, *others = list_reasons(report)
+    assert first == ("A+B+C1", "crash/permanent") and others
+    assert "A+B+C1" in find_violation(report)["chain"][0]["text"]
 
 
 def test_report_counts_the_faults_that_have_occurred(slotlab, write_fault):
     args = ["check", "--delays", 0, "--runs", 20, "--seed", SEED]
     args.append(write_fault("crash: A+B, max: 3, restart: never"))  # They can crash only once.
-    slotlab.expect(1, "1 fault in 20 runs (20 failed)", *args)
+    counts = slotlab.json(*args, status=1)["timed_runs"]["fault_counts"]
+    assert counts == [{"faults": 1, "runs": 20, "failed": 20}]
     write_fault("crash: [A, B, C1], max: 3, restart: never")
     counts = slotlab.json(*args, status=1)["timed_runs"]["fault_counts"]
     assert sum(each["runs"] for each in counts) == 20

@@ -10,7 +10,7 @@ import re
 
 import pytest
 
-from harness import SEED, mask_json
+from harness import SEED, is_unchecked, mask_json
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Without the migrating state, A accepts writes of keys that have moved.
@@ -104,25 +104,6 @@ def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab)
     assert_share(unowned, 1500, accepted=(0.0005, 0.05), true=(0.011, 0.019))
 
 
-def test_a_failure_that_no_run_has_gets_an_upper_bound(slotlab, write_file):
-    """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
-    path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
-    args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = slotlab.expect(1, "data loss 0 of 2 under 85 %", *args)
-    assert text.startswith("FAIL  Outage in the search, but in no timed run: slot 7 has no")
-    assert "Outcomes" not in slotlab.output(*args[:-4], "--no-frequency", status=1)
-
-
-def test_the_window_names_the_fault(slotlab, write_file):
-    args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2", "--verbose")
-    slotlab.expect(1, "abort of operator at a random instant within 1.0 ms; it leads", *args)
-
-
-def test_the_time_of_damage_needs_a_single_fault(slotlab):
-    args = ("check", "manual/wrong-order", "--runs", 10)  # It has an abort and a crash.
-    assert "data loss during" not in slotlab.expect(0, "each fault", *args, "--verbose")
-
-
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
 def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
     args = ("--atomic", "--dialect", dialect, "--crash", "none", "--runs", 1, "--keys", 50_000)
@@ -134,11 +115,10 @@ def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
 
 def test_damage_in_a_timed_run_is_the_verdict(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
-    assert slotlab.output(*args[:-2], "--no-frequency", status=3).startswith("INCONCLUSIVE")
-    text = slotlab.expect(1, "The example is the timed run", *args)
-    assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
+    assert slotlab.json(*args[:-2], "--no-frequency", status=3)["answer"] == "INCONCLUSIVE"
     report = slotlab.json(*args, status=1)
     assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "permanent")
+    assert report["findings"][0]["seed"] is not None
 
 
 @pytest.mark.long
@@ -152,15 +132,16 @@ def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slo
 
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
     args = ("check", write_file(QUARTER), "--abort", "--between", "2,3")
-    assert slotlab.output(*args, "--runs", 5).startswith("PASS")
+    assert slotlab.json(*args, "--runs", 5)["answer"] == "PASS"
     # The search has a few states. The runs are minutes of work, however many cores there are.
     limits = ("--runs", "1M", "--threads", 1, "--max-time", "500ms")
-    assert slotlab.output(*args, *limits, status=3).startswith("INCONCLUSIVE")
+    assert slotlab.json(*args, *limits, status=3)["answer"] == "INCONCLUSIVE"
 
 
 def test_a_fault_that_the_runs_lack_gets_no_frequency(slotlab):
     args = ("check", "scenarios/crashes/power-loss.yaml", "--runs", 2)
-    slotlab.expect(0, "Timed runs", *args)
+    result = slotlab.json(*args)["timed_runs"]
+    assert (result["runs"], result["runs_without_fault"]) == (0, 2) and result["unchecked"]
 
 
 def test_a_shard_that_waits_for_a_manual_failover_has_an_outage(slotlab):
@@ -189,7 +170,8 @@ def test_a_range_has_one_fault_in_the_windows_of_several_slots(slotlab):
 def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     args = ("check", "--crash", "B", "--keys", 1000, "--delays", 0, "--runs", 2, "--out", path)
-    slotlab.expect(1, "1,000 keys per slot, 10 per MIGRATE", *args, "--verbose")
+    result = slotlab.json(*args, status=1)["timed_runs"]
+    assert result["keys_per_slot"] == 1000 and " 10 per MIGRATE" in result["conditions"]
     assert estimate(slotlab, path, "--runs", 1)["keys_per_slot"] == 1000
     slotlab.expect_error("5,001,000 keys in all", "check", "--keys", 5001, "--slots", "0-999")
 
@@ -210,8 +192,9 @@ def test_threads_do_not_change_the_result(slotlab):
 def test_each_dialect_has_its_frequency(slotlab):
     args = ("check", "--crash", "B", "--between", "3,4", "--delays", 0, "--runs", 10)
     args += ("--dialect", "redis-8,valkey-9")
-    text = slotlab.expect(1, "Outage in 10 of 10 runs", *args)
-    assert "Unfinished in 10 of 10 runs" in " ".join(text.split())
+    runs = {row["dialect"]: row["timed_runs"] for row in slotlab.json(*args, status=1)["dialects"]}
+    assert count(runs["redis-8"], "outage") == runs["redis-8"]["runs"] == 10
+    assert count(runs["valkey-9"], "unfinished") == runs["valkey-9"]["runs"] == 10
 
 
 # SOURCE: real servers in real time; see the comment in RESHARD.
@@ -236,11 +219,6 @@ def test_the_frequency_on_a_binary_is_its_own(slotlab):
     assert result["server"].startswith("redis") and count(result, "keys_unreadable") == 5
 
 
-def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(slotlab, write_file):
-    args = ("check", write_file(NO_STEP_2), "--delays", 0, "--runs", 5, "--traffic", 0)
-    slotlab.expect(1, "no client, which the failure needs", *args)
-
-
 def test_documented_loss_in_a_timed_run_violates_a_named_property(slotlab, write_file):
     path = write_file("""title: t
 dialect: valkey-9
@@ -252,7 +230,8 @@ timed-runs: {restart: 1s-2s}
 check: {always: [no-key-loss]}
 """)
     args = ("check", path, "--max-depth", 2, "--runs", 3)
-    assert slotlab.expect(1, "(documented risk", *args).startswith("FAIL")
+    report = slotlab.json(*args, status=1)
+    assert (report["answer"], report["findings"][0]["severity"]) == ("FAIL", "documented")
 
 
 def test_a_tool_uses_the_batch_of_the_timed_runs(slotlab, write_file):
@@ -267,11 +246,6 @@ timed-runs: {keys: 100, batch: BATCH, latency: 150us, config-write: 1500us}
         for batch in ("2", "100")
     )
     assert small > 1.5 * large
-
-
-def test_failure_names_an_option_that_the_model_ignores(slotlab, write_file):
-    path = write_file(QUARTER + "servers: {options: {hz: 100}}\n")
-    slotlab.expect(1, "ignores the scenario's option hz", "check", path, "--runs", 2)
 
 
 SHORT_TIMEOUT = """title: t
@@ -313,7 +287,9 @@ def test_a_short_procedure_meets_any_step_of_a_long_one(slotlab, write_file):
 
 def test_runs_that_stop_early_are_counted(slotlab):
     args = ("--crash", "B", "--between", "start,1", "--delays", 0, "--runs", 3)
-    slotlab.expect(0, "NO FAILURE FOUND Unfinished in 3 of only 3 runs", "check", *args)
+    report = slotlab.json("check", *args)
+    assert (report["answer"], report["outcome"]) == ("NO FAILURE FOUND", "unfinished")
+    assert count(report["timed_runs"], "unfinished") == report["timed_runs"]["runs"] == 3
 
 
 @pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])
@@ -347,7 +323,7 @@ check: {always: [no-lost-writes]}
 
 def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file, tmp_path):
     path, trace = write_file(LEAVES_KEYS), tmp_path / "run.trace"
-    assert slotlab.output("check", path, "--no-frequency").startswith("PASS")
+    assert slotlab.json("check", path, "--no-frequency")["answer"] == "PASS"
     report = slotlab.output("check", path, "--trace", trace, "--verbose", status=1)
     suggested = report.split("To see it: slotlab ")[1].splitlines()[0].split()
     shown = slotlab.output(*suggested, status=1)
@@ -358,7 +334,7 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
         assert slotlab.output("show", *args, status=1) == shown
     slotlab.expect(1, f"timed run with --seed {suggested[-1]}", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<2<3<4")
-    assert slotlab.output(*orders, status=1).startswith("FAIL")
+    assert slotlab.json(*orders, status=1)["answer"] == "FAIL"
 
 
 @pytest.mark.long
@@ -462,9 +438,10 @@ dialect: redis-8
 cluster: {A: {slots: [0-9]}, B: {slots: [10]}, C: {slots: [11]}}
 operator: {migrate: 0-9, from: A, to: B}
 """)
-    args = ("check", path, "--runs", 5)
-    report = slotlab.expect(3, "at step 5: ERR Please use SETSLOT only with", *args)
-    assert report.startswith("INCONCLUSIVE  The procedure stops in 5 of 5 timed runs")
+    report = slotlab.json("check", path, "--runs", 5, status=3)
+    assert report["answer"] == "INCONCLUSIVE"
+    assert report["timed_runs"]["stopped_runs"] == report["timed_runs"]["runs"] == 5
+    assert is_unchecked(report, "at step 5: ERR Please use SETSLOT only with")
 
 
 def test_a_rebalance_moves_its_share_of_all_slots(slotlab, write_file):
@@ -543,15 +520,6 @@ operator:
     late = 3000 - estimate(slotlab, path, "--runs", 3000, status=0)["stopped_runs"]
     # Only a fault of the last steps can be late, if they are shorter than in the other run.
     assert_share(late, 3000, accepted=(0, 0.015), true=(0.002, 0.006))
-
-
-@pytest.mark.long
-def test_a_large_operation_says_what_its_few_runs_are_worth(slotlab):
-    args = "check --slots 0-999 --keys 100 --crash none --masters 3 --delays 0".split()
-    text = " ".join(slotlab.output(*args).split())
-    runs = int(re.search(r"data loss 0 of (\d+)", text)[1])
-    assert 3 <= runs < 20 and "100,000 keys" in text
-    assert f"can miss an outcome of up to {math.ceil(100 - 100 * 0.025 ** (1 / runs))} %" in text
 
 
 def test_too_many_keys_are_refused_with_advice(slotlab):

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -88,7 +88,8 @@ def test_check_is_inconclusive_after_a_change_of_members(
 ):
     step = f"{{step: 1, to: A1, send: CLUSTER {command}, on-error: {on_error}}}"
     path = write_scenario(f"operator: {{fair: true, steps: [{step}]}}\n", A1="replica-of: A")
-    slotlab.expect(3, "in the dialect handover", "check", path, "--delays", 0)
+    report = slotlab.json("check", path, "--delays", 0, status=3)
+    assert is_unchecked(report, "in the dialect handover")
 
 
 def write_forget_scenario(write_scenario, fault):
@@ -137,13 +138,14 @@ operator:
     - {step: assign, to: C, send: CLUSTER ADDSLOTS 7}
 faults: [{crash: A, restart: never}]
 """
-    slotlab.expect(3, "has not been replaced", "check", write_scenario(rest), "--delays", 0)
+    report = slotlab.json("check", write_scenario(rest), "--delays", 0, status=3)
+    assert is_unchecked(report, "has not been replaced")
 
 
 @pytest.mark.parametrize("name", ["failover-before-first-sync", "unsynced-replica-is-promoted"])
 def test_findings_4_and_9_are_not_modelled(slotlab, name):
     args = ["check", f"findings/{name}", "--dialect", "handover"]
-    slotlab.expect(3, "in the dialect handover", *args)
+    assert is_unchecked(slotlab.json(*args, status=3), "in the dialect handover")
 
 
 @pytest.mark.parametrize("command", ["DELSLOTS 7", "FLUSHSLOTS", "SETSLOT 7 STABLE"])
@@ -271,8 +273,8 @@ def test_the_entries_of_an_earlier_stream_are_ignored(play, new_stream):
 @pytest.mark.long
 def test_an_atomic_migration_that_times_out_is_judged(slotlab):
     args = ["--dialect", "handover", "--atomic", "--crash", "C", "--delays", "1"]
-    text = slotlab.output("check", *args)
-    assert text.startswith("NO FAILURE FOUND") and "can stop at step 2" in " ".join(text.split())
+    report = slotlab.json("check", *args)
+    assert (report["answer"], report["procedure_stop"]["step"]) == ("NO FAILURE FOUND", "2")
 
 
 def test_a_reply_from_before_a_restart_acknowledges_no_other_key(play):
@@ -297,8 +299,8 @@ def test_a_destination_does_not_flush_imported_keys(play, start, flush):
 @pytest.mark.long
 @pytest.mark.parametrize("question", ["--crash B --between 4,5", "--order 1,2,3,5,4,6"])
 def test_the_failures_of_the_readme_are_gone(slotlab, question):
-    text = slotlab.output("check", "--dialect", "handover", *question.split(), "--delays", 1)
-    assert text.startswith("NO FAILURE FOUND")
+    report = slotlab.json("check", "--dialect", "handover", *question.split(), "--delays", 1)
+    assert report["answer"] == "NO FAILURE FOUND"
 
 
 def test_a_member_whose_removal_is_undone_is_listed_again(play):

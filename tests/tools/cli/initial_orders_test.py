@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from harness import RIGHT_ORDER
+from harness import RIGHT_ORDER, find_violation
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -70,7 +70,8 @@ def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect
 
 def test_trace_has_the_order_of_its_run(slotlab, write_file, tmp_path):
     path, trace = write_file(format_cluster("AB", ["A1"]) + COLLISION), tmp_path / "run.trace"
-    slotlab.expect(1, "config epochs B 1, A 2", "check", path, "--trace", trace, "--verbose")
+    report = slotlab.json("check", path, "--trace", trace, status=1)
+    assert "config epochs B 1, A 2" in find_violation(report)["order"]
     slotlab.expect(1, "one-owner VIOLATED", "show", trace)
     slotlab.expect(1, "one-owner VIOLATED", "show", path)
 
@@ -83,7 +84,7 @@ def test_saved_scenario_leaves_the_order_and_the_bound_open(slotlab, tmp_path):
 
 
 def test_pass_needs_a_complete_search(slotlab):
-    assert slotlab.output("check", RIGHT_ORDER).startswith("PASS")
-    assert slotlab.output("check", RIGHT_ORDER, "--delays", 2).startswith("NO FAILURE FOUND")
+    assert slotlab.json("check", RIGHT_ORDER)["answer"] == "PASS"
+    assert slotlab.json("check", RIGHT_ORDER, "--delays", 2)["answer"] == "NO FAILURE FOUND"
     for limit in (("--max-states", 10), ("--max-depth", 2)):
-        assert slotlab.output("check", RIGHT_ORDER, *limit, status=3).startswith("INCONCLUSIVE")
+        assert slotlab.json("check", RIGHT_ORDER, *limit, status=3)["answer"] == "INCONCLUSIVE"

@@ -105,14 +105,6 @@ def test_the_counterexample_can_have_an_added_client(slotlab):
     assert found["answer"] == "FAIL" and found["recovery"] is None
 
 
-def test_the_report_lists_the_commands(slotlab):
-    args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
-    text = " ".join(slotlab.output(*args, status=1).split())
-    assert "Of 3 interrupted runs, resuming repairs 3 (docs" in text
-    assert "--cluster-fix-with-unreachable-masters" in text
-    assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
-
-
 @pytest.mark.long
 @pytest.mark.no_sanitize
 def test_resume_waits_for_the_failover_and_moves_no_other_slot(slotlab, write_file):

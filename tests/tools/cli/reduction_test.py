@@ -5,7 +5,7 @@ tests/properties/slot_reduction_test.cc compares the verdicts with those of the 
 
 import pytest
 
-from harness import ROOT, SMALL_MODEL
+from harness import ROOT, SMALL_MODEL, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -42,7 +42,7 @@ def test_only_the_whole_scenario_passes(timed, write_file, keys, slots):
     assert report["complete"] and report["timed_runs"]["runs"] > 0
     assert (report["answer"], report["properties"][0]["verdict"]) == ("NO FAILURE FOUND", "bounded")
     assert report["title"] == "t" and "reduced-slots" in report["assumptions"]
-    assert timed.output("check", path, "--no-frequency").startswith("NO FAILURE FOUND")
+    assert timed.json("check", path, "--no-frequency")["answer"] == "NO FAILURE FOUND"
     whole = timed.json("check", path, "--no-reduction")
     assert whole["answer"] == "PASS" and "reduced-slots" not in whole["assumptions"]
 
@@ -110,12 +110,14 @@ operators:
   one: {steps: [{step: 1, to: A1, send: CLUSTER FAILOVER TAKEOVER}]}
   two: {tool: reshard 7.0, from: A1, to: B, slots: 100, wait-for: 1}
 """)
-    slotlab.expect(0, "2 of 100 moving slots and 6 of 300 keys", "check", path, "--delays", 0)
+    report = slotlab.json("check", path, "--delays", 0)
+    assert "2 of 100 moving slots and 6 of 300 keys" in report["assumptions"]["reduced-slots"]
 
 
 def test_count_of_a_single_slot_is_reduced_like_that_of_a_range(slotlab, write_file):
     path = write_file(SAFE % ("4: 500", "0-9"))
-    slotlab.expect(0, "3 of 500 keys", "check", path, "--delays", 0)
+    report = slotlab.json("check", path, "--delays", 0)
+    assert "3 of 500 keys" in report["assumptions"]["reduced-slots"]
 
 
 @pytest.mark.long
@@ -149,7 +151,8 @@ def test_trace_of_a_reduced_tool_replays(slotlab, write_file, tmp_path):
 )
 def test_tool_that_moves_nothing_is_inconclusive(slotlab, write_file, text, reason):
     text += "max-delays: 0\ncheck: {always: [slot-has-owner]}\n"
-    assert slotlab.expect(3, reason, "check", write_file(text)).startswith("INCONCLUSIVE")
+    report = slotlab.json("check", write_file(text), status=3)
+    assert report["answer"] == "INCONCLUSIVE" and is_unchecked(report, reason)
     slotlab.output("check", write_file(text + "expect: {slot-has-owner: holds}\n"))
 
 
@@ -192,18 +195,12 @@ def test_load_needs_slots(timed, write_file, option):
 def test_both_forms_of_a_cluster_have_the_same_defaults(slotlab, write_file, tmp_path, operator):
     for name, cluster in (("sized", SIZED), ("listed", LISTED)):
         path = write_file(cluster + f"operator: {{{operator}, to: B}}\n")
-        slotlab.expect(0, "; 30 keys", "check", path, "--delays", 0, "--out", tmp_path / name)
+        report = slotlab.json("check", path, "--delays", 0, "--out", tmp_path / name)
+        assert "of 30 keys" in report["assumptions"]["reduced-slots"]
     assert (tmp_path / "sized").read_text() == (tmp_path / "listed").read_text()
 
 
 def test_saved_scenario_stays_without_keys(slotlab, write_file, tmp_path):
     path = write_file(TWO_MASTERS % "" + "operator: {migrate: 7, to: B}\nmax-delays: 0\n")
     slotlab.output("check", path, "--out", tmp_path / "saved.yaml")
-    slotlab.expect(0, "; 0 keys", "check", tmp_path / "saved.yaml")
-
-
-def test_report_has_the_size_that_ran(slotlab, tmp_path):
-    slotlab.output("check", "--crash", "none", "--delays", 0, "--out", tmp_path / "a.yaml")
-    args = ("check", tmp_path / "a.yaml", "--masters", 9, "--replicas", 2, "--verbose")
-    text = slotlab.expect(0, "on 9 masters and 18 replicas", *args)
-    assert "3 replicas" not in text and " of 9 masters" in text.splitlines()[0]
+    assert "no-keys" in slotlab.json("check", tmp_path / "saved.yaml")["assumptions"]

@@ -1,12 +1,11 @@
-"""The severity of violations, and the presentation of counterexamples."""
+"""The severity of violations."""
 
 import json
-import re
 from xml.etree import ElementTree
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -24,21 +23,6 @@ def edit_demo(name, *replacements):
 def check(slotlab, *args):
     """Returns the report of the first property."""
     return slotlab.json("check", *args)["properties"][0]
-
-
-def test_demo_shows_the_warning_of_the_manual(slotlab):
-    output = slotlab.output("check", DEMO / "wrong-order.yaml", "--verbose")
-    expected = [
-        r"B crashes permanently.*Send step 4 before step 5",
-        r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
-        r"B crashes permanently",
-        r"\(events \d+ to \d+: failure detection, gossip, election\)",
-        r"B1: role: master",
-        r"In the end: +slot 7 has no owner \(permanent\)",
-        r"Delays: +none needed",
-    ]
-    assert re.search(".*".join(expected), output, re.DOTALL), output
-    assert "HEARTBEAT" not in output
 
 
 def test_same_property_is_transient_if_the_destination_survives(slotlab, write_file):
@@ -160,7 +144,8 @@ operator:
 
 
 def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
-    slotlab.expect(0, "are redirected in a loop", "check", write_file(MIGRATING_FIRST))
+    report = check(slotlab, write_file(MIGRATING_FIRST))
+    assert (report["name"], report["severity"]) == ("bounded-redirects", "permanent")
     text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
     assert check(slotlab, write_file(text))["severity"] == "transient"
 
@@ -191,4 +176,4 @@ def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotla
 
 def test_stated_capacity_that_hides_a_permanent_violation_is_inconclusive(slotlab, write_file):
     text = OVERFLOW_AND_CRASH.split("check:")[0] + "network: {max-messages-in-flight: 3}\n"
-    slotlab.expect(3, "overflows a link", "check", write_file(text))
+    assert is_unchecked(slotlab.json("check", write_file(text), status=3), "overflows a link")

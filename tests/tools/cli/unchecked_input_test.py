@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import THREE_NODES
+from harness import THREE_NODES, find_violation, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -75,7 +75,8 @@ def test_crash_points_reports_a_refused_last_step(slotlab, write_file, options):
     command = ("crash-points", "--process", "operator", *options)
     slotlab.output(*command, write_file(text))
     text = text.replace("B, send: PING", "B, send: CLUSTER SETSLOT 12182 MIGRATING A")
-    slotlab.expect(3, "step 2", *command, write_file(text))
+    report = slotlab.json(*command, write_file(text), status=3)
+    assert is_unchecked(report, "step 2") and "unreached-steps" in report["assumptions"]
 
 
 @pytest.mark.parametrize(
@@ -87,9 +88,9 @@ faults: [{{{fault}}}]
 check: {{eventually-always: [state-ok]}}
 expect: {{state-ok: holds}}
 """
-    slotlab.expect(1, "is in cluster state fail", "check", write_file(text))
+    assert find_violation(slotlab.json("check", write_file(text), status=1))["name"] == "state-ok"
     text += "servers: {failure-detection: false}\n"
-    slotlab.expect(0, "failure detection off", "check", write_file(text))
+    assert "no-failure-detection" in slotlab.json("check", write_file(text))["assumptions"]
 
 
 def test_manual_failover_before_the_first_sync_is_inconclusive(slotlab, write_file):
@@ -126,7 +127,9 @@ max-delays: 0
 check: {{eventually-always: [failover-possible]}}
 expect: {{failover-possible: holds}}
 """)
-    slotlab.expect(1 if reason else 0, reason or "bounded", "check", path, "--verbose")
+    (result,) = slotlab.json("check", path, status=1 if reason else 0)["properties"]
+    assert result["verdict"] == ("violated" if reason else "bounded")
+    assert not reason or reason in result["explanation"]
 
 
 @pytest.mark.parametrize("options", ([], ["--junit", "report.xml"]))

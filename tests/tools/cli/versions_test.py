@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from harness import ROOT, WRONG_ORDER
+from harness import ROOT
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -78,47 +78,3 @@ def test_trace_keeps_its_version(slotlab, tmp_path):
     shown = slotlab.run("show", trace)
     assert shown.stderr == ""
     assert "redis-7.2.12" in shown.stdout
-
-
-@pytest.mark.parametrize(
-    "dialect, expected, status, message",
-    [
-        ("redis-8.8.0", "violated", 0, "(as expected)"),
-        ("redis-8.8.0", "holds", 1, "(EXPECTED: holds)"),
-        ("redis-7.0+epoch-change-broadcast", "violated", 1, "the file lists other rules"),
-    ],
-)
-def test_unlisted_dialect(slotlab, write_file, dialect, expected, status, message):
-    text = (ROOT / WRONG_ORDER).read_text()
-    path = write_file(text.replace("slot-has-owner: violated", f"slot-has-owner: {expected}"))
-    slotlab.expect(status, message, "check", path, "--dialect", dialect, "--quiet")
-
-
-def test_unlisted_release_may_lack_the_violation(slotlab):
-    args = ("check", "tests/data/ownership/no-broadcast.yaml", "--dialect", "redis-6.2", "--quiet")
-    slotlab.expect(0, "(unlike in redis-6.0)", *args)
-
-
-@pytest.mark.parametrize(
-    "dialect, stand_in",
-    [("redis-8.12", "Redis 8.8.0"), ("valkey-9.2", "Valkey 9.1.0"), ("redis-8.8", None)],
-)
-def test_failure_names_the_release_that_stands_in(slotlab, write_file, dialect, stand_in):
-    """A gives the slot to a node that never takes it, so every release fails without a fault."""
-    path = write_file("""
-title: Only the source is involved
-cluster: {A: {slots: [7, anchor], keys: {}}, B: {slots: [anchor]}, C: {slots: [anchor]}}
-operator:
-  steps:
-    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-""")
-    for command, dialects in [
-        ("check", dialect),
-        ("check", f"{dialect},redis-8"),
-        ("crash-points", dialect),
-    ]:
-        text = slotlab.output(command, path, "--delays", 0, "--dialect", dialects, status=1)
-        answer = " ".join(text.split("\n\n")[0].split())
-        assert answer.startswith("FAIL")
-        assert re.findall(r"modelled as (\w+ [\d.]*\d)", answer) == [stand_in] * bool(stand_in)

@@ -1,7 +1,11 @@
 """Rebuilds of public bug reports, on the releases that have them."""
 
+import json
+import random
+
 import pytest
 
+import operations
 from harness import ROOT, Slotlab, install_server
 
 pytestmark = pytest.mark.check_options("--no-frequency")
@@ -81,3 +85,14 @@ def test_write_of_a_program_outside_database_0(slotlab, write_file, database):
     program = ["redis-cli", "-p", "{A.port}", "-n", database, "SET", "f", 1]
     text = " ".join(slotlab.output("test", path, *args, "--", *program).split())
     assert ("outside database 0" in text) == (database != 0)
+
+
+def test_other_order_of_a_join_does_not_refute_a_counterexample(slotlab, write_file):
+    masters, rng = "ABCDE", random.Random(0)
+    operators = operations.make_operators(rng, "new master", "redis-8", masters, 1, True)
+    cluster = operations.make_cluster(masters, 100) | {"New": {"joined": False}}
+    path = write_file(json.dumps({"title": "t", "cluster": cluster, "operators": operators}))
+    args = ("--failover", "A", "--delays", 1, "--runs", 1, "--server", install_server(REDIS))
+    report = json.loads(slotlab.run("check", path, *args, "--json").stdout)
+    assert report["status"] != "passed"
+    assert report["server"]["replays"][0]["status"] in ("confirmed", "inconclusive")

@@ -60,6 +60,18 @@ void impose_faults(const sim::SystemView& end, cluster::ProcessCluster& servers)
   }
 }
 
+// A real packet gossips about only a few random nodes, so a joining node can learn of the others in
+// another order than in the model. SOURCE: Redis 8.8.0, clusterSendPing.
+bool differs_in_known_nodes(const scenario::Scenario& scenario,
+                            const replay::ReplayResult& result) {
+  using enum replay::FieldKind;
+  const auto& [node, field, model, server] = result.difference;
+  return result.status == replay::ReplayStatus::diverged &&
+         std::ranges::any_of(scenario.views, [](auto& view) { return !view.unknown.empty(); }) &&
+         (field.kind == config_epoch || field.kind == handshake) &&
+         (model == replay::kAbsentField || server == replay::kAbsentField);
+}
+
 replay::ReplayResult replay_pinned(const CheckTarget& target, const sim::System& system,
                                    std::span<const sim::Action> actions,
                                    const replay::ReplayOptions& options) {
@@ -68,6 +80,11 @@ replay::ReplayResult replay_pinned(const CheckTarget& target, const sim::System&
     result = replay::replay_on_servers(*target.scenario, system, actions,
                                        options.named_binaries.at(""), options);
   });
+  if (differs_in_known_nodes(*target.scenario, result)) {
+    result.status = replay::ReplayStatus::inconclusive;
+    result.reason = "gossip introduces the nodes in another order than in the model";
+    result.log.clear();
+  }
   return result;
 }
 

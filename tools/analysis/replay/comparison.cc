@@ -63,11 +63,11 @@ std::string compute_value_digest(const std::string& value, bool has_expiry) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
-// Returns the first field that differs. A field that one side lacks has the value "none" there.
+// Returns the first field that differs.
 std::optional<Divergence> compare_fields(ActorId node, Fields model, Fields server) {
-  for (const auto& [field, value] : server) model.emplace(field, "none");
+  for (const auto& [field, value] : server) model.emplace(field, kAbsentField);
   for (const auto& [field, value] : model) {
-    const std::string& other = server.emplace(field, "none").first->second;
+    const std::string& other = server.emplace(field, kAbsentField).first->second;
     if (value != other) return Divergence{node, field, value, other};
   }
   return std::nullopt;

@@ -72,4 +72,7 @@ inline Field reply_field(const std::string& to) { return {FieldKind::reply, "rep
 inline const Field kCurrentEpochField{FieldKind::current_epoch, "current epoch"};
 inline const Field kClusterStateField{FieldKind::cluster_state, "cluster state"};
 
+// The value of a field that only the other side of a comparison has.
+inline constexpr const char* kAbsentField = "none";
+
 }  // namespace slotlab::replay

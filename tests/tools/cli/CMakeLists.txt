@@ -5,7 +5,8 @@ slotlab_pytest(check_test SPLIT LABELS sanitize)
 slotlab_pytest(compare_test SPLIT LABELS sanitize)
 slotlab_pytest(client_probes_test)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")
-slotlab_pytest(cluster_size_generated_test FILE cluster_size_test.py LABELS slow long ARGS -k generated)
+slotlab_pytest(cluster_size_generated_test FILE cluster_size_test.py LABELS slow long
+  ARGS -k generated)
 slotlab_pytest(cluster_size_sample_test FILE cluster_size_test.py LABELS slow huge
   ARGS -k generated --scenarios=40)
 slotlab_pytest(command_faults_test SPLIT LABELS sanitize)

@@ -10,6 +10,7 @@
 #include "models/scenario/requests.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/analysis/frequency/estimate.h"

@@ -89,6 +89,12 @@ function(slotlab_library name)
   # The warning options do not propagate to users of the installed package.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:${ARG_OPTIMIZE}>)
+  # In units of this size, GCC's limits on inlining cost a twentieth of the time of a run.
+  if(ARG_OPTIMIZE STREQUAL -O2 AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-fno-plt
+      --param=inline-unit-growth=150 --param=max-inline-insns-auto=40
+      --param=max-inline-insns-single=200 --param=early-inlining-insns=14>)
+  endif()
   # Optimizing instrumented code takes far longer than the tests spend in the top layers.
   if((SLOTLAB_SANITIZE OR CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
      AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/tools(/cli)?$")

@@ -76,12 +76,13 @@ std::uint64_t count_moved_slots(const run::RunContext& context) {
 }
 
 void PlotContext::update_reasons() {
+  if (is_model() && !request.ordinary->has_plot) return;
   const std::vector<cluster::Failover>& failovers = monitor.history().failovers();
   for (const cluster::Failover& each : std::span(failovers).subspan(plot_.marks.size())) {
     plot_.marks.push_back({elapsed(), "failover", each.successor + " replaces " + each.master});
     next_sample_ = {};
   }
-  if (is_model() ? request.ordinary->has_plot : next_sample_.us == 0) sample_slots();
+  if (is_model() || next_sample_.us == 0) sample_slots();
 }
 
 void PlotContext::sample_slots() {

@@ -43,7 +43,9 @@ Rating classify(const LossFacts& facts) {
 
 OutcomeKind Violation::outcome() const {
   if (severity == sim::Severity::transient) return OutcomeKind::unfinished;
-  if (detected_by() == kSlotHasOwner || detected_by() == kSlotsServed) return OutcomeKind::outage;
+  for (const char* unserved : {kSlotHasOwner, kSlotsServed, kBoundedRedirects}) {
+    if (detected_by() == unserved) return OutcomeKind::outage;
+  }
   return detected_by() == kNoKeyLoss ? OutcomeKind::data_loss : key_outcome;
 }
 

@@ -200,7 +200,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   }
   add_limits_of_checks(scenario, list);
   if (!scenario.list_outside_nodes().empty()) {
-    list.push_back({"other-cluster", "the slots of a node are not checked until it joins"});
+    list.push_back({"other-cluster", "slots that a node owns before it joins are not checked"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {

@@ -393,7 +393,7 @@ TEST(Excuses, OfTheVerdictOfATimedRun) {
       {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; start",
         kWriter + "check: {always: [bounded-redirects]}"},
        outage,
-       unfinished},
+       outage},
       // An operator has stopped the master, which is no fault.
       {{"stop C"}, outage, outage},
       {{"stop A", make_check("no-key-loss"), ""}, data_loss, data_loss},

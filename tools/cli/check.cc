@@ -191,6 +191,8 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
     report.result->text += format_report_end(
         result, parts,
         report.trace && report.trace->driver != sim::kServerDriver && !result.verdict.seed);
+  if (prints_all && options.out && !sim::is_stream(*options.out))
+    report.result->text += "Saved      slotlab check " + shell_quote(*options.out) + "\n";
   if (options.open) open_answer_page(result);
   return report;
 }

@@ -94,6 +94,7 @@ def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_pat
     message = "not violated within the bound; expected: violated"
     slotlab.expect(3, message, "check", path, "--delays", 0, "--junit", junit)
     assert "is bounded: no violation with 0 delays" in junit.read_text()
+    assert slotlab.json("check", path, "--delays", 0, status=3)["answer"] == "INCONCLUSIVE"
 
 
 def test_incomplete_level_is_inconclusive(slotlab):

@@ -97,6 +97,7 @@ def test_missing_violation_is_a_finding(slotlab, write_file):
 @pytest.mark.parametrize(
     "args", [["check", "--delays", 0], ["show"], ["crash-points", "--max-states", 1]]
 )
+@pytest.mark.long
 def test_every_search_names_the_bound_on_imports(slotlab, args):
     path = ROOT / "tests/data/assumptions/import-retried-forever.yaml"
     output = slotlab.run(*args, path, "--json").stdout
@@ -568,6 +569,21 @@ def test_the_report_lists_the_commands(timed):
     assert "Of 3 interrupted runs, resuming repairs 3 (docs" in text
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
+
+
+def test_recoveries_of_some_runs_are_called_a_sample(timed):
+    args = ["check", "--crash", "A", "--between", "1,2", "--runs", 40, "--delays", 0]
+    assert re.search(r"Of \d+ sampled runs", timed.output(*args, status=1))  # at most 30
+
+
+def test_unfinished_runs_have_a_reason(timed):
+    args = ["check", "--order", "1,2,3,4", "--crash", "none", "--runs", 3, "--delays", 0]
+    assert re.search("unfinished .*with an open slot", timed.output(*args, status=1))
+
+
+def test_report_names_the_saved_scenario(slotlab, tmp_path):
+    text = slotlab.output("check", "--crash", "B", "--out", tmp_path / "mine.yaml", status=1)
+    assert text.endswith(f"Saved      slotlab check {tmp_path}/mine.yaml\n")
 
 
 # Timed runs.

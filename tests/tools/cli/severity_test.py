@@ -146,6 +146,7 @@ operator:
 def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
     report = check(slotlab, write_file(MIGRATING_FIRST))
     assert (report["name"], report["severity"]) == ("bounded-redirects", "permanent")
+    assert slotlab.json("check", write_file(MIGRATING_FIRST))["outcome"] == "outage"
     text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
     assert check(slotlab, write_file(text))["severity"] == "transient"
 

@@ -52,7 +52,7 @@ def test_expected_violation_does_not_hide_an_ignored_option(slotlab, write_file)
     text = CLUSTER + "faults: [{crash: A, restart: never}]\n" + CHECK.replace("holds", "violated")
     slotlab.output("check", write_file(text))
     path = write_file(text + "servers: {options: {hz: 1}}\n")
-    slotlab.expect(3, "INCONCLUSIVE The model ignores the scenario's option hz", "check", path)
+    assert is_unchecked(slotlab.json("check", path, status=3), "option hz")
     assert slotlab.json("check", path, path, status=3)["totals"]["inconclusive"] == 2
 
 
@@ -167,3 +167,11 @@ def test_served_nodes_report_what_they_ignore(slotlab, write_file):
     path = write_file(CLUSTER + "servers: {options: {hz: 1}}\n")
     message = "ignores the scenario's option hz"
     slotlab.expect(3, message, *test, path, "--", "redis-cli", "-p", "{A.port}", "PING")
+
+
+@pytest.mark.parametrize("dialects", ("redis-8.8", "redis-8.8,redis-8"))
+def test_missing_expected_violation_is_no_pass(slotlab, write_file, dialects):
+    path = write_file(CLUSTER + CHECK.replace("holds", "violated"))
+    report = slotlab.json("check", path, "--dialect", dialects, status=1)
+    assert {each["answer"] for each in report.get("dialects", [report])} == {"FAIL"}
+    slotlab.output("show", path, status=1)

@@ -235,6 +235,13 @@ BriefAnswer make_timed_answer(const frequency::OrdinaryRun& run, bool has_failed
           .seed = run.seed};
 }
 
+// A scenario that lacks a violation that it expects fails, or needs a longer search.
+BriefAnswer name_unmet_expectation(BriefAnswer verdict) {
+  if (verdict.status != Status::passed && verdict.answer <= Answer::no_failure_found)
+    verdict.answer = verdict.status == Status::failed ? Answer::fail : Answer::inconclusive;
+  return verdict;
+}
+
 // Returns the verdict of all stages. A timed run is explained only if no counterexample is like it.
 BriefAnswer merge_verdicts(const CheckResult& result) {
   BriefAnswer verdict = result.untimed_verdict;
@@ -366,6 +373,8 @@ CheckResult answer_question(Question question, AnalysisContext context) {
     result.alternatives = try_alternatives(*asked.target, *result.estimate, *wants.alternatives,
                                            asked.search, context);
   result.verdict = add_unchecked(result.verdict, describe_incomplete_advice(result));
+  result.verdict = name_unmet_expectation(result.verdict);
+  result.untimed_verdict = name_unmet_expectation(result.untimed_verdict);
   return result;
 }
 

@@ -238,7 +238,7 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   tools[1].tool->unreachable_masters = true;
   const auto interrupted =
       filter_to_vector(estimate.runs, [](auto& run) { return run.outcome.needs_recovery(); });
-  Recoveries result;
+  Recoveries result{.interrupted = interrupted.size()};
   if (interrupted.empty() && counterexample) {
     result.stopped_by = sim::run_within(search.budget, [&] {
       const RecoveredRun resumed = recover_counterexample(target, *counterexample, tools[0]);

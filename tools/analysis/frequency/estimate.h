@@ -76,6 +76,7 @@ struct Recoveries {
   std::vector<Run> runs = {};                    // The first has its commands.
   std::optional<std::uint64_t> first_seed = {};  // unset if it is the counterexample
   std::optional<sim::StopCause> stopped_by = {};
+  std::size_t interrupted = 0;  // all such timed runs, of which `runs` are the first
 };
 
 // Continues the first such runs of `estimate`, or else `counterexample`, which may be null.

@@ -69,7 +69,9 @@ std::vector<Answer> Driver::execute(const Line& line, const Observer& observer) 
   if (!std::holds_alternative<TakeEvent>(line.request)) {  // `take` executes exactly one event
     deliver_routine_messages();
     if (world_.capacity_hit() && !had_overflow) {
-      throw InputError("too many messages would be in flight; release them or let time pass first");
+      throw InputError(
+          "too many messages would be in flight; release them, let time pass first, or raise "
+          "max-messages-in-flight in the scenario's 'network'");
     }
   }
   observer_ = nullptr;

@@ -198,9 +198,9 @@ SearchResult run_stages(OrderSearch& search) {
   if (const auto failed = search_probes(search, probes)) return *failed;
   SearchResult result = conclude_search(search);
   result.always_recovers = earlier.always_recovers;
-  const char* const sample = "no clients, except for single commands in a sample of the runs";
-  if (needs_probes && scenario.clients.sessions.empty())
-    result.assumptions.push_back({"no-clients", probes.empty() ? "no clients exist" : sample});
+  std::string clients = scenario.clients.sessions.empty() ? "no clients" : "no other clients";
+  clients += probes.empty() ? " exist" : ", except for single commands in a sample of the runs";
+  if (needs_probes) result.assumptions.push_back({"no-clients", clients});
   return result;
 }
 

@@ -154,6 +154,8 @@ SelectedRun select_checked_run(const CheckResult& result) {
   if (run.verdict == sim::Verdict::violated) return run;
   run.verdict = result.is_decided_by_timed_runs() ? sim::Verdict::inconclusive
                                                   : judge_absence_of_violation(*result.search);
+  if (result.verdict.answer == Answer::fail && !result.search->selected_property)
+    run.verdict = sim::Verdict::violated;  // The scenario expects a violation.
   run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
   return run;
 }
@@ -204,7 +206,12 @@ EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun&
   EvaluatedRun result =
       target.system ? evaluate_on_system(target, run.trace) : evaluate_on_space(target, run.trace);
   if (run.verdict) result.verdict = *run.verdict;
-  if (any_violated(result.properties)) result.verdict = sim::Verdict::violated;
+  // A check of the default properties tolerates all but permanent violations.
+  const bool has_failed =
+      run.verdict && has_default_checks(target)
+          ? contains(result.properties, sim::Severity::permanent, &RunVerdict::severity)
+          : any_violated(result.properties);
+  if (has_failed) result.verdict = sim::Verdict::violated;
   if (!result.membership_change.empty()) result.verdict = sim::Verdict::inconclusive;
   return result;
 }

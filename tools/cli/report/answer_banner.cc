@@ -80,7 +80,7 @@ std::string describe_early_stop(const SearchResult& result) {
   if (!result.unconfirmed_property.empty())
     return fmt::format("{}. It had found a run that violates {}, but not yet confirmed it", text,
                        result.unconfirmed_property);
-  if (!result.completed_delays()) return text;
+  if (!result.completed_delays() || result.completed_delays() == result.max_delays) return text;
   return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
                      sim::format_delay_bound(*result.bounded), *result.completed_delays());
 }

@@ -162,7 +162,7 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   result.text = banner + "\n";
   if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server)
     result.text +=
-        format_answer_line("Searched", make_sentence(describe_answer(check.untimed_verdict)));
+        format_answer_line("Search", make_sentence(describe_answer(check.untimed_verdict)));
   report.text = verdict.status == Status::passed ? earlier.text : result.text;
   if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
   if (verdict.status == Status::failed) {

@@ -43,17 +43,21 @@ std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind)
   return "up to " + join(parts, ", ");
 }
 
+// Says what has left a run unfinished.
+std::string describe_remaining_work(const OrdinaryRun& run) {
+  if (!run.stop.empty()) return "stopped " + run.stop;
+  if (run.outcome.has_open_slot) return "with an open slot";
+  return run.violation ? "violating " + run.violation->detected_by() : "without a failed step";
+}
+
 std::string describe_stops(const Estimate& estimate, std::uint64_t unfinished) {
   std::map<std::string, std::uint64_t> stops;
   for (const OrdinaryRun& run : estimate.runs) {
-    if (run.outcome.kind() == OutcomeKind::unfinished) ++stops[run.stop];
+    if (run.outcome.kind() == OutcomeKind::unfinished) ++stops[describe_remaining_work(run)];
   }
   const auto [stop, count] =
       *std::ranges::max_element(stops, {}, [](auto& each) { return each.second; });
-  return (count == unfinished      ? ""
-          : 2 * count > unfinished ? "mostly "
-                                   : "some ") +
-         (stop.empty() ? "without a failed step" : "stopped " + stop);
+  return (count == unfinished ? "" : 2 * count > unfinished ? "mostly " : "some ") + stop;
 }
 
 std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {

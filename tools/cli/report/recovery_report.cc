@@ -85,8 +85,11 @@ std::string describe_recoveries(const Recoveries& recoveries) {
   const RecoveryCounts resume = count_recovered_runs(recoveries, &Recoveries::Run::resume),
                        fix = count_recovered_runs(recoveries, &Recoveries::Run::fix);
   const bool is_timed = recoveries.first_seed.has_value();
-  std::string subject = is_timed ? "Of " + format_count(recoveries.runs.size(), "interrupted run")
-                                 : "After the run above";
+  const std::size_t count = recoveries.runs.size();
+  std::string subject = !is_timed ? "After the run above"
+                        : count < recoveries.interrupted
+                            ? "Of " + format_count(count, "sampled run")
+                            : "Of " + format_count(count, "interrupted run");
   if (is_timed && resume.lost_before > 0)
     subject += fmt::format(" ({} with data loss)", resume.lost_before);
   return fmt::format(

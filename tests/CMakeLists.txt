@@ -129,7 +129,7 @@ slotlab_gtest(judges_test properties_test Judges.* LABELS slow ENVIRONMENT SLOTL
 slotlab_gtest(judges_huge_test properties_test Judges.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=10000)
 slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
-  LABELS slow ENVIRONMENT SLOTLAB_CASES=30)
+  LABELS slow long ENVIRONMENT SLOTLAB_CASES=30)
 slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=500)
 slotlab_gtest(outcomes_test properties_test Outcomes.*

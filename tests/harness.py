@@ -210,6 +210,11 @@ def list_reasons(report):
     return [(link["node"], link["reason"]) for link in find_violation(report)["chain"]]
 
 
+def list_replays(report):
+    """Returns the status of each replay on a binary in a JSON report of `check --server`."""
+    return [replay["status"] for replay in report["server"]["replays"]]
+
+
 def is_unchecked(report, reason):
     """Returns whether an entry of `unchecked` in a JSON report contains `reason`."""
     return any(reason in each for each in report["unchecked"])

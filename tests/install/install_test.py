@@ -125,7 +125,7 @@ def find_cell(slotlab, args, bounds):
 
 def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAULT_BUDGET_STATES):
     """Asserts that the text, the JSON, the API and a cell agree. Returns the JSON."""
-    slotlab, runs = Slotlab(slotlab.path), 10
+    runs = 10
     bounds = ("--dialect", dialect, "--delays", delays, "--runs", runs, "--max-states", states)
     cell = find_cell(slotlab, args, bounds)
     if cell:  # On four masters, the table splits the window "6,end", as step 6 has two commands.
@@ -144,16 +144,16 @@ def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAU
 
 
 @pytest.mark.long
-def test_callers_agree_on_generated_questions(slotlab, programs, tmp_path, pytestconfig):
+def test_callers_agree_on_generated_questions(timed, programs, tmp_path, pytestconfig):
     for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 3)):
         question = generate_question(seed, tmp_path)
-        ask_all_callers(slotlab, programs, tmp_path / f"{seed}.yaml", *question, delays=0)
+        ask_all_callers(timed, programs, tmp_path / f"{seed}.yaml", *question, delays=0)
 
 
 @pytest.mark.long
-def test_callers_agree_on_a_failure_of_only_the_timed_runs(slotlab, programs, tmp_path):
+def test_callers_agree_on_a_failure_of_only_the_timed_runs(timed, programs, tmp_path):
     args = ["--crash", "B", "--between", "3,4"]
-    report = ask_all_callers(slotlab, programs, tmp_path / "a.yaml", "redis-8", args, 0, states=1)
+    report = ask_all_callers(timed, programs, tmp_path / "a.yaml", "redis-8", args, 0, states=1)
     assert (report["verdict"], report["answer"]) == ("inconclusive", "FAIL")
 
 

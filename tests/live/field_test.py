@@ -6,7 +6,7 @@ import random
 import pytest
 
 import operations
-from harness import ROOT, Slotlab, install_server
+from harness import ROOT, install_server, list_replays
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -50,15 +50,16 @@ def test_report(slotlab, name, release, status, answer, evidence):
 )
 def test_failure_is_confirmed(slotlab, release, question):
     args = ["check", *question.split(), "--server", install_server(release)]
-    assert slotlab.expect(1, "Server confirmed on", *args).startswith("FAIL")
+    report = slotlab.json(*args, status=1)
+    assert report["answer"] == "FAIL" and "confirmed" in list_replays(report)
 
 
 @pytest.mark.parametrize("release", [REDIS, VALKEY])
-def test_two_of_three_masters_crash_together(slotlab, release):
+def test_two_of_three_masters_crash_together(timed, release):
     """Neither is replaced. If they crashed in turn, both could be."""
     args = ["--crash", "A+B", "--delays", 0, "--runs", 3, "--server", install_server(release)]
-    report = Slotlab(slotlab.path).json("check", *args, status=1)
-    assert {replay["status"] for replay in report["server"]["replays"]} == {"confirmed"}
+    report = timed.json("check", *args, status=1)
+    assert set(list_replays(report)) == {"confirmed"}
     timed_runs = report["timed_runs"]
     assert timed_runs["server"] and timed_runs["failed"]["runs"] == 3
     assert timed_runs["extent"]["slots_without_owner"]["median"] > 10000

@@ -11,7 +11,7 @@ import sys
 import pytest
 
 from catalog import read_guarded
-from harness import ROOT, SEED, SIX_NODES, THREE_NODES
+from harness import ROOT, SEED, SIX_NODES, THREE_NODES, is_unchecked
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -118,7 +118,8 @@ def test_earlier_excuse_does_not_cover_a_later_loss_in_the_model(slotlab, file):
 def test_anchor_slots_do_not_hide_a_dead_cluster(slotlab, write_file):
     text = (DATA / "no-majority.yaml").read_text()
     assert rate_by_check(slotlab, write_file(text), "slots-served") == "permanent"
-    slotlab.expect(0, "NO FAILURE FOUND", "check", write_file(text.replace("max: 2", "max: 1")))
+    one_crash = write_file(text.replace("max: 2", "max: 1"))
+    assert slotlab.json("check", one_crash)["answer"] == "NO FAILURE FOUND"
     no_replica = text.replace("[B, C], max: 2", "A") + "check: {eventually-always: [state-ok]}\n"
     assert rate_by_check(slotlab, write_file(no_replica), "state-ok") == "documented"
 
@@ -170,7 +171,7 @@ def test_other_cluster_neither_causes_nor_hides_a_failure(
 
 def test_script_without_a_successful_step(slotlab, live_options):
     args = ["check", DATA / "no-step-succeeds.yaml", "--server", live_options.server, "--runs", 1]
-    slotlab.expect(3, "no run completed any step", *args)
+    assert is_unchecked(slotlab.json(*args, status=3), "no run completed any step")
 
 
 CLUSTER = """title: t

@@ -34,6 +34,7 @@ def test_failure_without_a_fault_is_preferred(slotlab):
 
 
 @pytest.mark.parametrize("options", ((), ("--search", "full")))
+@pytest.mark.long
 def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file, options):
     path = ROOT / "tests/data/field/own-id.yaml"
     report = slotlab.json("check", path, *options, status=1)
@@ -65,6 +66,7 @@ def check_end(slotlab, name, status, *options):
         ("epoch-is-tested", "slot-has-owner", "slot 7"),
     ),
 )
+@pytest.mark.long
 def test_end_of_the_run_fails(slotlab, name, violated, state):
     # With a client, the procedures that leave a slot open also lose a write.
     options = ("--property", CLOSED) if violated == CLOSED else ()

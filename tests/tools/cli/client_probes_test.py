@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from harness import find_violation
+
 pytestmark = pytest.mark.check_options("--no-frequency")
 
 IMPORTING = "to: B, send: CLUSTER SETSLOT 7 IMPORTING A"
@@ -39,8 +41,8 @@ def make_scenario(steps, cluster="{masters: 3}"):
 )
 def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file, tmp_path, text):
     path, trace = write_file(text), tmp_path / "run.trace"
-    assert slotlab.json("check", path, status=1)["answer"] == "FAIL"
-    slotlab.expect(1, "an acknowledged write to", "check", path, "--verbose", "--trace", trace)
+    report = slotlab.json("check", path, "--trace", trace, status=1)
+    assert find_violation(report)["name"] in ("no-lost-writes", "linearizable")
     assert "clients:" in trace.read_text()
     slotlab.output("show", trace, status=1)
 
@@ -50,7 +52,7 @@ def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file,
 )
 def test_atomic_migration_loses_a_write_after_a_fault(slotlab, question):
     args = ("check", "--atomic", *question.split(), "--delays", 1)
-    slotlab.expect(1, "ends the write pause of its atomic migration", *args)
+    assert "resume-writes" in find_violation(slotlab.json(*args, status=1))["mechanism"]
 
 
 def test_documented_steps_pass_and_state_the_assumption(slotlab, write_file):
@@ -97,7 +99,8 @@ def test_keys_of_a_slot_that_is_taken_without_a_migration_are_searched(slotlab, 
         "operator": {"steps": [{"step": number, "to": "B", "send": f"CLUSTER {each}"}
                                for number, each in enumerate(commands, 1)]},
         "check": {"always": ["no-key-loss"]}}))
-    slotlab.expect(1, "slot 7", "check", path, "--keys", 20, "--delays", 0)
+    report = slotlab.json("check", path, "--keys", 20, "--delays", 0, status=1)
+    assert (report["outcome"], find_violation(report)["name"]) == ("data loss", "no-key-loss")
 
 
 def test_command_to_a_bystander_does_not_change_the_destination(slotlab, write_file):
@@ -113,4 +116,9 @@ def test_write_that_was_handed_over_but_never_replicated_is_a_documented_loss(sl
     text += 'clients: {sessions: {c: {program: ["SET n{41432} 1"], map: {7: A}}}}\n'
     text += "faults: [{crash: A, restart: never}]\ncheck: {always: [no-lost-writes]}\n"
     args = ("check", write_file(text), "--dialect", "handover", "--delays", 1)
-    slotlab.expect(1, "(documented risk", *args)
+    assert find_violation(slotlab.json(*args, status=1))["severity"] == "documented"
+
+
+def test_probes_beside_other_clients_are_named_as_a_sample(slotlab, write_file):
+    report = slotlab.json("check", write_file(make_scenario(DOCUMENTED) + READER), "--delays", 0)
+    assert "sample" in report["assumptions"]["no-clients"]

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from harness import SEED, Slotlab, list_reasons
+from harness import SEED, list_reasons
 from questions import generate_question
 
 pytestmark = pytest.mark.check_options("--no-frequency")
@@ -42,8 +42,7 @@ def test_larger_cluster_moves_the_same_slots(slotlab):
     assert "operator -> B: CLUSTER SETSLOT 5000 IMPORTING A" in report["trace"]
 
 
-def test_timed_runs_have_all_nodes(slotlab):
-    timed = Slotlab(slotlab.path)
+def test_timed_runs_have_all_nodes(timed):
     small, large = (check(timed, *HARMLESS, "--masters", n, "--runs", 1) for n in (8, 30))
     assert small["states"] == large["states"]
     # Step 6 goes to one master after the other.

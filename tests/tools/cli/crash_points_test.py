@@ -170,7 +170,8 @@ def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     path = tmp_path / "mine.yaml"
     args = ("reshard", "--process", "operator", "--dialect", dialect, "--repair", "fix")
     assert list_failures(slotlab, *args, "--delays", 1, "--out", path)["stops 2,3"] == "DATA LOSS"
-    slotlab.expect(1, "k3{41432}", "check", path, "--abort", "--between", "2,3")
+    report = slotlab.json("check", path, "--abort", "--between", "2,3", status=1)
+    assert report["extent"]["keys_lost"] == 1
 
 
 REASSIGNED_RANGE = """title: A range is deleted and added again

@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import ROOT, Slotlab
+from harness import ROOT, find_violation
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -179,7 +179,8 @@ def test_replica_of_a_replica_in_the_model(slotlab, write_file):
     cluster = CLUSTER + "  X: {epoch: 0}\n  X1: {replica-of: X}\n"
     path = write_file(operator("to: X, send: CLUSTER REPLICATE C", cluster=cluster))
     args = ["check", path, "--delays", 0, "--dialect"]
-    slotlab.expect(1, "X1 replicates X, which is a replica", *args, "redis-6.2")
+    report = slotlab.json(*args, "redis-6.2", status=1)
+    assert find_violation(report)["name"] == "replicas-have-master"
     slotlab.output(*args, "valkey-9")
 
 
@@ -192,7 +193,9 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
     """A refuses to give up a slot in which it has a key."""
     text = operator("to: A, send: CLUSTER SETSLOT 3300 NODE B, on-error: continue")
     args = (write_file(text), "--delays", 0, "--property", "procedure-done leads to slots-moved")
-    slotlab.expect(1, "A still owns slot 3300", "check", *args)
+    report = slotlab.json("check", *args, status=1)
+    assert find_violation(report)["name"] == "procedure-done leads to slots-moved"
+    assert report["outcome"] == "unfinished"
     # It does give up the slot if a client has deleted that key.
     assert answer(text, 1).startswith("FAIL Outage: slot 3300 has no owner")
 
@@ -230,12 +233,11 @@ def test_node_that_has_left_the_cluster_is_not_asked_for_its_view(answer, reset)
     assert "10923-16383" in text
 
 
-def test_bans_of_forget_do_not_renew_each_other_forever(slotlab, write_file):
+def test_bans_of_forget_do_not_renew_each_other_forever(timed, write_file):
     """SOURCE: the commands of redis-cli --cluster del-node."""
     forget = "to: {}, send: CLUSTER FORGET A1, ignore-errors: ERR Unknown node"
     steps = [*map(forget.format, ["A", "B", "C", "B1", "C1"]), "to: A1, send: CLUSTER RESET SOFT"]
     path = write_file(operator(*steps, cluster="title: t\ncluster: {masters: 3, replicas: 1}\n"))
-    timed = Slotlab(slotlab.path)
     timed.output("check", path, "--dialect", "valkey-9", "--delays", 1, "--runs", 2)
 
 

@@ -118,7 +118,8 @@ def directory(slotlab, tmp_path_factory):
 
 
 def mark_example(example):
-    is_long = example.startswith(("crash-points", "check --masters", "check redir", "fuzz"))
+    slow = ("crash-points", "check --masters", "check --order", "check redir", "fuzz")
+    is_long = example.startswith(slow) or "redis-server" in example
     return pytest.param(example, marks=[pytest.mark.long] if is_long else [])
 
 

@@ -9,7 +9,7 @@ import random
 
 import pytest
 
-from harness import ROOT, SEED, install_server
+from harness import ROOT, SEED, install_server, list_replays
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -47,7 +47,7 @@ def test_random_runs_alone_find_an_unreadable_key(slotlab):
 
 def test_replica_applies_the_deletions_of_one_migrate_together(slotlab):
     args = ["--crash", "A", "--between", "3,4", "--delays", 2, "--server", install_server(REDIS)]
-    slotlab.expect(1, "the damage remains", "check", *args)
+    assert list_replays(slotlab.json("check", *args, status=1)) == ["confirmed"]
 
 
 def test_every_run_has_the_fault(slotlab):
@@ -67,7 +67,7 @@ def test_step_must_succeed_in_every_run(slotlab):
 def test_damage_that_binaries_repair_is_not_confirmed(slotlab):
     """The model has no timeout for this MIGRATE, so it reports a deadlock."""
     args = ["findings/moves-both-ways", "--server", install_server(REDIS), "--runs", 1]
-    slotlab.expect(3, "but recover when they run freely", "check", *args)
+    assert list_replays(slotlab.json("check", *args, status=3)) == ["recovered"]
 
 
 def test_failure_that_the_model_misses_is_named(slotlab):

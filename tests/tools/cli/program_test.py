@@ -16,7 +16,6 @@ from harness import (
     THREE_NODES,
     TRANSCRIPT,
     WRONG_ORDER,
-    Slotlab,
     assert_rejected,
 )
 
@@ -276,18 +275,17 @@ def test_failed_writes(slotlab, args):
         assert result.returncode == 2, result.stderr
 
 
-def test_every_numeric_option_names_its_range(slotlab):
+def test_every_numeric_option_names_its_range(timed):
     # Newer versions of CLI11 check the combination of arguments before their values.
-    slotlab = Slotlab(slotlab.path)  # --runs excludes --no-frequency
     prerequisites = {"--stop-at": ("--server", "redis-server")}
     operands = {"show": [RIGHT_ORDER], "serve": [RIGHT_ORDER], "test": [RIGHT_ORDER, "--", "true"]}
     tried = set()
-    for command in slotlab.list_commands():
-        page = slotlab.output(command, "--help")
+    for command in timed.list_commands():
+        page = timed.output(command, "--help")
         for option in re.findall(r"(?m)^ +(--[a-z-]+) (?:N|K|TIME|SIZE|RANGE)\b", page):
             for value in ("9" * 30, "9" * 12 + "h"):
                 required = (*prerequisites.get(option, ()), *operands.get(command, ()))
-                result = slotlab.run(command, option, value, *required)
+                result = timed.run(command, option, value, *required)
                 assert_rejected(result, option)
                 assert re.search(r"from \d\w* to \d", result.stderr)
             tried.add((command, option))

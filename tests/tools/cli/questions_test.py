@@ -6,7 +6,7 @@ import random
 import pytest
 
 import operations
-from harness import SEED, Slotlab
+from harness import SEED
 from questions import DEFAULT_BUDGET_STATES, FIVE_TIMES_THE_BUDGET, generate_question
 
 pytestmark = pytest.mark.check_options("--no-frequency")
@@ -31,7 +31,7 @@ def check(slotlab, *args):
     ),
 )
 def test_rare_failure_is_found(slotlab, question):
-    assert slotlab.output("check", *question.split(), status=1).startswith("FAIL")
+    assert slotlab.json("check", *question.split(), status=1)["answer"] == "FAIL"
 
 
 @pytest.mark.parametrize("extra_states", (1, 2, 3))  # Each budget has other seeds.
@@ -94,8 +94,8 @@ def test_bystander_fault_has_the_answer_of_the_unreduced_search(slotlab, pytestc
 
 
 @pytest.mark.parametrize("question", ("tests/data/speed/bystander-stalls.yaml", "--partition C"))
-def test_bystander_fault_has_a_conclusive_answer(slotlab, question):
-    report = check(Slotlab(slotlab.path), *question.split())
+def test_bystander_fault_has_a_conclusive_answer(timed, question):
+    report = check(timed, *question.split())
     assert (report["status"], report["bounded"]["completed_delays"]) == ("passed", 1)
     assert report["timed_runs"]["runs"] >= 100
     assert "during the failover of an uninvolved node" in str(report["assumptions"])

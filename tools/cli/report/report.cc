@@ -4,7 +4,9 @@
 
 #include <filesystem>
 
+#include "models/properties/violation_text.h"
 #include "sim/base/text.h"
+#include "tools/analysis/search/event_clause.h"
 #include "tools/analysis/search/search.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"

@@ -1,5 +1,6 @@
 #include "tools/cli/commands/report/node_table.h"
 
+#include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "sim/base/printable.h"

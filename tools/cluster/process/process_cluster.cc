@@ -225,7 +225,8 @@ std::shared_ptr<const ProcessCluster::SavedState> ProcessCluster::save() {
 
 void ProcessCluster::restore(const SavedState& saved) {
   simulation_.restore(*saved.simulation);
-  *state_ = saved.state;
+  // Boost 1.83 corrupts a small unordered_flat_map to which an unused one is copy-assigned.
+  *state_ = State(saved.state);
   set_listener(listener_);  // it continues at the end of the restored logs
 }
 

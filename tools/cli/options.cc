@@ -65,9 +65,8 @@ std::string format_commented_scenario(const scenario::Scenario& scenario) {
           "# The nodes, with their slots and the keys in each slot.\n"
           "# Short form: cluster: {masters: 3, replicas: 1}\n",
       .single_operator =
-          "# The commands, in order. Node names stand for node IDs. Each step needs a label of "
-          "its\n"
-          "# own, such as 3b.\n"
+          "# The commands, in order. Node names stand for node IDs.\n"
+          "# Each step needs a label of its own, such as 3b.\n"
           "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n",
       .faults =
           "# What may go wrong, once each: crash, failover, pause, partition, out-of-memory, abort "

@@ -26,4 +26,5 @@ dependencies:
   - gtest
   - pytest
   - rapidcheck
+  - redis-py
   - redis-server

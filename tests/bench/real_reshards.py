@@ -4,7 +4,8 @@
 Other comparisons run the binaries under Slotlab's scheduler, so they share its assumptions about
 time. These trials use no part of Slotlab. With --servers, they take about an hour and write
 real_reshards.json. With PROGRAM, only the model's column is computed, and compared with that file.
-With --cells, the other cells and the measured conditions stay as they are in the file.
+With --cells, the other cells and the measured conditions stay as they are in the file. The cells
+that resume a migration need a Python with redis-py.
 """
 
 import argparse
@@ -68,7 +69,7 @@ RECOVERY_CELLS = {
     for name, victim in (("Redis", "A"), ("Redis", "B"), ("Valkey", "A"))
 }
 CELLS = DAMAGE_CELLS | OUTCOME_CELLS | RECOVERY_CELLS
-GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/howto/interrupted-reshard.md"
+SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "docs/howto/resume.py"
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
 MAX_DIFFERENCE, MAX_MISSES, MAX_WAIT_RATIO = 0.15, 2, 2
 MIN_REPAIRED, MAX_FIX_DIFFERENCE = 0.95, 0.2
@@ -539,23 +540,17 @@ def judge_outcome(cell, node, writes, stop):
 
 def recover(cell, server, node):
     """Runs `fix` or the script of the guide on a stable cluster. Returns the exit status."""
-    def join(names):
-        return " ".join(f"127.0.0.1:{PORT[name]}" for name in names)
-
-    tool, present = server.removesuffix("server") + "cli", sorted(find_masters(node))
-    command = [tool, "--cluster", "fix", join("C"), "--cluster-fix-with-unreachable-masters"]
-    if cell.recovery == "resume":
-        if [name[0] for name in present] != list("ABC"):
-            return "a precondition does not hold"
-        command = ["bash", "-c", GUIDE.read_text().split("```bash\n")[1].split("```")[0]]
-    inputs = {"CLI": tool, "S": join(present[:1]), "D": join(present[1:2]),
-              "OTHER_MASTERS": join(present[2:]), "REPLICAS": join(node.keys() - present),
-              "SLOTS": " ".join(map(str, range(cell.slots)))}
+    address = f"127.0.0.1:{PORT['C']}"
+    command = [sys.executable, SCRIPT, address, "--apply"]
+    if cell.recovery == "fix":
+        command = [server.removesuffix("server") + "cli", "--cluster", "fix", address,
+                   "--cluster-fix-with-unreachable-masters"]
     # Only the judge may use DEBUG, which is off by default. With it, `fix` gets past BUSYKEY.
     for link in node.values():
         require(link("ACL", "SETUSER", "default", "-debug") == "OK", "DEBUG is still allowed")
-    result = subprocess.run(["timeout", "120", *command], env=os.environ | inputs,
-                            input=b"yes\n" * 3, stdout=subprocess.DEVNULL, check=False)
+    with tempfile.TemporaryDirectory() as directory:  # for the keys that the script saves
+        result = subprocess.run(["timeout", "120", *command], cwd=directory, input=b"yes\n" * 3,
+                                stdout=subprocess.DEVNULL, check=False)
     for link in node.values():
         link("ACL", "SETUSER", "default", "+debug")
     return result.returncode

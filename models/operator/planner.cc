@@ -58,11 +58,10 @@ void Planner::announce_owner(std::size_t from, std::size_t to, OnError at_source
     return;
   }
   std::vector<std::string> ignored_errors = {"ERR Please use SETSLOT only with masters."};
-  const bool is_valkey_cli = tool_.version == ToolVersion::valkey_cli_8_0;
-  if (is_valkey_cli || tool_.kind == ToolKind::resume)
-    ignored_errors.insert(ignored_errors.end(),
-                          {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED"});
-  if (is_valkey_cli) ignored_errors.emplace_back("NOREPLICAS");
+  if (tool_.version == ToolVersion::valkey_cli_8_0) {
+    ignored_errors.insert(ignored_errors.end(), {"ERR Please use SETSLOT only with primaries.",
+                                                 "UNBLOCKED", "NOREPLICAS"});
+  }
   setslot(to, "NODE", to);
   setslot(from, "NODE", to, at_source, ignored_errors);
   for (const std::size_t master : masters()) {
@@ -95,8 +94,7 @@ void Planner::move_slots(const std::vector<SlotMove>& moves) {
 std::vector<std::size_t> Planner::masters() const {
   std::vector<std::size_t> out;
   for (std::size_t i = 0; i < snapshots_.size(); ++i) {
-    const bool is_alone = tool_.kind == ToolKind::resume && snapshots_[i].table.size() == 1;
-    if (snapshots_[i].replied && snapshots_[i].master && !is_alone) out.push_back(i);
+    if (snapshots_[i].replied && snapshots_[i].master) out.push_back(i);
   }
   return out;
 }

@@ -1,8 +1,17 @@
 // Completes the slots whose migration was interrupted. The procedure is safe because it never takes
 // a slot from a master that has keys in it, which would delete them, and because it overwrites only
 // the destination's copy of a key, which no client reads while the source has one.
-// SOURCE: docs/howto/interrupted-reshard.md, which has the same commands.
+//
+// A plan is made from the views alone, so a check of keys is a step that ends the plan if it fails.
+// Tool::shards stands for CLUSTER SHARDS, and Tool::moves for the arguments that a user gives when
+// the script asks. The model lacks its file of replaced keys, its time limits, and its checks of
+// sizes, settings and command statistics.
+// SOURCE: docs/howto/resume.py, whose functions of the same names make the same decisions.
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <span>
 
 #include "models/operator/planner.h"
 #include "sim/base/ranges.h"
@@ -10,195 +19,432 @@
 namespace slotlab::oper {
 namespace {
 
+using NodeIndex = std::uint8_t;
+using protocol::Slot;
+using Test = Condition::Test;
+
 // The replies of the nodes that belong to the cluster.
 class ClusterViews {
  public:
   ClusterViews(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
       : tool_(tool), snapshots_(snapshots) {
-    for (std::uint8_t node = 0; node < snapshots.size(); ++node) {
-      if (snapshots[node].table.size() > 1) running_.push_back(node);
+    for (NodeIndex node = 0; node < snapshots.size(); ++node) {
+      if (snapshots[node].table.size() <= 1) continue;
+      running_.push_back(node);
+      if (get_own(node).master) masters_.push_back(node);
     }
   }
 
-  bool claims(std::uint8_t node, protocol::Slot slot) const {
-    return node != kNoNodeIndex && contains_slot(get_own(node).slots, slot);
-  }
+  const std::vector<NodeIndex>& running() const { return running_; }
+  const std::vector<NodeIndex>& masters() const { return masters_; }
+  const std::string& name(NodeIndex node) const { return tool_.nodes[node].name; }
+  const std::string& version(NodeIndex node) const { return snapshots_[node].version; }
+  bool hides_keys(NodeIndex node) const { return version(node).starts_with("redis_version:8."); }
+  const ListedNode& get_own(NodeIndex node) const { return snapshots_[node].table.at(node); }
 
   // Returns why gossip or a failover has yet to end, as a clause, or "".
-  std::string describe_instability() const {
-    for (const std::uint8_t viewer : running_) {
-      for (const auto& [node, listed] : snapshots_[viewer].table) {
+  std::string find_instability() const {
+    for (const NodeIndex viewer : running_) {
+      const auto& table = snapshots_[viewer].table;
+      for (const NodeIndex node : running_) {
+        if (!table.contains(node)) return name(viewer) + " does not know " + name(node);
+      }
+      for (const auto& [node, listed] : table) {
         if (!contains(running_, node)) {
           if (!listed.failed) return name(node) + " does not reply, but is not flagged as failed";
           if (get_own(viewer).replica_of == node) return name(viewer) + " replicates a failed node";
-        } else if (listed.failed || listed.master != get_own(node).master ||
-                   (listed.epoch > 0 && listed.epoch < get_own(node).epoch)) {
-          return fmt::format("{} has an outdated view of {}", name(viewer), name(node));
-        } else if (node != viewer &&
-                   !intersect_ranges(get_own(node).slots, get_own(viewer).slots).empty()) {
-          return fmt::format("{} and {} claim the same slot", name(viewer), name(node));
+          continue;
         }
+        const ListedNode& own = get_own(node);
+        if (listed.failed || listed.suspected || listed.master != own.master ||
+            listed.replica_of != own.replica_of || listed.epoch < own.epoch)
+          return fmt::format("{} has an outdated view of {}", name(viewer), name(node));
+        if (node == viewer || !own.master || !get_own(viewer).master) continue;
+        if (own.epoch == get_own(viewer).epoch)
+          return fmt::format("{} and {} have the same config epoch", name(viewer), name(node));
+        if (!intersect_ranges(own.slots, get_own(viewer).slots).empty())
+          return fmt::format("{} and {} claim the same slot", name(viewer), name(node));
       }
     }
     return running_.empty() ? "no node replies" : "";
   }
 
-  // Returns kNoNodeIndex unless the shard has exactly one running master.
-  std::uint8_t find_master(std::uint8_t shard) const {
-    const auto masters = filter_to_vector(running_, [&](std::uint8_t node) {
-      return tool_.shards[node] == shard && get_own(node).master;
-    });
-    return masters.size() == 1 ? masters.front() : kNoNodeIndex;
-  }
-
-  std::vector<std::uint8_t> list_replicas(std::uint8_t master) const {
-    return filter_to_vector(running_,
-                            [&](auto node) { return get_own(node).replica_of == master; });
-  }
-
-  // Whether the slot is open, or the masters do not agree on a running owner.
-  bool is_interrupted(protocol::Slot slot) const {
-    const auto* const owner =
-        find_first_if(running_, [&](auto node) { return claims(node, slot); });
-    return !owner || std::ranges::any_of(running_, [&](std::uint8_t node) {
-      const ListedNode* const listed = find_or_null(snapshots_[node].table, *owner);
-      return !list_peers(node, slot).empty() ||
-             (get_own(node).master && (!listed || !contains_slot(listed->slots, slot)));
-    });
-  }
-
-  // Returns why a move between the present masters is not known to be safe, as a clause, or "".
-  std::string describe_obstacle(const SlotMove& move) const {
-    if (move.to == kNoNodeIndex) return "the destination's shard has no single running master";
-    if (move.from == kNoNodeIndex) return "the source's shard has no single running master";
-    if (get_own(move.from).importing.contains(move.slot) ||
-        get_own(move.to).migrating.contains(move.slot))
-      return "the slot is open in the other direction";
-    const auto is_third = [&](std::uint8_t node) {
-      return node == kNoNodeIndex || (tool_.shards[node] != tool_.shards[move.from] &&
-                                      tool_.shards[node] != tool_.shards[move.to]);
-    };
-    for (const std::uint8_t node : running_) {
-      std::vector<std::uint8_t> involved = list_peers(node, move.slot);
-      if (!involved.empty() && get_own(node).master) involved.push_back(node);
-      for (const auto& [owner, listed] : snapshots_[node].table) {
-        if (contains_slot(listed.slots, move.slot)) involved.push_back(owner);
-      }
-      if (std::ranges::any_of(involved, is_third)) return "a third shard has a part in the slot";
-      const std::uint8_t master = get_own(node).replica_of;
-      if ((master == move.from || master == move.to) &&
-          snapshots_[node].version != snapshots_[master].version)
-        return name(node) + " has another version than its master";
+  // These return kNoNodeIndex if there is no such node.
+  NodeIndex find_listed_owner(NodeIndex viewer, Slot slot) const {
+    for (const auto& [node, listed] : snapshots_[viewer].table) {
+      if (contains_slot(listed.slots, slot)) return node;
     }
-    return {};
+    return kNoNodeIndex;
+  }
+
+  NodeIndex find_claimant(Slot slot) const {
+    const auto* const claimant = find_first_if(
+        masters_, [&](NodeIndex node) { return contains_slot(get_own(node).slots, slot); });
+    return claimant ? *claimant : kNoNodeIndex;
+  }
+
+  // Returns the running master of a node's shard.
+  NodeIndex find_master(NodeIndex node) const {
+    for (std::size_t hops = 0; hops < running_.size() && contains(running_, node); ++hops) {
+      if (get_own(node).master) return node;
+      node = get_own(node).replica_of;
+    }
+    if (node == kNoNodeIndex) return node;
+    const auto successors = filter_to_vector(
+        masters_, [&](NodeIndex master) { return tool_.shards[master] == tool_.shards[node]; });
+    return successors.size() == 1 ? successors.front() : kNoNodeIndex;
+  }
+
+  // Returns a failed master that owns slots and has not been replaced.
+  NodeIndex find_failed_shard() const {
+    for (const NodeIndex viewer : running_) {
+      for (const auto& [node, listed] : snapshots_[viewer].table) {
+        if (find_master(node) != kNoNodeIndex) continue;
+        protocol::SlotRanges unclaimed = listed.slots;
+        for (const NodeIndex master : masters_)
+          unclaimed = subtract_ranges(std::move(unclaimed), get_own(master).slots);
+        if (!unclaimed.empty()) return node;
+      }
+    }
+    return kNoNodeIndex;
+  }
+
+  // Returns the slots that are open, or on whose owner the nodes do not agree.
+  std::set<Slot> list_interrupted_slots() const {
+    std::set<Slot> slots;
+    const auto add = [&](const auto& more) { slots.insert(more.begin(), more.end()); };
+    for (const NodeIndex viewer : running_) {
+      add(std::views::keys(get_own(viewer).migrating));
+      add(std::views::keys(get_own(viewer).importing));
+      for (const auto& [node, listed] : snapshots_[viewer].table) {
+        const auto claimed =
+            contains(masters_, node) ? get_own(node).slots : protocol::SlotRanges();
+        add(list_slots(subtract_ranges(listed.slots, claimed)));
+        add(list_slots(subtract_ranges(claimed, listed.slots)));
+      }
+    }
+    for (const SlotMove& move : tool_.moves) {  // Other unassigned slots may not be modelled.
+      if (find_claimant(move.slot) == kNoNodeIndex) slots.insert(move.slot);
+    }
+    return slots;
   }
 
  private:
-  const ListedNode& get_own(std::uint8_t node) const { return snapshots_[node].table.at(node); }
-  const std::string& name(std::uint8_t node) const { return tool_.nodes[node].name; }
-
-  std::vector<std::uint8_t> list_peers(std::uint8_t node, protocol::Slot slot) const {
-    std::vector<std::uint8_t> peers;
-    for (const auto* open : {&get_own(node).migrating, &get_own(node).importing}) {
-      if (open->contains(slot)) peers.push_back(open->at(slot));
-    }
-    return peers;
-  }
-
   const Tool& tool_;
   const std::vector<NodeSnapshot>& snapshots_;
-  std::vector<std::uint8_t> running_;
+  std::vector<NodeIndex> running_, masters_;
 };
 
-void await_reply(Step& step, const char* text) {
-  step.until = {Condition::Test::contains, text};
-  step.error_policy.max_retries = 0;
-}
+// A slot that is to end on `to`. The nodes are running masters, or kNoNodeIndex.
+struct Move : SlotMove {
+  NodeIndex owner = kNoNodeIndex;       // `from`, `to` or none
+  bool is_requested = false;            // The user would name it.
+  bool may_have_marked_itself = false;  // true of `to` if it has keys of the slot
+  std::string obstacle = {};            // why the script refuses, as a clause
 
-// A Redis master ignores gossip about a slot that it imports. After a failover of the source, it
-// therefore lists a failed owner, and replies CLUSTERDOWN even to MIGRATE.
-void agree_on_owner(const ClusterViews& views, const SlotMove& move, Planner& planner) {
-  planner.select_slot(move.slot);
-  if (views.claims(move.from, move.slot)) {
-    for (const std::size_t master : planner.masters()) {
-      if (master != move.from) planner.setslot(master, "NODE", move.from);
-    }
-    return;
-  }
-  // Only the end of an import gives the destination an epoch that outranks the failed owner's.
-  if (!views.claims(move.to, move.slot)) planner.setslot(move.to, "IMPORTING", move.from);
-  planner.announce_owner(move.from, move.to);
-}
+  bool needs_migration() const { return owner != kNoNodeIndex && owner != to; }
+};
 
-void migrate_slot(const SlotMove& move, Planner& planner) {
-  planner.select_slot(move.slot);
-  planner.setslot(move.to, "IMPORTING", move.from);
-  planner.setslot(move.from, "MIGRATING", move.to);
-  planner.migrate_keys(move.from, move.to, /*replace=*/true);
-  planner.announce_owner(move.from, move.to);
-}
-
-// After a failover on both sides, only the keys on the destination show that a move has begun.
-// Redis 8.8 counts them only while it imports the slot.
-void migrate_if_begun(const SlotMove& move, Planner& planner) {
-  Plan& steps = planner.plan().steps;
-  planner.select_slot(move.slot);
-  planner.setslot(move.to, "IMPORTING", move.from);
-  planner.send(move.to, {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(move.slot)});
-  const std::size_t count = steps.size();
-  planner.set_stable(move.to);
-  migrate_slot(move, planner);
-  for (std::size_t i = count; i < steps.size(); ++i)
-    steps[i].only_if = {{std::to_string(count)},
-                        {i == count ? Condition::Test::is : Condition::Test::is_not, "0"}};
-}
-
-// Appends the queries that must succeed before the first change. Returns the masters of the moves.
-std::set<std::uint8_t> check_preconditions(const ClusterViews& views,
-                                           const std::vector<SlotMove>& moves, Planner& planner) {
-  std::set<std::uint8_t> masters;
-  for (const SlotMove& move : moves) {
-    masters.insert({move.from, move.to});
-    if (views.claims(move.from, move.slot) || views.claims(move.to, move.slot)) continue;
-    planner.send(move.from, {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(move.slot)}).expect = {
-        {Condition::Test::is, "0"}};
-  }
-  for (const std::uint8_t master : masters) {
-    for (const std::uint8_t replica : views.list_replicas(master))
-      await_reply(planner.send(replica, {"INFO", "replication"}), "master_link_status:up");
+// Returns the masters of the nodes that the marks of a slot name as its destination.
+std::set<NodeIndex> list_marked_destinations(const ClusterViews& views, Slot slot) {
+  std::set<NodeIndex> masters;
+  for (const NodeIndex node : views.running()) {
+    const ListedNode& own = views.get_own(node);
+    if (own.importing.contains(slot)) masters.insert(views.find_master(node));
+    if (own.migrating.contains(slot)) masters.insert(views.find_master(own.migrating.at(slot)));
   }
   return masters;
 }
+
+// `requested` is the destination that the user would give if asked. Returns all candidates.
+std::set<NodeIndex> find_destination(const ClusterViews& views, const Move& move,
+                                     NodeIndex requested) {
+  std::set<NodeIndex> masters = list_marked_destinations(views, move.slot);
+  const bool has_lost_destination = masters.erase(kNoNodeIndex) > 0;
+  if (has_lost_destination && move.owner != kNoNodeIndex &&
+      views.get_own(move.owner).migrating.contains(move.slot))
+    return {};
+  if (!masters.empty()) return masters;
+  if (move.owner != kNoNodeIndex) return {move.owner};
+  if (has_lost_destination) return {};
+  // A destination can be replaced before its replica learns that it has taken the slot.
+  for (const NodeIndex viewer : views.running()) {
+    const NodeIndex listed = views.find_listed_owner(viewer, move.slot);
+    if (listed != kNoNodeIndex && !contains(views.masters(), listed))
+      masters.insert(views.find_master(listed));
+  }
+  if (requested != kNoNodeIndex) return {requested};
+  return masters.size() == 1 ? masters : std::set<NodeIndex>();
+}
+
+// Returns the masters of the other shards that the views name for the slot.
+std::set<NodeIndex> find_source(const ClusterViews& views, const Move& move) {
+  std::set<NodeIndex> masters;
+  for (const NodeIndex node : views.running()) {
+    const ListedNode& own = views.get_own(node);
+    masters.insert(views.find_master(views.find_listed_owner(node, move.slot)));
+    if (own.migrating.contains(move.slot)) masters.insert(views.find_master(node));
+    if (own.importing.contains(move.slot))
+      masters.insert(views.find_master(own.importing.at(move.slot)));
+  }
+  masters.erase(kNoNodeIndex);
+  masters.erase(move.to);
+  return masters;
+}
+
+// An older server that starts with keys in the slots of another master imports those slots.
+std::set<Slot> list_self_marked_slots(const ClusterViews& views, NodeIndex master) {
+  std::set<Slot> slots;
+  if (views.hides_keys(master) || views.version(master).starts_with("valkey")) return slots;
+  for (const Slot slot : std::views::keys(views.get_own(master).importing)) {
+    const auto migrates = [&](NodeIndex node) {
+      return views.get_own(node).migrating.contains(slot);
+    };
+    if (std::ranges::none_of(views.running(), migrates)) slots.insert(slot);
+  }
+  return slots;
+}
+
+// `is_named` says that the user gives the move of Tool::moves without being asked.
+Move find_move(const Tool& tool, const ClusterViews& views, Slot slot, bool is_named) {
+  Move move{{slot, kNoNodeIndex, kNoNodeIndex}, views.find_claimant(slot)};
+  const auto refuse = [&](std::string obstacle) {
+    move.obstacle = std::move(obstacle);
+    return move;
+  };
+  const SlotMove* const planned = find_by(tool.moves, &SlotMove::slot, slot);
+  const NodeIndex requested = planned ? views.find_master(planned->to) : kNoNodeIndex;
+  std::set<NodeIndex> destinations = find_destination(views, move, requested);
+  if (is_named && list_marked_destinations(views, slot).empty()) destinations = {requested};
+  if (destinations.size() > 1) return refuse("the slot is open towards two shards");
+  if (destinations.empty() || destinations.contains(kNoNodeIndex))
+    return refuse("no running master is known to be the destination");
+  move.to = *destinations.begin();
+  move.is_requested = move.to == requested;
+  if (is_named && !move.is_requested) return refuse("the slot is moving to " + views.name(move.to));
+  const std::set<NodeIndex> sources = find_source(views, move);
+  if (!sources.empty()) move.from = *sources.begin();
+  if (sources.size() > 1 || (tool.names_slot() && is_named && !sources.empty() &&
+                             move.from != views.find_master(planned->from)))
+    return refuse("a third shard has a part in the slot");
+  if (const std::set<Slot> marked = list_self_marked_slots(views, move.to);
+      move.needs_migration() && !move.is_requested && marked.contains(slot)) {
+    if (marked.size() > 1) return refuse(views.name(move.to) + " may have loaded an old snapshot");
+    move.may_have_marked_itself = true;
+  }
+  for (const NodeIndex node : views.running()) {
+    const NodeIndex master = views.get_own(node).replica_of;
+    if (move.needs_migration() && (master == move.from || master == move.to) &&
+        views.version(node) != views.version(master))
+      return refuse(views.name(node) + " has another version than its master");
+  }
+  return move;
+}
+
+class ResumePlanner {
+ public:
+  ResumePlanner(const ClusterViews& views, Planner& planner) : views_(views), planner_(planner) {}
+
+  void finish_moves(std::vector<Move> moves) {
+    for (const Move& move : moves) check_keys(move);
+    for (const Move& move : moves) check_move_has_begun(move);
+    for (const Move& move : moves) check_replicas(move);
+    const auto outdated = filter_to_vector(moves, [&](auto& move) { return is_outdated(move); });
+    for (const Move& move : outdated) {
+      if (move.owner == move.to) setslot(move, move.to, "NODE", move.to);
+      announce(move, move.owner);
+    }
+    for (const Move& move : outdated) await_owner(move, move.owner);
+    for (const Move& move : moves) {
+      if (move.owner == kNoNodeIndex) assign(move);
+    }
+    // A master that loses its last slot drops all keys, so its own imports end first.
+    const std::vector<NodeIndex> destinations = map_to_vector(moves, &Move::to);
+    std::ranges::stable_sort(moves, {},
+                             [&](const Move& move) { return contains(destinations, move.from); });
+    for (const Move& move : moves) {
+      if (move.needs_migration()) migrate(move, contains(destinations, move.from));
+    }
+  }
+
+  // After a failover on both sides, only the keys on the destination show that a move has begun.
+  void finish_move_if_begun(const Move& move) {
+    const std::optional<std::string> zero = count_keys(move.to, move.slot);
+    Plan& steps = planner_.plan().steps;
+    const std::size_t count = steps.size();
+    finish_moves({move});
+    for (Step& step : std::span(steps).subspan(count))
+      step.only_if = {{std::to_string(count)}, {Test::is_not, zero.value()}};
+  }
+
+  void check_keys(const Move& move) {
+    for (const NodeIndex master : views_.masters()) {
+      if (master != move.owner && master != move.to) expect_key_count(master, move.slot, Test::is);
+    }
+  }
+
+  void await_up(const std::vector<NodeIndex>& nodes) {
+    for (const NodeIndex node : nodes)
+      await(node, {"CLUSTER", "INFO"}, {Test::contains, "cluster_state:ok"});
+  }
+
+ private:
+  bool imports(NodeIndex node, Slot slot) const {
+    return views_.get_own(node).importing.contains(slot);
+  }
+
+  bool is_outdated(const Move& move) const {
+    const auto differs = [&](NodeIndex viewer) {
+      return views_.find_listed_owner(viewer, move.slot) != move.owner;
+    };
+    return move.owner == move.to ||
+           (move.needs_migration() && std::ranges::any_of(views_.running(), differs));
+  }
+
+  Condition test_slot(Test test, const Move& move, NodeIndex node) const {
+    return {.test = test, .number = move.slot, .nodes = {views_.name(node)}};
+  }
+
+  void await(NodeIndex node, std::vector<CommandArg> args, Condition condition) {
+    Step& step = planner_.send(node, std::move(args));
+    step.until = std::move(condition);
+    step.error_policy.max_retries = 0;
+  }
+
+  void await_owner(const Move& move, NodeIndex owner) {
+    for (const NodeIndex node : views_.running())
+      await(node, {"CLUSTER", "NODES"}, test_slot(Test::owner, move, owner));
+  }
+
+  void setslot(const Move& move, NodeIndex node, const char* action, NodeIndex peer,
+               std::vector<std::string> ignored_errors = {}) {
+    planner_.select_slot(move.slot);
+    planner_.setslot(node, action, peer, OnError::stop, std::move(ignored_errors));
+  }
+
+  // Appends steps of which the last counts a master's keys, and returns its reply if there are
+  // none. Appends nothing if that would end a migrating state, or if no other master exists.
+  std::optional<std::string> count_keys(NodeIndex node, Slot slot) {
+    const std::vector<CommandArg> count = {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(slot)};
+    if (!views_.hides_keys(node) || imports(node, slot) || views_.find_claimant(slot) == node) {
+      planner_.send(node, count);
+      return "0";
+    }
+    const auto* const peer =
+        find_first_if(views_.masters(), [&](auto each) { return each != node; });
+    if (!peer || views_.get_own(node).migrating.contains(slot)) return std::nullopt;
+    planner_.select_slot(slot);
+    planner_.send(node, {"MULTI"});
+    planner_.setslot(node, "IMPORTING", *peer);
+    planner_.send(node, count);
+    planner_.set_stable(node);
+    planner_.send(node, {"EXEC"});
+    return "OK 0 OK";
+  }
+
+  void expect_key_count(NodeIndex node, Slot slot, Test test) {
+    if (const auto zero = count_keys(node, slot))
+      planner_.plan().steps.back().expect = {{test, *zero}};
+  }
+
+  void check_move_has_begun(const Move& move) {
+    const auto has_owner = [&](NodeIndex viewer) {
+      return views_.find_listed_owner(viewer, move.slot) != kNoNodeIndex;
+    };
+    if (list_marked_destinations(views_, move.slot).empty() &&
+        std::ranges::none_of(views_.running(), has_owner))
+      expect_key_count(move.to, move.slot, Test::is_not);
+    if (move.may_have_marked_itself) expect_key_count(move.to, move.slot, Test::is);
+  }
+
+  void check_replicas(const Move& move) {
+    for (const NodeIndex node : views_.running()) {
+      const NodeIndex master = views_.get_own(node).replica_of;
+      if (move.needs_migration() && (master == move.from || master == move.to))
+        await(node, {"INFO", "replication"}, {Test::contains, "master_link_status:up"});
+    }
+  }
+
+  // A master that has lost its last slot is a replica, and refuses the command.
+  void announce(const Move& move, NodeIndex owner) {
+    std::vector<NodeIndex> masters = views_.masters();
+    std::ranges::stable_sort(masters, {}, [&](NodeIndex master) { return master != move.from; });
+    for (const NodeIndex master : masters) {
+      if (master != owner)
+        setslot(move, master, "NODE", owner, {"ERR Please use SETSLOT only with", "UNBLOCKED"});
+    }
+  }
+
+  void hand_over(const Move& move) {
+    setslot(move, move.to, "NODE", move.to);
+    announce(move, move.to);
+    await_owner(move, move.to);
+  }
+
+  // Only the end of an import gives the destination an epoch that outranks the failed owner's.
+  void assign(const Move& move) {
+    const auto* const peer = find_first_if(views_.masters(), [&](NodeIndex master) {
+      return move.from == kNoNodeIndex ? master != move.to : master == move.from;
+    });
+    if (peer && !imports(move.to, move.slot)) setslot(move, move.to, "IMPORTING", *peer);
+    hand_over(move);
+  }
+
+  void migrate(const Move& move, bool has_source_imported) {
+    await_up({move.from, move.to});
+    const bool is_importing = imports(move.to, move.slot);
+    if (!is_importing) setslot(move, move.to, "IMPORTING", move.from);
+    setslot(move, move.from, "MIGRATING", move.to);
+    if (is_importing) setslot(move, move.to, "IMPORTING", move.from);
+    planner_.migrate_keys(move.from, move.to, /*replace=*/true);
+    planner_.send(move.to, {"CLUSTER", "NODES"}).expect = {
+        test_slot(Test::importing, move, move.from)};
+    planner_.send(move.from, {"CLUSTER", "NODES"}).expect = {
+        test_slot(Test::owner, move, move.from), test_slot(Test::migrating, move, move.to)};
+    if (++moved_counts_[move.from] == count_slots(views_.get_own(move.from).slots) &&
+        !has_source_imported)
+      planner_.send(move.from, {"DBSIZE"}).expect = {{Test::is, "0"}};
+    hand_over(move);
+  }
+
+  const ClusterViews& views_;
+  Planner& planner_;
+  std::map<NodeIndex, std::uint64_t> moved_counts_;  // slots, by source
+};
 
 }  // namespace
 
 void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   const ClusterViews views(tool, snapshots);
-  if (std::string reason = views.describe_instability(); !reason.empty()) {
+  if (std::string reason = views.find_instability(); !reason.empty()) {
     planner.plan().probes_again = tool.awaits_stability;
     return planner.fail(std::move(reason));
   }
-  const std::vector<SlotMove> planned = map_to_vector(tool.moves, [&](const SlotMove& move) {
-    return SlotMove{move.slot, views.find_master(move.from), views.find_master(move.to)};
+  if (const NodeIndex failed = views.find_failed_shard(); failed != kNoNodeIndex)
+    return planner.fail("no running master has replaced " + views.name(failed));
+  const std::set<Slot> slots = views.list_interrupted_slots();
+  const std::vector<Move> moves = map_to_vector(slots, [&](Slot slot) {
+    return find_move(tool, views, slot, /*is_named=*/tool.names_slot() && slot == tool.slot);
   });
-  const auto is_interrupted = [&](const SlotMove& move) { return views.is_interrupted(move.slot); };
-  const auto is_at_source = [&](const SlotMove& move) {
-    return views.claims(move.from, move.slot);
-  };
-  std::vector<SlotMove> moves = filter_to_vector(planned, is_interrupted);
-  const SlotMove* const next = find_first_if(planned, is_at_source);
-  if (next && std::ranges::none_of(moves, is_at_source)) moves.push_back(*next);
-  for (const SlotMove& move : moves) {
-    if (std::string reason = views.describe_obstacle(move); !reason.empty())
-      return planner.fail(std::move(reason));
+  for (const Move& move : moves) {
+    if (!move.obstacle.empty()) return planner.fail(move.obstacle);
   }
-  const std::set<std::uint8_t> masters = check_preconditions(views, moves, planner);
-  for (const SlotMove& move : filter_to_vector(moves, is_interrupted))
-    agree_on_owner(views, move, planner);
-  for (const std::uint8_t master : masters)
-    await_reply(planner.send(master, {"CLUSTER", "INFO"}), "cluster_state:ok");
-  for (const SlotMove& move : filter_to_vector(moves, is_at_source))
-    is_interrupted(move) ? migrate_slot(move, planner) : migrate_if_begun(move, planner);
+  ResumePlanner steps(views, planner);
+  if (tool.names_slot() && !slots.contains(tool.slot) &&
+      views.find_claimant(tool.slot) == views.find_master(tool.to))
+    steps.check_keys(find_move(tool, views, tool.slot, /*is_named=*/true));
+  steps.finish_moves(moves);
+  // The user names the slot at which the reshard has stopped, unless the views have shown it.
+  const SlotMove* const next = find_first_if(tool.moves, [&](const SlotMove& move) {
+    const NodeIndex owner = views.find_claimant(move.slot), to = views.find_master(move.to);
+    return owner != kNoNodeIndex && to != kNoNodeIndex && owner != to && !slots.contains(move.slot);
+  });
+  if (next && (tool.names_slot() || std::ranges::none_of(moves, &Move::needs_migration))) {
+    const Move move = find_move(tool, views, next->slot, /*is_named=*/true);
+    if (!move.obstacle.empty()) return planner.fail(move.obstacle);
+    steps.finish_move_if_begun(move);
+  }
+  steps.await_up(views.running());
 }
 
 }  // namespace slotlab::oper

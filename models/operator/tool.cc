@@ -36,7 +36,7 @@ void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeS
 }
 
 ListedNode parse_listed_node(const Tool& tool, protocol::NodeColumns columns) {
-  ListedNode node{columns.has_flag("master"), columns.has_flag("fail"),
+  ListedNode node{columns.has_flag("master"), columns.has_flag("fail"), columns.has_flag("fail?"),
                   find_node_index(tool, columns.master_id)};
   while (!columns.slots.empty()) {
     const auto column = protocol::parse_slot_column(protocol::take_column(columns.slots));
@@ -48,7 +48,7 @@ ListedNode parse_listed_node(const Tool& tool, protocol::NodeColumns columns) {
           .emplace(column->range.first, find_node_index(tool, column->peer));
     }
   }
-  if (!node.slots.empty()) node.epoch = read_number<std::uint64_t>(columns.epoch).value_or(0);
+  if (node.master) node.epoch = read_number<std::uint64_t>(columns.epoch).value_or(0);
   return node;
 }
 
@@ -104,7 +104,8 @@ void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeSnap
 void ListedNode::encode(sim::Encoder& out) const {
   const auto ends =
       map_to_vector(slots, [](auto range) { return std::pair(range.first, range.last); });
-  sim::encode(out, std::tie(master, failed, replica_of, epoch, ends, migrating, importing));
+  sim::encode(out,
+              std::tie(master, failed, suspected, replica_of, epoch, ends, migrating, importing));
 }
 
 std::string format_tool_name(const ToolOptions& tool) {

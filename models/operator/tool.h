@@ -87,9 +87,9 @@ inline constexpr std::uint8_t kNoNodeIndex = 255;
 
 // One line of a reply to CLUSTER NODES.
 struct ListedNode {
-  bool master = false, failed = false;
+  bool master = false, failed = false, suspected = false;
   std::uint8_t replica_of = kNoNodeIndex;
-  std::uint64_t epoch = 0;  // 0 without slots
+  std::uint64_t epoch = 0;  // 0 for a replica
   protocol::SlotRanges slots = {};
   std::map<protocol::Slot, std::uint8_t> migrating = {}, importing = {};  // each with its peer
   void encode(sim::Encoder& out) const;

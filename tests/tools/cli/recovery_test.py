@@ -4,11 +4,13 @@ The expected results are those of ordinary servers; see tests/bench/real_reshard
 """
 
 import json
+import random
 import re
+import sys
 
 import pytest
 
-from harness import SEED
+from harness import ROOT, SEED
 
 MOVE = "{migrate: 0-3, from: A, to: B, on-no-reply: stop}"
 
@@ -56,7 +58,7 @@ def test_a_slot_that_both_sides_have_forgotten(slotlab, write_file):
 def test_resuming_stops_in_an_unknown_state(slotlab, write_file):
     path = write_file(write_steps("to: C, send: CLUSTER SETSLOT 7 IMPORTING A"))
     resumed = check(slotlab, path)["recovery"]["resume"]
-    assert resumed["outcomes"]["unfinished"] == 10 and "third shard" in min(resumed["stops"])
+    assert resumed["outcomes"]["unfinished"] == 10 and "two shards" in min(resumed["stops"])
 
 
 def test_resuming_stops_at_a_move_in_the_other_direction(slotlab, write_file):
@@ -65,7 +67,55 @@ cluster: {A: {slots: [0-99], keys: {7: 3}}, B: {slots: [100-16383]}}
 views: {A: {migrating: {7: B}}, B: {importing: {7: A}}}
 operator: {tool: resume, slot: 7, from: B, to: A}
 """)
-    assert "other direction" in check(slotlab, path)["timed_runs"]["stop"]
+    assert "is moving to B" in check(slotlab, path)["timed_runs"]["stop"]
+
+
+def generate_views(generator):
+    """Returns a scenario with slot 7 in a state that gossip does not change, and a destination."""
+    cluster = {"A": {"slots": ["0-6"]}, "B": {"slots": ["8-99"]}, "C": {"slots": ["100-16383"]}}
+    cluster["A"]["keys"] = {0: 1}  # Without any keys, the model would add some to slot 7.
+    owner, has_owner = generator.choice([("A", True), ("A", True), ("B", True), ("A", False)])
+    cluster[owner]["slots"].append(7)
+    destination = generator.choice([None, "B"])
+    peers = "AB" if destination else "ABABC"  # The model also takes the source, which is A.
+    views = {name: {} for name in cluster}
+    for name, likely in (("A", "migrating"), ("B", "importing"), ("C", "importing")):
+        if generator.random() < (0.15 if name == "C" else 0.7):
+            views[name][likely] = {7: generator.choice(peers.replace(name, ""))}
+        if generator.random() < (0.15 if name == "C" else 0.6):
+            cluster[name].setdefault("keys", {})[7] = [f"{name}{{41432}}"]
+    if not has_owner:
+        views["A"]["owners"] = {7: "B"}
+    return {"title": "t", "dialect": generator.choice(["redis-7.0", "redis-8"]),
+            "cluster": cluster, "views": views}, destination
+
+
+def list_changes(commands):
+    """Returns the SETSLOT commands, except for the transactions that only look at hidden keys."""
+    text = re.sub(r"(?s)MULTI.*?EXEC", "", "\n".join(commands))
+    return re.findall(r"\w+: CLUSTER SETSLOT .*", text)
+
+
+@pytest.mark.long
+@pytest.mark.no_sanitize
+def test_the_model_sends_what_the_script_sends(slotlab, write_file, pytestconfig):
+    """A third of the states are repaired and a third refused, so a false alarm is below 1e-6."""
+    generator, repairs = random.Random(SEED), set()
+    for _ in range(pytestconfig.getoption("scenarios") or 60):
+        scenario, destination = generate_views(generator)
+        arguments = ["--slot", 7, "--to", "{B}"] if destination else []
+        report = json.loads(slotlab.run(
+            "test", write_file(json.dumps(scenario)), "--faults", 0, "--seeds", 1, "--json", "--",
+            sys.executable, ROOT / "docs/howto/resume.py", "{A}", "--apply", *arguments).stdout)
+        sent = list_changes(f"{each['node']}: {each['command']}" for each in report["commands"])
+        move = {"slot": 7, "from": "A", "to": "B"} if destination else {}
+        scenario |= {"timed-runs": {"traffic": 0}, "operators": {
+            "first": {"steps": [{"step": 1, "to": "C", "send": "PING"}]},
+            "recover": {"tool": "resume", "wait-for": "first", **move}}}
+        shown = slotlab.run("show", write_file(json.dumps(scenario)), "--seed", 1).stdout
+        assert list_changes(re.findall(r"recover -> (.*)", shown)) == sent, scenario
+        repairs.add(bool(sent))
+    assert repairs == {False, True}
 
 
 def test_giving_up_a_shard_is_no_repair(slotlab):

@@ -4,6 +4,7 @@ import contextlib
 import functools
 import http.client
 import json
+import math
 import os
 import pathlib
 import pty
@@ -20,7 +21,7 @@ import pytest
 import slotlab_serve
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-SEED = int(os.environ.get("SLOTLAB_SEED", 1))  # for generated cases; ./dev takes it from the commit
+SEED = int(os.environ.get("SLOTLAB_SEED", 1))  # for generated cases; ./dev nightly takes a new one
 HANG_SECONDS = 600  # The limit of a wait. It only ends a test that would otherwise hang.
 
 RIGHT_ORDER = "scenarios/manual/right-order-without-faults.yaml"
@@ -174,6 +175,16 @@ def run_on_terminal(slotlab, *args, **environment):
         pass
     os.close(master)
     return output
+
+
+def bound_count(trials, rate):
+    """Returns the count that events of at most this rate exceed with a chance below 1e-6."""
+    tail = 0
+    for count in range(trials, 0, -1):
+        tail += math.comb(trials, count) * rate**count * (1 - rate) ** (trials - count)
+        if tail >= 1e-6:
+            return count
+    return 0
 
 
 def wait_until(condition):

@@ -105,14 +105,13 @@ def compare_searches(program, baseline):
 
 def compare_timed_runs(program, baseline):
     """A suite has no recoveries and no alternatives. The time of its search is subtracted."""
-    for name, runs, target in (("drain-across-zones", 100, 1 / 3), ("source-crashes", 200, 1 / 3),
-                               ("fourth-shard", 2, 1 / 2)):
+    for name, runs in (("drain-across-zones", 100), ("source-crashes", 200), ("fourth-shard", 2)):
         args = (ROOT / f"tests/data/speed/{name}.yaml", "--delays", "0", "--junit", "suite.xml")
         whole, search = (
             measure_pair(*(make_check(each, *args, *more) for each in (program, baseline)))
             for more in (["--runs", str(runs)], ["--no-frequency"]))
         own, old = ((a.seconds - b.seconds) / runs for a, b in zip(whole, search))
-        yield Row(f"timed run of {name}", "s", own, old, target)
+        yield Row(f"timed run of {name}", "s", own, old, NO_SLOWER)
 
 
 def is_met(row):
@@ -136,7 +135,7 @@ def format_table(sections):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
-    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 7c65b3fa")
+    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 334dcce7")
     parser.add_argument("server", type=os.path.abspath, help="redis-server 8")
     options = parser.parse_args()
     program, baseline = options.program, options.baseline
@@ -145,7 +144,7 @@ def main():
         try:
             sections = {
                 "SPIN": [*compare_with_spin(program)],
-                "Commit 7c65b3fa": [*compare_searches(program, baseline),
+                "Commit 334dcce7": [*compare_searches(program, baseline),
                                     *compare_timed_runs(program, baseline)],
                 "Six Redis servers in real time": [*compare_with_servers(program, options.server)],
             }

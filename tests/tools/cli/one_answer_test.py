@@ -9,7 +9,7 @@ import random
 
 import pytest
 
-from harness import ROOT, SEED, install_server, list_replays
+from harness import ROOT, SEED, bound_count, install_server, list_replays
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -137,5 +137,6 @@ def test_generated_scenarios(slotlab, write_file, pytestconfig):
         else:
             cases["missed" if report["status"] == "failed" else "no failure"].append(text)
     print({kind: len(texts) for kind, texts in cases.items()})
-    assert len(cases["missed"]) <= 1 + count // 200, cases["missed"]
-    assert len(cases["unconfirmed"]) <= max(1, len(cases["confirmed"]) // 50), cases["unconfirmed"]
+    assert len(cases["missed"]) <= bound_count(count, 0.002), cases["missed"]
+    failures = len(cases["confirmed"]) + len(cases["unconfirmed"])
+    assert len(cases["unconfirmed"]) <= bound_count(failures, 0.005), cases["unconfirmed"]

@@ -100,7 +100,7 @@ def test_a_paused_source_sends_no_snapshot(slotlab):
     """Otherwise it hands over when it resumes, in a fifth of the runs. Redis 8.8.0 seldom does."""
     args = "--atomic --pause A --masters 3 --delays 0 --runs 400 --traffic 100 --json".split()
     runs = json.loads(slotlab.run("check", *args, "--seed", SEED).stdout)["timed_runs"]
-    assert runs["outcomes"]["data loss"]["runs"] < 40
+    assert runs["outcomes"]["data loss"]["runs"] < 40  # At 2 %, a false alarm is below 1e-6.
 
 
 def test_the_last_slot_of_valkey_does_not_stay_open(slotlab, write_file):

@@ -3,8 +3,8 @@
 
 # All that answers a question on the model. The public API and WebAssembly have it too.
 set(servers cluster/process/*.cc cluster/serve/*.cc)
-set(check analysis/search/*.cc analysis/cause/*.cc analysis/frequency/*.cc analysis/check/*.cc
-          analysis/show/*.cc)
+set(check analysis/target/*.cc analysis/judge/*.cc analysis/search/*.cc analysis/answer/*.cc
+          analysis/cause/*.cc analysis/frequency/*.cc analysis/check/*.cc analysis/show/*.cc)
 slotlab_library(slotlab_cluster OPTIMIZE -O2
   SOURCES cluster/*.cc EXCLUDE ${servers}
   LINKS slotlab_scenario)

@@ -1,8 +1,10 @@
 #include "models/properties/damage.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "models/client/client.h"
+#include "models/node/node.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
@@ -43,7 +45,62 @@ bool is_connected(const ActorRoles& roles, const sim::SystemView& view) {
   });
 }
 
+bool is_handing_over(const node::NodeState& state) {
+  const auto is_running = [](const node::Job& job) { return !node::is_finished(job.phase); };
+  return state.memory.migration || std::ranges::any_of(state.jobs.list, is_running);
+}
+
+// These two must cover all that DamageMonitor::observe() reads; see sim::HistoryModel.
+void encode_history_summary(const sim::Actor& actor, sim::Encoder& out) {
+  if (const auto* clients = dynamic_cast<const client::Clients*>(&actor)) {
+    for (const auto& [key, history] : clients->state().registers) {
+      if (history.is_violated()) sim::encode(out, key);
+    }
+  }
+  const auto* const node = dynamic_cast<const node::Node*>(&actor);
+  if (node == nullptr) return;
+  const node::NodeState& state = node->state();
+  const node::DurableState& config = state.config;
+  sim::encode(out, std::tuple(config.me, is_master(config), config.nodes.at(config.me).master,
+                              own_epoch(config), config.nodes.size() == 1, is_handing_over(state)));
+  for (protocol::SlotClass slot = 0; slot < config.owner.size(); ++slot)
+    sim::encode(out, claims(config, slot));
+  sim::encode(out, state.keys);
+  for (const auto& [key, expiry] : state.expires) sim::encode(out, key);
+}
+
+void encode_history_detail(const sim::Actor& actor, sim::Encoder& out) {
+  const auto* const node = dynamic_cast<const node::Node*>(&actor);
+  if (node == nullptr) return;
+  const node::NodeState& state = node->state();
+  sim::encode(out, std::tie(state.config.owner, state.memory.manual.offset_known));
+  for (const auto& [id, record] : state.config.nodes) sim::encode(out, std::tie(id, record.fail));
+}
+
+class DamageHistory final : public sim::History {
+ public:
+  DamageHistory(const auto& origin, const sim::SystemView& view) : monitor_(origin, view) {}
+
+  std::unique_ptr<History> advance(const sim::SystemView& before,
+                                   const sim::SystemView& after) const override {
+    auto next = std::make_unique<DamageHistory>(monitor_, before);
+    next->monitor_.observe(after);
+    return next;
+  }
+  void encode(sim::Encoder& out) const override { monitor_.encode_facts(out); }
+
+ private:
+  DamageMonitor monitor_;
+};
+
 }  // namespace
+
+sim::HistoryModel make_damage_history(const ActorRoles& roles) {
+  const auto make_initial = [&roles](const sim::SystemView& initial) {
+    return std::make_unique<DamageHistory>(roles, initial);
+  };
+  return {make_initial, encode_history_summary, encode_history_detail};
+}
 
 DamageMonitor::DamageMonitor(const ActorRoles& roles, const sim::SystemView& initial)
     : roles_(roles) {
@@ -53,6 +110,45 @@ DamageMonitor::DamageMonitor(const ActorRoles& roles, const sim::SystemView& ini
     nodes_.back().shard = nodes_.back().state->config.me;
   }
   for (NodeHistory& node : nodes_) observe_shard(node);
+}
+
+DamageMonitor::DamageMonitor(const DamageMonitor& other, const sim::SystemView& view)
+    : roles_(other.roles_),
+      nodes_(other.nodes_),
+      damage_(other.damage_),
+      unprotected_writes_(other.unprotected_writes_),
+      replicated_values_(other.replicated_values_),
+      expiring_keys_(other.expiring_keys_),
+      keys_with_bad_reply_(other.keys_with_bad_reply_) {
+  for (NodeHistory& node : nodes_) {
+    node.state = &node_state(view, node.id);
+    node.status = status(view, node.id);
+    for (const NodeHistory** peer : {&node.successor, &node.failed_predecessor}) {
+      if (*peer != nullptr) *peer = find_by(nodes_, &NodeHistory::id, (*peer)->id);
+    }
+  }
+}
+
+// A run can repeat a value or a damage forever, but no rating depends on their number.
+void DamageMonitor::encode_facts(sim::Encoder& out) const {
+  const auto get_id = [](const NodeHistory* node) { return node ? node->id : sim::kNoActor; };
+  sim::encode(out, std::ranges::any_of(nodes_, &NodeHistory::had_fault));
+  for (const NodeHistory& node : nodes_) {
+    sim::encode(out, std::tuple(node.has_failed, node.was_reset, node.was_forced_out,
+                                node.was_down_at_repair, node.shard, get_id(node.successor),
+                                get_id(node.failed_predecessor), node.values.size()));
+    sim::encode(out, node.contested);
+    for (const auto& [key, values] : node.values) {
+      std::vector<Value> latest_first;
+      for (const Value& value : values | std::views::reverse) append_if_absent(latest_first, value);
+      sim::encode(out, std::tie(key, latest_first));
+    }
+  }
+  std::set<std::tuple<Damage::Kind, sim::Severity, std::string>> damage;
+  for (const Damage& each : damage_)
+    damage.emplace(each.kind, each.violation.severity, each.violation.key);
+  sim::encode(out, std::tie(damage, unprotected_writes_, replicated_values_, expiring_keys_,
+                            keys_with_bad_reply_));
 }
 
 const std::string& DamageMonitor::name(const NodeHistory& node) const {
@@ -95,7 +191,10 @@ void DamageMonitor::observe(const sim::SystemView& view) {
       observe_keys(node, before, slot, loses_memory);
     }
   }
-  for (const NodeHistory& node : nodes_) observe_served_writes(node);
+  for (NodeHistory& node : nodes_) {
+    if (node.status == sim::Status::up) observe_shard(node);  // Its master may have changed shards.
+    observe_served_writes(node);
+  }
   if (roles_.clients != sim::kNoActor) observe_replies(view);
 }
 
@@ -266,11 +365,7 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
 // A write that its owner still has is no longer at risk, unless the owner is handing it over.
 void DamageMonitor::observe_served_writes(const NodeHistory& node) {
   const node::NodeState& state = *node.state;
-  const auto is_running = [](const node::Job& job) { return !node::is_finished(job.phase); };
-  if (node.status != sim::Status::up || node.successor != nullptr || state.memory.migration ||
-      std::ranges::any_of(state.jobs.list, is_running)) {
-    return;
-  }
+  if (node.status != sim::Status::up || node.successor != nullptr || is_handing_over(state)) return;
   for (auto& [write, facts] : unprotected_writes_) {
     const auto slot = roles_.slots.find_class(protocol::key_slot(write.first));
     if (slot && claims(state.config, *slot) &&

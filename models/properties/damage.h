@@ -15,6 +15,7 @@
 #include "models/node/state.h"
 #include "models/properties/clients.h"
 #include "models/properties/violation.h"
+#include "sim/property/history.h"
 
 namespace slotlab::properties {
 
@@ -41,6 +42,9 @@ class DamageMonitor {
   // REQUIRES: `roles` and the actors of all views are immutable and outlive the monitor, as the
   // actors of a sim::SystemSpace do.
   DamageMonitor(const ActorRoles& roles, const sim::SystemView& initial);
+  // Takes over the facts of `other` in the state `view`, but not its milestones.
+  DamageMonitor(const DamageMonitor& other, const sim::SystemView& view);
+  DamageMonitor(const DamageMonitor&) = delete;  // The nodes point to each other.
 
   // Observes the state after the next event.
   void observe(const sim::SystemView& view);
@@ -53,6 +57,8 @@ class DamageMonitor {
   // Rates a property without a data scope that is still violated in the last observed state.
   Rating rate_lasting_violation(std::string_view property, const sim::SystemView& view) const;
   const std::vector<Milestone>& milestones() const { return milestones_; }
+  // Writes all that a later rating depends on, apart from the last observed state.
+  void encode_facts(sim::Encoder& out) const;
 
  private:
   using Value = std::optional<std::string>;
@@ -115,5 +121,8 @@ class DamageMonitor {
   std::map<std::pair<std::string, Value>, Value> replicated_values_;
   std::set<std::string> expiring_keys_, keys_with_bad_reply_;
 };
+
+// Describes the facts of a DamageMonitor to a search. `roles` must outlive the result.
+sim::HistoryModel make_damage_history(const ActorRoles& roles);
 
 }  // namespace slotlab::properties

@@ -48,6 +48,13 @@ struct LossFacts {
   bool predates_task = false;    // the damage was there before the operator's first change
 
   bool operator==(const LossFacts&) const = default;
+  auto members() const {
+    return std::tie(key, slots, holder, successor, has_recovered, was_served_later,
+                    holder_was_master, holder_failed, failover_was_forced, was_unreplicated,
+                    was_volatile, holder_is_gone, holder_was_empty, is_only_copy, is_stale_read,
+                    replica_is_behind, has_new_address, is_partitioned, is_unfinished,
+                    was_interrupted, predates_task);
+  }
 };
 
 // The fact that makes a loss `documented`.

@@ -560,7 +560,7 @@ std::string format_kept_nodes(const Scenario& full, const Scenario& reduced) {
 std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario) {
   SIM_ASSERT(!has_ranges(scenario));
   Scenario full = scenario;
-  if (std::ranges::any_of(full.views, &ViewSpec::relies_on_epochs)) {
+  if (has_fixed_epochs(full)) {
     const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);  // They depend on positions.
     for (std::size_t i = 0; i < epochs.size(); ++i) {
       if (!full.nodes[i].replica_of) full.nodes[i].epoch = {.value = epochs[i]};

@@ -254,58 +254,6 @@ class InvolvementFinder {
   std::multimap<protocol::Epoch, std::string> masters_by_epoch_;
 };
 
-// Removes the queries, and the views that only separate the nodes that have not joined.
-Scenario remove_observations(Scenario scenario) {
-  if (has_default_views(scenario)) scenario.views.clear();
-  for (OperatorSpec& op : scenario.operators)
-    std::erase_if(op.steps,
-                  [](const oper::Step& step) { return step.send && is_query(*step.send); });
-  return scenario;
-}
-
-// Whether a source can take a new config epoch. That can collide with the epoch of any election,
-// and its late resolution can then outrank the destination; see
-// tests/data/merging/there-and-back.yaml.
-bool can_source_bump_epoch(const Scenario& scenario) {
-  std::set<std::size_t> sources, destinations;
-  for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::SlotMove& move : list_planned_moves(scenario, op)) {
-      sources.insert(move.from);
-      destinations.insert(move.to);
-    }
-    for (const oper::Step& step : op.steps) {
-      const std::string action = step.send ? find_command_action(*step.send) : "";
-      if (action == "BUMPEPOCH" || action == "FAILOVER") return true;
-      // A slot is planned only with its first move.
-      if (action == "MIGRATING")
-        sources.insert(
-            *find_index(scenario.node_names(), find_initial_shard(scenario, step.to.value)));
-    }
-  }
-  return std::ranges::any_of(sources,
-                             [&](std::size_t shard) { return destinations.contains(shard); });
-}
-
-// Returns what the steps do with node `name`: "NODE" if one sends it that, and "" if one names it.
-// Each comes with the number of the earlier steps that can change a node other than a bystander.
-auto list_uses(const Scenario& scenario, const std::string& name,
-               const std::set<std::string>& involved) {
-  std::vector<std::tuple<std::size_t, std::string, std::optional<oper::Condition>>> uses;
-  std::size_t changes = 0;
-  for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
-      if (step.send && step.to.value == name)
-        uses.emplace_back(changes, find_command_action(*step.send), step.until);
-      if (contains(list_named_nodes(step), name)) uses.emplace_back(changes, "", std::nullopt);
-      if (involved.contains(find_initial_shard(scenario, step.to.value)) &&
-          !(step.send && is_query(*step.send)))
-        ++changes;
-    }
-    ++changes;
-  }
-  return uses;
-}
-
 }  // namespace
 
 bool has_default_views(const Scenario& scenario) {
@@ -313,6 +261,11 @@ bool has_default_views(const Scenario& scenario) {
   plain.views.clear();
   separate_unjoined_nodes(plain);
   return scenario.views == plain.views;
+}
+
+bool has_fixed_epochs(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.views, &ViewSpec::relies_on_epochs) &&
+         !has_default_views(scenario);
 }
 
 const std::string& find_step_subject(const Scenario& scenario, const oper::Step& step) {
@@ -325,36 +278,6 @@ const std::string& find_step_subject(const Scenario& scenario, const oper::Step&
 
 std::vector<Involvement> find_involvement(const Scenario& scenario) {
   return InvolvementFinder(scenario).by_node();
-}
-
-Bystanders find_bystanders(const Scenario& scenario) {
-  const Scenario acting = remove_observations(scenario);
-  const InvolvementFinder finder(acting);
-  // Without a migration, the faults are the subject of the question.
-  const bool has_migration = contains(finder.by_node(), Involvement::source) ||
-                             contains(finder.by_node(), Involvement::full);
-  const bool allows_faults = !can_source_bump_epoch(scenario);
-  const auto find_kind = [&](const NodeSpec& node) {
-    return std::tuple(remove_identity(node), node.replica_of.has_value(), node.slots.empty(),
-                      list_uses(scenario, node.name.value, finder.shards()));
-  };
-  std::vector<decltype(find_kind({}))> kinds;
-  Bystanders result;
-  for (std::size_t i = 0; i < scenario.nodes.size(); ++i) {
-    const NodeSpec& node = scenario.nodes[i];
-    const bool is_outside =
-        has_migration && !finder.shards().contains(find_initial_shard(scenario, node.name.value));
-    if (finder.by_node()[i] >
-        (is_outside && allows_faults ? Involvement::failover : Involvement::bystander))
-      continue;
-    result.all.push_back(i);
-    if (!is_outside || finder.by_node()[i] != Involvement::bystander ||
-        !scenario.network.suppressed_heartbeats.empty())
-      continue;
-    if (contains(kinds, find_kind(node))) result.duplicates.push_back(i);
-    kinds.push_back(find_kind(node));
-  }
-  return result;
 }
 
 std::set<std::string> list_involved_shards(const Scenario& scenario) {

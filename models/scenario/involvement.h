@@ -1,6 +1,5 @@
 // The part that each node has in a scenario. The reductions of slots and of nodes keep the involved
-// shards, and the search needs fewer orders of config epochs and fewer delays for the nodes that
-// are less involved.
+// shards, and the search needs fewer orders of config epochs for the nodes that are less involved.
 #pragma once
 
 #include <cstdint>
@@ -25,17 +24,6 @@ std::vector<Involvement> find_involvement(const Scenario& scenario);
 // Returns the shards that the initial state, an operator or a client singles out, each by its
 // initial master. A fault or a notification alone does not, since many shards can get the same.
 std::set<std::string> list_involved_shards(const Scenario& scenario);
-
-// The nodes that have no part in a migration, each by its index. Unlike one with
-// Involvement::bystander, such a node may be polled, may have to meet a new node, and may fail if
-// its shard is not involved.
-struct Bystanders {
-  std::vector<std::size_t> all = {};
-  // Those that have no fault in their shard, and the same configuration and steps as an earlier
-  // one.
-  std::vector<std::size_t> duplicates = {};
-};
-Bystanders find_bystanders(const Scenario& scenario);
 
 // Returns the actors that a fault singles out. That is none for 'any', and only the smaller side of
 // a partition that divides the whole cluster.
@@ -69,6 +57,8 @@ std::vector<std::string> list_named_nodes(const oper::Step& step);
 
 // Whether the views, if any, only separate the nodes that have not joined from the others.
 bool has_default_views(const Scenario& scenario);
+// Whether the initial views could be impossible with other config epochs than the default ones.
+bool has_fixed_epochs(const Scenario& scenario);
 
 // Returns the node without which the step would not exist. That is its receiver, unless it waits
 // until a joining node has learned of one member.

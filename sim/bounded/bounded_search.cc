@@ -8,7 +8,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
-#include "sim/base/ranges.h"
 #include "sim/bounded/delay_levels.h"
 #include "sim/bounded/guided_walks.h"
 #include "sim/os/memory.h"
@@ -122,21 +121,6 @@ void SearchCoverage::add(const SearchCoverage& other) {
   for (std::size_t i = 0; i < other.max_phase.size(); ++i) {
     max_phase[i] = std::max(max_phase[i], other.max_phase[i]);
   }
-}
-
-std::vector<std::size_t> list_bystander_faults(const BoundedModel& model) {
-  if (!model.is_detection_timer) return {};
-  const std::vector<FaultRule>& rules = model.system->spec().faults;
-  return filter_to_vector(std::views::iota(std::size_t{0}, rules.size()), [&](std::size_t i) {
-    if (rules[i].pairs.empty())
-      return std::ranges::all_of(rules[i].actors,
-                                 [&](ActorId id) { return contains(model.bystanders, id); });
-    // A partition must cut only the links of one bystander. Otherwise it may isolate another node.
-    return std::ranges::any_of(model.bystanders, [&](ActorId id) {
-      return std::ranges::all_of(rules[i].pairs,
-                                 [&](auto pair) { return pair.first == id || pair.second == id; });
-    });
-  });
 }
 
 BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& options) {

@@ -12,6 +12,7 @@
 
 #include "sim/bounded/summary.h"
 #include "sim/explorer.h"
+#include "sim/property/history.h"
 
 namespace slotlab::sim {
 
@@ -25,23 +26,15 @@ struct BoundedModel {
   // The actors whose fair steps are timers. All other steps are external events.
   std::vector<ActorId> servers;
   // Encodes the significant part of a server's state; see routine_events.h. Required for walks and
-  // for bystanders.
+  // for sparse levels.
   std::function<std::string(const Actor&)> encode_feature = nullptr;
   // Creates the classifier of one thread. The search for a property then continues until it has a
   // permanent violation. If null, any violation decides its property.
   std::function<RunClassifier()> make_classifier = nullptr;
-  // The servers whose routine events the levels neither delay nor interrupt. The walks do both.
-  std::vector<ActorId> bystanders = {};
-  // The bystanders for which another one stands. All their events count as routine.
-  std::vector<ActorId> duplicates = {};
-  // Selects the heartbeats and the timeouts of failure detection. If it is set, the levels merge
-  // events, and do not evaluate the properties between them; see routine_events.h.
-  std::function<bool(StepCode)> is_detection_timer = nullptr;
+  // All that the classifier knows of a run besides its last state. The levels merge no runs that
+  // differ in this.
+  std::optional<HistoryModel> history = {};
 };
-
-// Returns the indices of the fault rules that the levels above 0 search only in part, because they
-// affect only bystanders; see RoutineEvents::reduce_choices().
-std::vector<std::size_t> list_bystander_faults(const BoundedModel& model);
 
 // Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and
 // work are checked between batches of tasks, so the search may exceed them slightly.
@@ -49,8 +42,11 @@ struct BoundedOptions {
   std::uint32_t min_delays = 0;           // the first level; the caller has searched the lower ones
   std::uint32_t max_delays = kMaxDelays;  // the last level; 0 to kMaxDelays
   std::uint32_t max_faults = UINT32_MAX;  // per run of a level
-  std::uint64_t max_states = UINT64_MAX;  // distinct states of all levels
-  std::uint32_t max_depth = UINT32_MAX;   // events per run
+  // The levels leave the default schedule only where it is about to change a server's feature. They
+  // are then far smaller, but only a sample.
+  bool is_sparse = false;
+  std::uint64_t max_states = UINT64_MAX;      // distinct states of all levels
+  std::uint32_t max_depth = UINT32_MAX;       // events per run
   std::uint64_t max_level_work = UINT64_MAX;  // the levels stop after this much work
   std::uint64_t max_total_work = 0;           // the walks use what the levels leave of this
   std::uint64_t max_walks = UINT64_MAX;

@@ -54,8 +54,8 @@ struct DelayLevels::TaskResult {
 // Advances one stack.
 class DelayLevels::Task {
  public:
-  Task(const DelayLevels& levels, std::uint32_t level, TaskWorker& worker, TaskResult& result)
-      : levels_(levels), level_(level), worker_(worker), result_(result), stack_(result.stack) {}
+  Task(const DelayLevels& levels, TaskWorker& worker, TaskResult& result)
+      : levels_(levels), worker_(worker), result_(result), stack_(result.stack) {}
 
   void run() {
     visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
@@ -76,8 +76,26 @@ class DelayLevels::Task {
   }
 
  private:
+  void remember_actors() {
+    const std::size_t count = worker_.scheduler.stepper().tables().first_link;
+    before_.assign(state_.components.data(), state_.components.data() + count);
+  }
+
+  // Returns the state of a branch that another worker has created.
+  ScheduledState replay(const RunPrefix& prefix) {
+    state_ = worker_.replay({{}, prefix.suspended, prefix.is_gossiping, prefix.unmet});
+    for (const Action action : prefix.path) {
+      remember_actors();
+      worker_.scheduler.stepper().take(state_, action);
+      state_.history = worker_.history.advance(state_.history, before_, state_.components);
+    }
+    return state_;
+  }
+
   void take(const Choice& choice) {
-    worker_.routine.take(state_, choice, level_, path_);
+    remember_actors();
+    worker_.scheduler.take(state_, choice, path_);
+    state_.history = worker_.history.advance(state_.history, before_, state_.components);
     delays_left_ -= choice.delays;
     ++result_.transitions;
   }
@@ -85,7 +103,7 @@ class DelayLevels::Task {
   void take_pending_choice() {
     Branch& branch = stack_.back();
     if (branch.owner != &worker_) {
-      branch.state = worker_.replay(branch.prefix);
+      branch.state = replay(branch.prefix);
       branch.owner = &worker_;
     } else if (branch.needs_replay) {
       worker_.meter.add(branch.prefix.path.size());  // work must not depend on the worker
@@ -124,7 +142,6 @@ class DelayLevels::Task {
 
   void list_choices() {
     worker_.scheduler.list_choices(state_, delays_left_, choices_);
-    worker_.routine.reduce_choices(state_, level_, choices_);
     if (levels_.options_.max_faults == UINT32_MAX) return;
     const auto& used = worker_.scheduler.stepper().environment(state_).environment.faults_used;
     if (std::accumulate(used.begin(), used.end(), 0u) < levels_.options_.max_faults) return;
@@ -145,10 +162,17 @@ class DelayLevels::Task {
         worker_.monitor.check_outcome(state_, path_);
         return;
       }
-      if (choices_.size() > 1) push_branch(fair);
+      if (choices_.size() > 1 && may_deviate_from(*fair)) push_branch(fair);
       take(*fair);
       if (fair->kind == Choice::Kind::heartbeat) deliver_if_forced(fair->link);
     }
+  }
+
+  bool may_deviate_from(const Choice& next) {
+    const bool is_default =
+        next.kind == Choice::Kind::standard || next.kind == Choice::Kind::heartbeat;
+    return !levels_.options_.is_sparse || !is_default ||
+           worker_.routine.changes_feature(state_, *next.action);
   }
 
   // Delivers the heartbeat that was just sent on `link` if there is no other choice. Such a state
@@ -156,7 +180,7 @@ class DelayLevels::Task {
   void deliver_if_forced(LinkId link) {
     const Choice delivery{.action = Action::make(ActionKind::deliver, link)};
     const bool can_deviate = delays_left_ > 0 || worker_.scheduler.has_free_interruptions();
-    if (!can_deviate || worker_.routine.is_forced(state_, delivery)) take(delivery);
+    if (!can_deviate) take(delivery);
   }
 
   // Returns whether the current state must be expanded, and if so records a visit. The visits from
@@ -194,7 +218,6 @@ class DelayLevels::Task {
   }
 
   const DelayLevels& levels_;
-  const std::uint32_t level_;
   TaskWorker& worker_;
   TaskResult& result_;
   Stack& stack_;
@@ -206,6 +229,7 @@ class DelayLevels::Task {
   std::vector<Action> path_;
   std::uint32_t delays_left_ = 0;
   std::vector<Choice> choices_;
+  std::vector<Id> before_;  // the components before the latest event, without the links
 };
 
 std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
@@ -218,7 +242,7 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
     check_memory();
     worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
     result.stack = std::move(stacks[i]);
-    Task(*this, max_delays, worker, result).run();
+    Task(*this, worker, result).run();
   };
   while (!stacks.empty()) {
     if (collector_.is_finished()) return StopCause::decided;

@@ -27,7 +27,7 @@ void shuffle_portably(std::vector<T>& values, Random& random) {
 }  // namespace
 
 Fingerprint ScheduledState::compute_key() const {
-  Fingerprint key = fingerprint ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
+  Fingerprint key = fingerprint ^ history ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
   for (const Suspension suspension : suspended) {
     key ^= suspension.bits;
     key = splitmix64(key);

@@ -16,7 +16,8 @@ TaskWorker::TaskWorker(const BoundedModel& model)
     : space(model.system, model.properties),
       scheduler(space, model.servers, meter),
       monitor(model, space, scheduler.stepper(), meter),
-      routine(model, scheduler) {}
+      routine(model, scheduler.stepper()),
+      history(model, scheduler.stepper().tables(), scheduler.initial().components) {}
 
 ScheduledState TaskWorker::replay(const RunPrefix& prefix) {
   ScheduledState state = scheduler.initial();

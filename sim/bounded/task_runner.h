@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/bounded/history_cache.h"
 #include "sim/bounded/property_monitor.h"
 #include "sim/bounded/routine_events.h"
 #include "sim/parallel/batch.h"
@@ -32,6 +33,7 @@ struct TaskWorker {
   DelayScheduler scheduler;
   PropertyMonitor monitor;
   RoutineEvents routine;
+  HistoryCache history;
 };
 
 // The limits that any worker's transitions have reached.

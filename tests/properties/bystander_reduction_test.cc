@@ -1,5 +1,6 @@
-// Soundness tests for the bystander reduction. Compares its verdicts with those of the full
-// cluster, on all but the large scenarios and on random clusters.
+// The bystander reduction is a heuristic, and never supports a proof. These tests show that it
+// seldom misses a failure: they compare its verdicts with those of the full cluster, on all but the
+// large scenarios and on random clusters.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -9,29 +10,30 @@
 
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/check/verdict.h"
 
 namespace slotlab {
 namespace bystander_reduction_test {
 
 constexpr std::uint64_t kMaxStates = 60000;
 
-slotlab::SearchResult check_with_limit(slotlab::CheckTarget& target) {
-  slotlab::SearchOptions options;
-  options.max_states = kMaxStates;
-  return slotlab::search_target(target, options, {});
+// Searches the target as it is, as though it were the whole scenario.
+SearchResult check_with_limit(CheckTarget target) {
+  target.kept_nodes.clear();
+  Question question{.target = std::move(target), .timed_runs = TimedRuns::none};
+  question.search.max_states = kMaxStates;
+  return *make_verdict(question, run_jobs(question)).search;
 }
 
 // A search ends early once each property has a counterexample or witness.
-bool is_decided(const slotlab::SearchResult& result) {
+bool is_decided(const SearchResult& result) {
   return result.search.complete ||
          std::ranges::all_of(result.search.properties,
                              [](const auto& each) { return each.run.has_value(); });
 }
 
-// Describes the verdicts that differ. Returns an empty string if either search is undecided.
-std::string diff_verdicts(const slotlab::SearchResult& reduced, const slotlab::SearchResult& full) {
-  if (!is_decided(reduced) || !is_decided(full)) return "";
+// Describes the verdicts that differ. REQUIRES: both searches are decided.
+std::string diff_verdicts(const SearchResult& reduced, const SearchResult& full) {
   std::string text;
   for (std::size_t i = 0; i < full.search.properties.size(); ++i) {
     if (reduced.search.properties[i].verdict == full.search.properties[i].verdict) continue;
@@ -45,8 +47,7 @@ std::string diff_verdicts(const slotlab::SearchResult& reduced, const slotlab::S
 TEST(BystanderReduction, KeepsAllVoters) {
   const std::string file = "tests/data/failover/pruning-changes-the-quorum.yaml";
   for (const std::string& dialect : read_scenario_dialects(file)) {
-    CheckTarget target = load_target(file, dialect, {});
-    prune_bystanders(target);
+    const CheckTarget target = load_target(file, dialect, {});
     SearchOptions options;
     options.max_delays = 0;
     EXPECT_EQ(search_target(target, options).status, Status::passed) << dialect;
@@ -63,7 +64,7 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
     }
   }
   std::sort(files.begin(), files.end());
-  int reducible = 0, compared = 0;
+  int reducible = 0;
   for (const std::string& file : files) {
     for (const std::string& dialect : read_scenario_dialects(file)) {
       slotlab::CheckTarget target = slotlab::load_target(file, dialect, {});
@@ -74,12 +75,11 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
       const slotlab::SearchResult reduced = check_with_limit(target);
       slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
       const slotlab::SearchResult full = check_with_limit(full_target);
+      ASSERT_TRUE(is_decided(reduced) && is_decided(full));
       EXPECT_EQ(diff_verdicts(reduced, full), "");
-      if (is_decided(full)) ++compared;
     }
   }
   EXPECT_GE(reducible, 9);
-  EXPECT_EQ(compared, reducible);
 }
 
 int random_int(int low, int high) { return *rc::gen::inRange(low, high + 1); }
@@ -173,6 +173,7 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   const slotlab::SearchResult reduced = check_with_limit(target);
   slotlab::CheckTarget full_target = slotlab::parse_target("random", text, {}, {});
   const slotlab::SearchResult full = check_with_limit(full_target);
+  RC_PRE(is_decided(reduced) && is_decided(full));
   RC_CLASSIFY(full.search.complete, "searched in full");
   RC_CLASSIFY(full.verdict == sim::Verdict::violated, "violated");
   const std::string changed = diff_verdicts(reduced, full);

@@ -69,18 +69,22 @@ std::string format_nodes(const ClusterCase& cluster) {
   const auto format_id = [&](std::size_t i) {
     return fmt::format("{:f<40x}", rank_node(cluster.id_order, i, ClusterCase::kMaxNodes));
   };
-  std::string text = "cluster:\n";
+  std::multimap<std::size_t, std::string> lines;
   for (std::size_t i = 0; i < masters; ++i) {
     const bool shares_epoch = cluster.shared_epoch && *cluster.shared_epoch % masters == i;
     const std::size_t epoch =
         rank_node(cluster.epoch_order, (i + (shares_epoch ? 1 : 0)) % masters, masters);
-    text += fmt::format("  {}: {{id: {}, epoch: {}, {}}}\n", name_master(i), format_id(i), epoch,
-                        format_slots(cluster, i));
+    lines.emplace(cluster.line_order[i],
+                  fmt::format("  {}: {{id: {}, epoch: {}, {}}}\n", name_master(i), format_id(i),
+                              epoch, format_slots(cluster, i)));
   }
   for (std::size_t i = 0; i < cluster.replicas.size(); ++i) {
-    text += fmt::format("  R{}: {{id: {}, replica-of: {}}}\n", i + 1, format_id(masters + i),
-                        name_master(cluster.replicas[i] % cluster.masters));
+    lines.emplace(cluster.line_order[masters + i],
+                  fmt::format("  R{}: {{id: {}, replica-of: {}}}\n", i + 1, format_id(masters + i),
+                              name_master(cluster.replicas[i] % cluster.masters)));
   }
+  std::string text = "cluster:\n";
+  for (const auto& [key, line] : lines) text += line;
   return text;
 }
 
@@ -186,7 +190,7 @@ rc::Gen<ClusterCase> generate_cluster_case(const CaseLimits& limits) {
       set(&ClusterCase::masters, generate_number(2, limits.masters)),
       set(&ClusterCase::dialect, generate_number(0, protocol::version_names().size() - 1)),
       set(&ClusterCase::shared_epoch, shared_epoch), set(&ClusterCase::epoch_order, order),
-      set(&ClusterCase::id_order, order));
+      set(&ClusterCase::id_order, order), set(&ClusterCase::line_order, order));
 }
 
 rc::Gen<ClusterCase> generate_failover_case(const CaseLimits& limits) {

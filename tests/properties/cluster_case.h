@@ -1,6 +1,6 @@
-// A RapidCheck generator of whole test cases: dialect, topology, epochs, node IDs, migrations and
-// faults. Every value of ClusterCase is valid, because indices wrap around. Its members therefore
-// shrink independently, towards two masters with nothing to do.
+// A RapidCheck generator of whole test cases: dialect, topology, epochs, node IDs, order of nodes,
+// migrations and faults. Every value of ClusterCase is valid, because indices wrap around. Its
+// members therefore shrink independently, towards two masters with nothing to do.
 #pragma once
 
 #include <rapidcheck.h>
@@ -36,8 +36,9 @@ struct ClusterCase {
   std::string rule_switches;  // appended to the dialect, such as "+broadcast-after-import"
   std::size_t masters = 2;
   std::vector<std::size_t> replicas;  // the master of each
-  // Sort keys by node. Equal keys leave the nodes in the order of the file.
-  std::array<std::size_t, kMaxNodes> epoch_order = {}, id_order = {};
+  // Sort keys by node. Equal keys leave the nodes in the order of their indices. The order of the
+  // lines in the file decides the default schedule.
+  std::array<std::size_t, kMaxNodes> epoch_order = {}, id_order = {}, line_order = {};
   std::optional<std::size_t> shared_epoch;  // this master starts with the epoch of the next one
   std::vector<MigrationCase> migrations;    // concurrent, one slot each
   std::vector<FaultCase> faults;            // each occurs at most once

@@ -10,7 +10,7 @@
 #include "tools/analysis/cause/run_history.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/confirm/server_check.h"
-#include "tools/analysis/search/classifier.h"
+#include "tools/analysis/judge/classifier.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/report/estimate_report.h"
 

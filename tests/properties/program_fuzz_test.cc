@@ -14,10 +14,10 @@
 #include "sim/base/ranges.h"
 #include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
+#include "tools/analysis/check/verdict.h"
+#include "tools/analysis/judge/run_verdicts.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/run_verdicts.h"
-#include "tools/analysis/search/search.h"
-#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {
@@ -61,7 +61,7 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
   CheckTarget target = parse_target("random.yaml", text, std::nullopt, kind);
   SearchOptions options;
   options.max_states = kMaxStates;
-  const SearchResult checked = search_target(target, options);
+  const SearchResult checked = search_target(target, options, {}, /*is_unreduced=*/true);
   Verdicts verdicts;
   for (std::size_t p = 0; p < checked.search.properties.size(); ++p) {
     const sim::PropertyResult& result = checked.search.properties[p];

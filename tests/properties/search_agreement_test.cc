@@ -3,12 +3,14 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "sim/bounded/task_runner.h"
 #include "sim/drive/replay.h"
 #include "sim/shrink.h"
 #include "tests/properties/cluster_case.h"
+#include "tools/analysis/check/verdict.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/initial_orders.h"
-#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/target/initial_orders.h"
 
 namespace slotlab::generators {
 namespace search_agreement_test {
@@ -58,6 +60,41 @@ bool is_conclusive(const sim::PropertyResult& property) {
   return property.verdict == sim::Verdict::holds || property.verdict == sim::Verdict::violated;
 }
 
+// The levels merge two runs if the cache gives them the same history. So that must be the one of a
+// monitor that observes every event.
+RC_GTEST_PROP(Searches, CacheTheHistoryOfEachRunExactly, ()) {
+  ClusterCase cluster = *generate_failover_case({.migrations = 1});
+  for (MigrationCase& migration : cluster.migrations) migration.has_key = true;
+  const std::string servers = *rc::gen::arbitrary<bool>() ? "servers: {persist-keys: false}\n" : "";
+  const CheckTarget target = parse_target("generated", format_scenario(cluster) + servers, {}, {});
+  const sim::BoundedModel model = make_bounded_model(target);
+  sim::TaskWorker worker(model);
+  worker.scheduler.set_free_interruptions(true);
+  const sim::SystemTables& tables = worker.scheduler.stepper().tables();
+  sim::Random random(*rc::gen::arbitrary<std::uint64_t>());
+  std::map<sim::Fingerprint, std::string> facts_by_history;
+  for (int run = 0; run < 40; ++run) {
+    sim::ScheduledState state = worker.scheduler.initial();
+    properties::DamageMonitor monitor(*target.roles, sim::StateView(tables, state.components));
+    std::vector<sim::Choice> choices;
+    std::vector<sim::Action> path;
+    while (path.size() < 300) {
+      worker.scheduler.list_choices(state, /*max_delays=*/1, choices);
+      if (choices.empty()) break;
+      const std::vector<sim::Id> before = state.components;
+      const auto index =
+          static_cast<std::size_t>(random.below(8) ? 0 : random.below(choices.size()));
+      worker.scheduler.take(state, choices[index], path);
+      state.history = worker.history.advance(state.history, before, state.components);
+      monitor.observe(sim::StateView(tables, state.components));
+      sim::Encoder facts;
+      monitor.encode_facts(facts);
+      RC_ASSERT(facts_by_history.try_emplace(state.history, facts.str()).first->second ==
+                facts.str());
+    }
+  }
+}
+
 RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   // The exhaustive searches finish only on the smallest clusters.
   const ClusterCase cluster = *rc::gen::weightedOneOf<ClusterCase>(
@@ -76,11 +113,12 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   }
   SearchOptions options;
   options.max_states = 5000;
-  prune_bystanders(target);
-  const sim::ExploreResult checked = search_target(target, options).search;
+  const sim::ExploreResult checked =
+      search_target(target, options, {}, /*is_unreduced=*/true).search;
   const sim::ExploreResult unreduced =
       sim::explore(*target.full_space(), {.max_states = checked.complete ? 50'000u : 5000u});
   const sim::ExploreResult walked = search_by_walks(target);
+  int comparisons = 0;
   for (std::size_t p = 0; p < target.properties.size(); ++p) {
     RC_LOG() << target.properties[p].name << "\n";
     std::optional<sim::Verdict> verdict;
@@ -89,9 +127,11 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
       if (property.run) assert_trace_replays(target, p, *property.run);
       if (!is_conclusive(property)) continue;
       RC_ASSERT(property.verdict == verdict.value_or(property.verdict));
+      comparisons += verdict.has_value();
       verdict = property.verdict;
     }
   }
+  RC_PRE(comparisons > 0);  // Undecided searches do not agree.
   RC_CLASSIFY(checked.complete, "check is exhaustive");
   RC_CLASSIFY(unreduced.complete, "the unreduced search is complete");
   RC_CLASSIFY(checked.properties[0].run.has_value(), "a slot has no owner");

@@ -15,8 +15,8 @@
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
 #include "tests/properties/cluster_case.h"
+#include "tools/analysis/judge/timeline.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/timeline.h"
 
 namespace slotlab::generators {
 namespace slot_ownership_test {
@@ -128,11 +128,13 @@ struct Outcome {
   bool has_failover = false, has_equal_epochs = false, has_delay = false;
 };
 
-// Searches all runs without a delay and, if delays are permitted, a sample of the others.
+// Searches all runs that follow the case's default schedule and, if delays are permitted, a sample
+// of the others.
 Outcome check_ownership(const ClusterCase& cluster, bool permits_delays, bool explains = false) {
   const CheckTarget target = parse_target("generated", format_claim(cluster), {}, {});
   sim::BoundedModel model = make_bounded_model(target);
   model.make_classifier = nullptr;
+  model.history.reset();
   Outcome outcome;
   // The goals are only observed, because the search would spend its time on their witnesses.
   const auto observe = [&](std::size_t goal, bool& is_reached) {

@@ -11,8 +11,8 @@
 #include "models/scenario/ranges.h"
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
-#include "tools/analysis/search/continuation.h"
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/check/verdict.h"
+#include "tools/analysis/judge/continuation.h"
 
 namespace slotlab {
 namespace slot_reduction_test {
@@ -163,10 +163,12 @@ class OperationGenerator {
   const bool has_replica_ = one_in(5);
 };
 
+// Reduces the target no further.
 Answer find_answer(const CheckTarget& target) {
   SearchOptions options;
   options.adds_clients = false;  // They are searched only in a sample of the runs.
-  return search_target(target, options).answer;
+  const Question question{.target = target, .search = options, .timed_runs = TimedRuns::none};
+  return make_verdict(question, run_jobs(question)).verdict.answer;
 }
 
 // Whether only the number of alike slots can have hidden a failure: `reduced` has a slot of each

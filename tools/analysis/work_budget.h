@@ -1,5 +1,4 @@
-// The budget of a default `check`. Each stage plans a part of it, and passes on the rest. It is no
-// hard limit: the levels that a verdict needs and the usual number of timed runs can exceed it.
+// The budget of a default `check`, from which check/plan.cc derives that of each job.
 // See docs/internals/search.md.
 //
 // Work estimates CPU time, but is the same on every machine and for any number of threads. Its unit
@@ -12,8 +11,9 @@
 namespace slotlab {
 
 inline constexpr std::uint64_t kCheckWork = 28'000'000;
+inline constexpr std::uint64_t kMinUsefulWork = 20'000;  // A shorter search finds too little.
 
-// Returns what is left. A stage can exceed its limit a little, or by the wish of the user.
+// Returns what is left. A job can exceed its limit a little.
 constexpr std::uint64_t subtract_work(std::uint64_t left, std::uint64_t spent) {
   return left - std::min(left, spent);
 }

@@ -10,13 +10,14 @@
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/estimate_report.h"
+#include "tools/cli/report/job_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
@@ -52,8 +53,7 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   return {.causes = true,
           .expected_causes = prints_all || options.report.json || options.server || options.open,
-          .advice = prints_all,
-          .frequency = options.report.json || (detail != Detail::verdict && !options.quiet),
+          .comparison = prints_all,
           .example = prints_all || options.trace,
           .any_example = options.verbose || options.open,
           .plot = options.open};
@@ -98,7 +98,7 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
                     .seed = options.seed,
                     .servers = options.server.get(),
                     .wants = select_evidence(options, detail)};
-  if (question.wants.frequency && detail != Detail::verdict) {
+  if (detail != Detail::verdict && (options.report.json || !options.quiet)) {
     question.wants.recoveries = detail == Detail::full;
     question.wants.alternatives = {
         given.file.empty() ? std::optional(options.variation) : std::nullopt,
@@ -170,7 +170,7 @@ std::string format_report_end(const CheckResult& result, const AnswerParts& part
             (result.target().scenario ? " --open\n" : "\n");
   if (!parts.verbose) return text;
   if (!rows.empty()) text += format_estimate_details(result, parts.show_command);
-  return text + format_search_details(result.target(), *result.search);
+  return text + format_jobs(result.jobs) + format_search_details(result.target(), *result.search);
 }
 
 CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
@@ -178,7 +178,7 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
   ProgressLine progress(!options.quiet);
   const std::string prefix =
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
-  const bool prints_all = select_evidence(options, detail).advice;
+  const bool prints_all = select_evidence(options, detail).comparison;
   const CheckResult result =
       answer_question(make_question(options, given, detail), progress.make_context(prefix));
   progress.clear();

@@ -10,8 +10,8 @@
 
 #include "sim/explorer.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/search/options.h"
-#include "tools/analysis/search/variation.h"
+#include "tools/analysis/target/options.h"
+#include "tools/analysis/target/variation.h"
 #include "tools/cli/exit_status.h"
 #include "tools/cli/interrupt.h"
 

@@ -1,6 +1,6 @@
 // The excuses that only the search has, each with the nearest run that it must not excuse.
 // tests/properties/excuses_test.cc has those that it shares with the monitor.
-#include "tools/analysis/search/classifier.h"
+#include "tools/analysis/judge/classifier.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -7,8 +7,8 @@
 
 #include "models/textbook/textbook.h"
 #include "sim/shrink.h"
-#include "tools/analysis/search/run_verdicts.h"
-#include "tools/analysis/search/target.h"
+#include "tools/analysis/judge/run_verdicts.h"
+#include "tools/analysis/target/target.h"
 
 namespace slotlab {
 namespace concretize_test {

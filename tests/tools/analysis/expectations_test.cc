@@ -1,7 +1,7 @@
 // A bounded verdict meets `expect: holds` only if the bound was requested.
 #include <gtest/gtest.h>
 
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/search_result.h"
 
 namespace slotlab {
 namespace expectations_test {

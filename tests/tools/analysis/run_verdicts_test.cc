@@ -1,5 +1,5 @@
 // Tests for evaluating properties on a single run, using the MigrateCore model.
-#include "tools/analysis/search/run_verdicts.h"
+#include "tools/analysis/judge/run_verdicts.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests for timeline formatting.
-#include "tools/analysis/search/timeline.h"
+#include "tools/analysis/judge/timeline.h"
 
 #include <gtest/gtest.h>
 

@@ -3,6 +3,11 @@ slotlab_pytest(answer_test SPLIT)
 slotlab_pytest(assumptions_test SPLIT LABELS sanitize)
 slotlab_pytest(check_test SPLIT LABELS sanitize)
 slotlab_pytest(compare_test SPLIT LABELS sanitize)
+slotlab_pytest(claims_test SPLIT)
+slotlab_pytest(claims_proofs_test FILE claims_test.py LABELS slow huge
+  ARGS -k generated_proofs --scenarios=300)
+slotlab_pytest(claims_wider_test FILE claims_test.py LABELS slow huge
+  ARGS -k generated_failures --scenarios=200)
 slotlab_pytest(client_probes_test)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")
 slotlab_pytest(cluster_size_generated_test FILE cluster_size_test.py LABELS slow long

@@ -120,7 +120,7 @@ def test_default_properties_fail_only_on_permanent_damage(slotlab, write_file):
 
 
 def test_mild_violation_is_no_pass_after_an_incomplete_search(slotlab):
-    report = slotlab.json("check", "--crash", "C", "--max-states", 3000, status=3)
+    report = slotlab.json("check", "--crash", "C", "--delays", 1, "--max-states", 3000, status=3)
     assert report["answer"] == "INCONCLUSIVE"
 
 

@@ -51,8 +51,10 @@ def test_properties_that_have_nothing_to_check_are_flagged(slotlab, write_file, 
 
 def test_report_says_which_nodes_are_kept(slotlab, write_file):
     cluster = TWO_MASTERS + "  C: {slots: [anchor]}\n"
-    report = slotlab.json("check", write_file(cluster + CHECK_OWNER))
+    report = slotlab.json("check", write_file(cluster + CHECK_OWNER), "--delays", 1)
     assert report["pruned_nodes"] == ["B", "C"] and "pruned-nodes" in report["assumptions"]
+    proof = slotlab.json("check", write_file(cluster + CHECK_OWNER))
+    assert (proof["answer"], proof["pruned_nodes"]) == ("PASS", [])
     cluster += "  B1: {replica-of: B}\n  C1: {replica-of: C}\n"
     assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == []
 
@@ -174,7 +176,7 @@ expect: {views-agree: holds}
 
 def test_truncated_search_reports_no_spurious_run(slotlab):
     result = slotlab.run("check", "scenarios/atomic/one-command.yaml", "--max-states", 300)
-    assert result.returncode == 3, result.stdout + result.stderr
+    assert result.returncode == 0 and "did not fit" in " ".join(result.stdout.split()), result
 
 
 def test_unreached_steps_and_faults_are_reported(slotlab, write_file):

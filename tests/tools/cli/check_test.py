@@ -77,6 +77,8 @@ CHECK_KEYS = [
     "counterexamples",
     "unsearched",
     "recovery",
+    "searched",
+    "jobs",
 ]
 PROPERTY_KEYS = [
     "name",

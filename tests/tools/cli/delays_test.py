@@ -138,7 +138,7 @@ def test_stages_run_under_a_limit(slotlab, limit):
 
 
 def test_bound_reached_under_a_limit_does_not_pass(slotlab):
-    report = slotlab.json("check", find_ladder(2), "--max-states", 3000, status=3)
+    report = slotlab.json("check", find_ladder(2), "--delays", 1, "--max-states", 3000, status=3)
     assert (report["verdict"], report["bounded"]["completed_delays"]) == ("inconclusive", 0)
 
 

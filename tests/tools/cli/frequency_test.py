@@ -465,7 +465,7 @@ def test_steps_are_repeated_only_for_slots_that_can_move(slotlab, write_file, sl
 def test_a_paused_node_answers_late(slotlab, write_file):
     path = write_file(ONE_SLOT + "timed-runs: {pause: 1s}\n")
     args = (path, "--pause", "A", "--between", "start,1", "--runs", 2)
-    extent = estimate(slotlab, *args, status=0)["extent"]
+    extent = estimate(slotlab, *args)["extent"]  # The search finds a failure with a longer pause.
     assert extent["failed_connection"]["worst"] == extent["failed_timeout"]["worst"] == 0
     assert 0.99e6 < extent["unavailable_us"]["median"] < 1.01e6
 

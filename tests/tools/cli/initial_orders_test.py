@@ -86,5 +86,6 @@ def test_saved_scenario_leaves_the_order_and_the_bound_open(slotlab, tmp_path):
 def test_pass_needs_a_complete_search(slotlab):
     assert slotlab.json("check", RIGHT_ORDER)["answer"] == "PASS"
     assert slotlab.json("check", RIGHT_ORDER, "--delays", 2)["answer"] == "NO FAILURE FOUND"
-    for limit in (("--max-states", 10), ("--max-depth", 2)):
+    assert slotlab.json("check", RIGHT_ORDER, "--max-states", 100)["answer"] == "NO FAILURE FOUND"
+    for limit in (("--max-states", 2), ("--max-depth", 2)):
         assert slotlab.json("check", RIGHT_ORDER, *limit, status=3)["answer"] == "INCONCLUSIVE"

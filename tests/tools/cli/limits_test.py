@@ -21,6 +21,7 @@ operator: {migrate: 7, from: A, to: B}
 faults: [{crash: A, restart: never}]
 servers: {node-timeout-ms: 86400000}
 """
+WITHOUT_MIGRATE = ("--order", "1,2,4,5,6", "--crash", "none")  # Every run loses the keys.
 SHORT_SEARCH = ("--max-depth", "1", "--delays", "0")
 
 
@@ -56,7 +57,7 @@ def test_signal_ends_a_timed_run(slotlab, write_file, number):
 
 
 def test_timed_runs_are_counted_and_a_signal_keeps_the_sample(slotlab):
-    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 100_000)
+    args = ("check", *WITHOUT_MIGRATE, "--runs", 100_000)
     status, report = signal_at_progress(slotlab, b"[1-9] of 100,000 timed", signal.SIGINT, *args)
     assert status == 1
     assert 0 < report["timed_runs"]["runs"] < 100_000
@@ -64,8 +65,13 @@ def test_timed_runs_are_counted_and_a_signal_keeps_the_sample(slotlab):
 
 
 def test_progress_says_that_a_failure_is_found(slotlab):
-    args = ("check", "--crash", "B", "--between", "4,5", "--runs", 100_000)
-    assert signal_at_progress(slotlab, b"failure found; 0 of", signal.SIGINT, *args)[0] == 1
+    args = ("check", *WITHOUT_MIGRATE, "--runs", 100_000)
+    assert signal_at_progress(slotlab, b"failure found; [0-9]+ of", signal.SIGINT, *args)[0] == 1
+
+
+def test_a_signal_during_the_advice_keeps_the_verdict(slotlab):
+    question = "check --abort --between 2,3 --masters 3 --keys 20000 --delays 0 --runs 3"
+    assert signal_at_progress(slotlab, b"recovered run", signal.SIGINT, *question.split())[0] == 0
 
 
 def test_a_repeated_sigterm_keeps_the_report(slotlab, write_file):

@@ -36,6 +36,13 @@ def test_condition_keeps_its_slot(slotlab):
 
 
 @pytest.mark.parametrize("keys, slots", [("0-2: 1", "0-2"), ("0-0: 4", "0")])
+def test_the_whole_scenario_is_tried_if_it_may_fit(timed, write_file, keys, slots):
+    for options in ([], ["--no-reduction"]):
+        whole = timed.json("check", write_file(SAFE % (keys, slots)), *options)
+        assert whole["answer"] == "PASS" and "reduced-slots" not in whole["assumptions"]
+
+
+@pytest.mark.parametrize("keys, slots", [("0-69: 1", "0-69"), ("0-0: 2100", "0")])
 def test_only_the_whole_scenario_passes(timed, write_file, keys, slots):
     path = write_file(SAFE % (keys, slots))
     report = timed.json("check", path)
@@ -43,8 +50,6 @@ def test_only_the_whole_scenario_passes(timed, write_file, keys, slots):
     assert (report["answer"], report["properties"][0]["verdict"]) == ("NO FAILURE FOUND", "bounded")
     assert report["title"] == "t" and "reduced-slots" in report["assumptions"]
     assert timed.json("check", path, "--no-frequency")["answer"] == "NO FAILURE FOUND"
-    whole = timed.json("check", path, "--no-reduction")
-    assert whole["answer"] == "PASS" and "reduced-slots" not in whole["assumptions"]
 
 
 def test_scenario_that_is_too_large_stays_reduced(slotlab, write_file):

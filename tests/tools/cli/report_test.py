@@ -429,26 +429,22 @@ operator: {migrate: 7, to: B}
 
 
 @pytest.mark.long
-def test_order_and_its_fix(slotlab):
+def test_wrong_order_is_named(slotlab):
     text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
     assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
-    assert "Send step 4 before step 5. No such failure is then found with 0" in flatten(text)
     slotlab.output("check", *BETWEEN, "--delays", 0)
-    # One delay defeats the documented order too, so the fix must not be called complete.
-    text = slotlab.output("check", "demo/wrong-order")
-    assert "but not every failure" in flatten(text)
 
 
 # SOURCE: the comment at the top of each file.
 @pytest.mark.parametrize(
     "name, cause",
     [
-        ("left-out/without-step-5", "Add step 5 (SETSLOT NODE on A)"),
-        ("left-out/without-step-4", "Add step 4 (SETSLOT NODE on B)"),
-        ("left-out/without-step-1-destination-older", "Add step 1 (SETSLOT IMPORTING on B)"),
-        ("hazards/h03-stale-migrating-state", "Add step"),
+        ("left-out/without-step-5", "A starts to migrate slot 7 to B, and nothing clears"),
+        ("left-out/without-step-4", "although B has not taken it"),
+        ("left-out/without-step-1-destination-older", "because it is not importing"),
+        ("hazards/h03-stale-migrating-state", "nothing clears that state"),
         ("hazards/h01-import-aborted", "B stops importing slot 7 on SETSLOT STABLE"),
-        ("epochs/source-and-destination-equal", "masters have distinct config epochs"),
+        ("epochs/source-and-destination-equal", "resolves a collision of config epoch"),
         ("demo/unannounced-claim", "B crashes permanently, before"),
         ("demo/undone-failover", "without a vote"),
         ("lessons/08-failover-does-not-help", "on FAILOVER TAKEOVER, but without slot 7"),
@@ -490,19 +486,6 @@ operator:
 """)
     cause = slotlab.json("check", path, status=1)["properties"][0]["cause"]
     assert cause == "In step 'drop', A drops slot 8 on DELSLOTS."
-    assert "Fix" not in slotlab.output("check", path, status=1)
-
-
-@pytest.mark.parametrize(
-    "question, fix",
-    [
-        ("tests/data/field/own-id.yaml", "IMPORTING A in step 1"),
-        ("tests/data/field/own-id.yaml --search full", "IMPORTING A in step 1"),
-        ("--replicas 0 --pause C --delays 0 --order 1,2,3,4,6", "Add step 5"),
-    ],
-)
-def test_fix_names_the_step(slotlab, question, fix):
-    slotlab.expect(1, fix, "check", *question.split())
 
 
 @pytest.mark.long
@@ -519,7 +502,7 @@ def test_fix_names_the_step(slotlab, question, fix):
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
         ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["migrate slot 0", "Outage"]),
-        ("--order 1,2,4,5,6", ["Data loss: slot 7 loses its 3 keys", "Fix Add step 3"]),
+        ("--order 1,2,4,5,6", ["Data loss: slot 7 loses its 3 keys"]),
         ("tests/data/field/open-slot-hides-lost-keys.yaml --restart B", ["FAIL Outage"]),
     ],
 )
@@ -551,7 +534,7 @@ def test_safer_alternative_has_its_option_and_its_risk(timed):
 def test_demo_shows_the_warning_of_the_manual(slotlab):
     output = slotlab.output("check", "scenarios/demo/wrong-order.yaml", "--verbose")
     expected = [
-        r"B crashes permanently.*Send step 4 before step 5",
+        r"In step 5, A gives slot 7 to B",
         r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
@@ -690,7 +673,7 @@ def test_bounded_verdict_is_explained(slotlab, write_file):
 def test_incomplete_level_is_explained(slotlab):
     args = ["check", find_ladder(2), "--delays", 1, "--max-states", 5000]
     slotlab.expect(3, "INCONCLUSIVE No violation with 0 delays, but level 1 is incomplete", *args)
-    slotlab.expect(3, "use --delays 0 to accept", "check", find_ladder(2), "--max-states", 3000)
+    slotlab.expect(3, "use --delays 0 to accept", *args)
 
 
 @pytest.mark.parametrize(

@@ -13,9 +13,9 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/os/stopwatch.h"
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/verdict_text.h"
 
 namespace slotlab {
 
@@ -180,8 +180,7 @@ Report check(const Scenario& input, const CheckOptions& options) {
                       .search = search,
                       .timed_runs = options.runs == 0u ? TimedRuns::none : TimedRuns::usual,
                       .runs = options.runs,
-                      .seed = options.seed,
-                      .wants = {.frequency = true}};
+                      .seed = options.seed};
     return make_report(answer_question(std::move(question), make_context(options)));
   });
 }

@@ -12,7 +12,7 @@
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/search/target.h"
+#include "tools/analysis/target/target.h"
 #include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::run {

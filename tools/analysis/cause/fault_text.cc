@@ -5,7 +5,7 @@
 #include <set>
 
 #include "tools/analysis/cause/fault_text.h"
-#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/judge/event_clause.h"
 
 namespace slotlab {
 namespace {

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "models/properties/violation_text.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab {
 namespace {

@@ -9,7 +9,7 @@
 #include "models/protocol/key_slot.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/cause/prompt_replay.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab::cause {
 namespace {

@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <numeric>
 #include <optional>
 
 #include "sim/base/text.h"
-#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/judge/event_clause.h"
 
 namespace slotlab {
 namespace {
@@ -49,12 +48,6 @@ bool is_documented_step(const oper::Plan& plan, std::size_t index) {
     const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
     return other && other->slot == step->slot && other->destination == step->destination;
   });
-}
-
-PlanChange copy_plan(const oper::Plan& plan) {
-  PlanChange change{.plan = plan, .new_indices = std::vector<std::size_t>(plan.size() + 1)};
-  std::iota(change.new_indices.begin(), change.new_indices.end(), std::size_t{0});
-  return change;
 }
 
 // Compares the steps for one slot with the documented ones. A `number` is that of a documented step
@@ -122,20 +115,18 @@ class MigrationComparer {
   }
 
   PlanChange reorder(std::size_t early, std::size_t late) const {
-    PlanChange change = copy_plan(plan_);
+    PlanChange change{.plan = plan_};
     const auto at = [&](std::size_t number) {
       return change.plan.begin() + static_cast<std::ptrdiff_t>(*indices_[number]);
     };
-    change.line = at(late)->label.at.line;
     std::rotate(at(late), at(early), at(early) + 1);  // moves step `early` before step `late`
     change.difference = fmt::format("{} runs before {}", format_step(late), format_step(early));
-    change.advice = fmt::format("send step {} before step {}", early, late);
     return change;
   }
 
   // Returns the plan with these missing steps added. `numbers` is ascending.
   PlanChange insert(const std::vector<std::size_t>& numbers) const {
-    PlanChange change = copy_plan(plan_);
+    PlanChange change{.plan = plan_};
     std::vector<std::string> names, commands;
     for (const std::size_t number : numbers) {
       // Insert the step after all of the plan's lower-numbered steps, or else at the start.
@@ -145,17 +136,15 @@ class MigrationComparer {
       }
       oper::Step step = make_step(number);
       step.label.value = fmt::format("added {} (slot {})", number, slot_);
-      change.plan.insert(
-          change.plan.begin() + static_cast<std::ptrdiff_t>(change.new_indices[index]), step);
-      for (std::size_t i = index; i < change.new_indices.size(); ++i) ++change.new_indices[i];
-      change.line = plan_[std::min(index, plan_.size() - 1)].label.at.line;
+      // The steps that were inserted earlier have lower numbers, and so precede it.
+      change.plan.insert(change.plan.begin() + static_cast<std::ptrdiff_t>(index + names.size()),
+                         step);
       commands.push_back(format_command(number));
       names.push_back(numbers.size() == 1 ? format_step(number) : std::to_string(number));
     }
     const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
     change.difference =
         numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
-    change.advice = "add " + steps;
     return change;
   }
 
@@ -177,8 +166,8 @@ std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot s
     if (!indices.emplace(step->action, i).second) return std::nullopt;
   }
   if (!indices.contains("IMPORTING") || !indices.contains("MIGRATING")) return std::nullopt;
-  PlanChange change = copy_plan(plan);
-  std::vector<std::string> differences, corrections;
+  PlanChange change{.plan = plan};
+  std::vector<std::string> differences;
   for (const auto& [action, index] : indices) {
     oper::Step& step = change.plan[index];
     const std::string& peer =
@@ -188,13 +177,10 @@ std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot s
     differences.push_back(fmt::format("step {} (SETSLOT {} on {}) names {}", step.label.value,
                                       action, step.to.value,
                                       named == step.to.value ? "the node itself" : named));
-    corrections.push_back(fmt::format("{} {} in step {}", action, peer, step.label.value));
     step.send = oper::make_setslot_step(step.to.value, slot, action, peer).send;
-    change.line = step.label.at.line;
   }
   if (differences.empty()) return std::nullopt;
   change.difference = join_with_and(differences);
-  change.advice = "send " + join_with_and(corrections);
   return change;
 }
 

@@ -1,11 +1,9 @@
 // Compares an operator's steps with the documented migration procedure: (1) SETSLOT IMPORTING,
 // (2) SETSLOT MIGRATING, (3) MIGRATE, and SETSLOT NODE on (4) the destination, (5) the source and
-// (6) the other masters. Internal to tools/analysis/cause.
+// (6) the other masters.
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -16,12 +14,7 @@ namespace slotlab {
 // A plan that differs from the operator's in one respect.
 struct PlanChange {
   std::string difference = {};  // The flaw in the operator's plan: "step 5 runs before step 4"
-  std::string advice = {};      // "send step 4 before step 5"
-  std::uint32_t line = 0;       // in the scenario file
   oper::Plan plan;
-  // Maps each step index of the operator's plan, and its end, to that of `plan`, so that a replay
-  // can keep the timing. Only added steps shift the indices.
-  std::vector<std::size_t> new_indices;
 };
 
 // Returns a change for wrong node arguments, for each pair of steps out of order, for each missing

@@ -52,10 +52,6 @@ bool PromptReplay::try_take(sim::Action action) {
   return true;
 }
 
-std::uint32_t PromptReplay::step_index(sim::ActorId actor) const {
-  return scheduler_.stepper().local_state(state_, actor).phase;
-}
-
 // The scheduler skips what is suspended: the delayed links, and the timers that come after `next`.
 void PromptReplay::run_pending(const std::vector<Delay>& delays, std::size_t position,
                                sim::Action next) {

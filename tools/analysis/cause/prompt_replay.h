@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "tools/analysis/search/continuation.h"
+#include "tools/analysis/judge/continuation.h"
 
 namespace slotlab {
 
@@ -29,7 +29,6 @@ class PromptReplay {
   // original run. It leaves out the links and timers of the `delays` that this event overtakes.
   void run_pending(const std::vector<Delay>& delays, std::size_t position, sim::Action next);
   bool try_take(sim::Action action);  // Returns false if the action is not enabled.
-  std::uint32_t step_index(sim::ActorId actor) const;  // of an operator, in its plan
   const sim::Run& result() const { return run_; }
 
  private:

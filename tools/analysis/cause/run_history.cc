@@ -7,8 +7,8 @@
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab {
 namespace {

@@ -14,7 +14,7 @@
 #include "models/protocol/resp.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
-#include "tools/analysis/search/classifier.h"
+#include "tools/analysis/judge/classifier.h"
 
 namespace slotlab {
 

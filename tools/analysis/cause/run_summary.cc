@@ -6,13 +6,12 @@
 
 #include "models/protocol/reason_text.h"
 #include "sim/base/text.h"
-#include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"
 #include "tools/analysis/cause/run_table.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab {
 namespace {
@@ -64,7 +63,7 @@ class RunDescriber {
         result_(classifier_.evaluate(property, run)),
         stem_(make_prefix(result_.actions, run.stem().size())) {}
 
-  // Adds the delays and changes only with a `budget` for their replays.
+  // Adds the delays only with a `budget` for their replays.
   std::optional<ViolationSummary> describe(const sim::Budget* budget = nullptr) {
     if (!result_.is_violation) return std::nullopt;
     const RunHistory history(target_, classifier_, result_);
@@ -114,7 +113,7 @@ class RunDescriber {
     }
   }
 
-  // Replays variants of the run to set `delays` and `changes` in `summary`.
+  // Replays variants of the run to set `delays` in `summary`.
   void test_variants(const RunHistory& history, ViolationSummary& summary) {
     if (is_too_long()) shorten_stem();
     if (is_too_long()) {
@@ -129,10 +128,6 @@ class RunDescriber {
         find_needed_delays(classifier_.continuation(), stem_.actions,
                            [&](const sim::Run& run) { return has_same_outcome(run); });
     summary.delays = describe_delays(history, delays);
-    summary.changes =
-        find_avoiding_changes({history, classifier_, property_, stem_.actions.size(), delays});
-    if (!summary.changes.empty() && summary.changes[0].line > 0)
-      summary.line = summary.changes[0].line;
   }
 
   const CheckTarget& target_;

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string>
 
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/search_result.h"
 
 namespace slotlab {
 
@@ -15,7 +15,7 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Se
 // Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
 
-// Describes `run` without changing it, and without the delays and changes, which take replays.
+// Describes `run` without changing it, and without the delays, which take replays.
 // Returns nullopt unless it violates the property. REQUIRES: it is a path of the scenario `target`.
 std::optional<ViolationSummary> summarize_run(const CheckTarget& target, std::size_t property,
                                               const sim::Run& run);

@@ -19,7 +19,7 @@
 #include "sim/base/text.h"
 #include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/prompt_replay.h"
-#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/judge/event_clause.h"
 
 namespace slotlab {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <set>
 
+#include "tools/analysis/answer/search_result.h"
 #include "tools/analysis/cause/run_history.h"
-#include "tools/analysis/search/search.h"
 
 namespace slotlab {
 

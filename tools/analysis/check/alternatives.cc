@@ -3,7 +3,7 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/node_versions.h"
 #include "models/scenario/ranges.h"
-#include "tools/analysis/search/stages.h"
+#include "tools/analysis/check/verdict.h"
 
 namespace slotlab {
 namespace {
@@ -60,9 +60,10 @@ bool is_safer_than(const frequency::Estimate& other, const frequency::Estimate& 
 }
 
 // Such damage is too rare for the few timed runs of an alternative.
-bool can_hit_all_slots(CheckTarget& target, SearchOptions options, const AnalysisContext& context) {
-  options.max_delays = kRequiredDelays;
-  const Outcome found = make_brief_answer(search_pruned_target(target, options, context)).outcome;
+bool can_hit_all_slots(const CheckTarget& target, SearchOptions options,
+                       const AnalysisContext& context) {
+  options.max_delays = kUsualDelays;
+  const Outcome found = make_brief_answer(search_target(target, options, context)).outcome;
   return std::ranges::all_of(
       list_slots(scenario::list_moved_slots(*target.scenario)), [&](protocol::Slot slot) {
         return contains_slot(found.unowned_slots, slot) || found.keys_of(slot).is_damaged();

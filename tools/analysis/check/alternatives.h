@@ -6,8 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/frequency/estimate.h"
-#include "tools/analysis/search/variation.h"
+#include "tools/analysis/check/question.h"
 
 namespace slotlab {
 
@@ -17,12 +16,6 @@ struct Alternative {
   // Its 95 % interval of damage is wholly lower, and not just because its window is longer.
   bool is_safer = false;
   bool can_hit_all_slots = false;  // It is safer, but a search finds damage to every moving slot.
-};
-
-struct AlternativeRequest {
-  std::optional<Variation> standard = {};  // the options of a question without a file
-  bool varies_server = true;
-  std::uint64_t seed = 1;
 };
 
 // Returns the alternatives to which the question applies. Together, they get at most as many runs

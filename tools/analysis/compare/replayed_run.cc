@@ -14,8 +14,8 @@
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/replay/observer.h"
-#include "tools/analysis/search/trace_replay.h"
 
 namespace slotlab::compare {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/search/target.h"
+#include "tools/analysis/target/target.h"
 
 namespace slotlab::compare {
 

@@ -11,10 +11,10 @@
 #include "sim/parallel/batch.h"
 #include "sim/shrink.h"
 #include "sim/trace/trace_keywords.h"
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/judge/classifier.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/replay/probes.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/classifier.h"
-#include "tools/analysis/search/trace_replay.h"
 
 namespace slotlab {
 namespace {
@@ -198,9 +198,8 @@ std::vector<Confirmation> confirm_on_old_binary(const scenario::Scenario& scenar
   const cluster::ServerBinary& binary = old.named_binaries.at("");
   std::string dialect = binary.dialect;
   sim::run_within(options.search.budget, [&] { dialect = replay::measure_dialect(binary).name; });
-  CheckTarget target = make_target(scenario, dialect);
-  const SearchResult model = search_pruned_target(target, options.search);
-  return confirm_runs(target, model, old, options.search);
+  const CheckTarget target = make_target(scenario, dialect);
+  return confirm_runs(target, search_target(target, options.search), old, options.search);
 }
 
 void mark_old_failures(const std::vector<Confirmation>& old_replays,

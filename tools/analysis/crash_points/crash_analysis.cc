@@ -152,8 +152,7 @@ Question make_cell_question(CheckTarget target, const SearchOptions& options,
           .search = options,
           .has_open_size = has_open_size,
           .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::always,
-          .runs = runs,
-          .wants = {.frequency = true}};
+          .runs = runs};
 }
 
 void check_crash_grid(CrashGrid& grid, const SearchOptions& options,

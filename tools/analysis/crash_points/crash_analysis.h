@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "tools/analysis/answer/brief_answer.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/variation.h"
+#include "tools/analysis/target/variation.h"
 
 namespace slotlab::crash_points {
 
@@ -75,7 +75,7 @@ Variation make_cell_variation(const CrashGrid& grid, std::size_t cell);
 Question make_cell_question(CheckTarget target, const SearchOptions& options,
                             std::optional<std::uint64_t> runs, bool has_open_size = false);
 inline Cell make_cell(const CheckResult& result) {
-  return {result.verdict, result.estimate.value_or(frequency::Estimate())};
+  return {result.verdict, result.estimate ? *result.estimate : frequency::Estimate()};
 }
 
 // Checks each cell in turn, after calling `on_cell` with its index. The state limit applies to each

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/answer/brief_answer.h"
 
 namespace slotlab::crash_points {
 

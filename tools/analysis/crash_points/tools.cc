@@ -12,8 +12,8 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"
 #include "sim/system/world.h"
-#include "tools/analysis/search/recovery.h"
-#include "tools/analysis/search/variation.h"
+#include "tools/analysis/judge/recovery.h"
+#include "tools/analysis/target/variation.h"
 
 namespace slotlab::crash_points {
 

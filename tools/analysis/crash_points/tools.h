@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/analysis/search/target.h"
+#include "tools/analysis/target/target.h"
 
 namespace slotlab::crash_points {
 

@@ -40,15 +40,14 @@ std::uint64_t compute_mean_work(const Estimate& estimate) {
   return 1 + work / std::max<std::size_t>(1, estimate.runs.size() + estimate.other_runs.size());
 }
 
-// The search does not take away the usual number of runs, nor more than half of the budget.
+// The usual number of runs may cost as much as a whole check.
 std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t most,
-                               std::uint64_t work_left) {
+                               std::uint64_t max_work) {
   const std::uint64_t each = compute_mean_work(first_runs);
   std::uint64_t wanted = each * most <= kCheckWork / 10 ? most : kUsualRuns;
   if (!first_runs.server.empty()) wanted = kMaxDefaultRuns / 10;
   if (each * wanted <= kCheckWork) return wanted;
-  const std::uint64_t count =
-      std::clamp(std::max(work_left, kCheckWork / 2) / each, kMinDefaultRuns, wanted);
+  const std::uint64_t count = std::clamp(max_work / each, kMinDefaultRuns, wanted);
   return count < 20 ? count : count / 10 * 10;
 }
 
@@ -214,7 +213,7 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     add_run(run, search.fail_on, estimate);
     if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
     if (!options.runs && run.seed - options.seed + 1 == kMinDefaultRuns)
-      runs = select_run_count(estimate, options.max_default_runs, search.work);
+      runs = select_run_count(estimate, options.max_default_runs, options.max_work);
   };
   const std::optional<sim::StopCause> stop = make_runs(
       {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/frequency/ordinary_run.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/verdict_text.h"
 
 namespace slotlab::frequency {
 
@@ -26,6 +26,8 @@ struct EstimateOptions {
   std::uint64_t seed = 1;  // of the first run
   Backend backend = make_model_backend();
   std::uint64_t max_default_runs = kMaxDefaultRuns;  // at least kUsualRuns
+  std::uint64_t max_work =
+      kCheckWork / 2;  // for the default number, if the usual one is too costly
 };
 
 struct Estimate {

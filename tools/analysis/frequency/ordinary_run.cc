@@ -14,7 +14,7 @@
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/violation.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
 
@@ -390,6 +390,13 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
   if (const auto& failures = context.cluster.failures(); !failures.empty())
     judged.violations = {{cluster::describe_server_failure(failures.front())}};
   if (end) run.outcome = end->outcome;
+  const auto rank = [&](const properties::Violation& each) {  // An expected one hides no other.
+    const bool is_expected = std::ranges::any_of(context.scenario.expects, [&](const auto& expect) {
+      return expect.check.value == each.property &&
+             expect.expectation == scenario::Expectation::violated;
+    });
+    return std::tuple(each.severity, !is_expected, each.outcome());
+  };
   for (const run::RunViolation& each : judged.violations) {
     run.outcome.is_unfinished |= each.severity > sim::Severity::transient;
     // The monitor also makes checks that a scenario with its own properties has not asked for.
@@ -397,7 +404,7 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
         scenario::has_default_checks(context.scenario) || each.is_server_failure() ||
         contains(context.scenario.checks, each.property, &scenario::CheckSpec::name);
     const bool matters = each.severity == sim::Severity::permanent || each.is_documented_damage();
-    if (is_asked && matters && (!run.violation || each.rank() > run.violation->rank()))
+    if (is_asked && matters && (!run.violation || rank(each) > rank(*run.violation)))
       run.violation = each;
   }
   OutcomeKind& permanent = run.outcome.permanent;

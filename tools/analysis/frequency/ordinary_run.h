@@ -13,7 +13,7 @@
 #include "sim/trace/trace.h"
 #include "tools/analysis/frequency/run_plot.h"
 #include "tools/analysis/frequency/timed_scenario.h"
-#include "tools/analysis/search/recovery.h"
+#include "tools/analysis/judge/recovery.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {

@@ -2,7 +2,7 @@
 
 #include "models/scenario/default_checks.h"
 #include "models/scenario/ranges.h"
-#include "tools/analysis/search/initial_orders.h"
+#include "tools/analysis/target/initial_orders.h"
 #include "tools/cluster/run/random_faults.h"
 #include "tools/cluster/run/traffic.h"
 
@@ -46,8 +46,8 @@ std::vector<std::string> list_independent_operators(const scenario::Scenario& sc
 
 TimedScenario::TimedScenario(const CheckTarget& target)
     : with_ranges_(apply_keys_and_batch(target.whole())),
-      id_chooser_(make_target(target.whole(), target.dialect)),  // where no node is a bystander
-      varies_epochs_(InitialOrders(target).varies_epochs()) {
+      id_chooser_(make_target(target.whole(), target.dialect)),  // with all nodes
+      varies_epochs_(has_open_epochs(target.whole())) {
   with_ranges_.dialects = {{target.dialect, {}}};
   scenario_ = scenario::expand_step_ranges(with_ranges_);
   const protocol::SlotRanges moved =

@@ -7,7 +7,7 @@
 
 #include "models/protocol/slot_ranges.h"
 #include "sim/random/random.h"
-#include "tools/analysis/search/node_id_chooser.h"
+#include "tools/analysis/target/node_id_chooser.h"
 #include "tools/cluster/run/run_request.h"
 
 namespace slotlab::frequency {

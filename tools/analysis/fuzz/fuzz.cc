@@ -11,8 +11,8 @@
 #include "sim/parallel/batch.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
+#include "tools/analysis/judge/violation.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/violation.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -64,7 +64,7 @@ struct WalkSummary {  // the combined results of one or more searches
 };
 
 // Executes random runs (walks), until one has a violation of at least options.fail_on.
-SearchResult search_walks(const CheckTarget& target, const RunOptions& options) {
+SearchFindings search_walks(const CheckTarget& target, const RunOptions& options) {
   BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
                                     .max_total_work = UINT64_MAX,
                                     .max_walks = options.runs,
@@ -74,13 +74,13 @@ SearchResult search_walks(const CheckTarget& target, const RunOptions& options) 
                                     .stop_at = options.fail_on,
                                     .shrinks_counterexamples = false,
                                     .budget = options.budget}};
-  SearchResult walked = search(target, request);
+  SearchFindings walked = search(target, request);
   // The systematic search got no work, and reports that as its state limit. It stops no walk.
   if (walked.search.stopped_by == sim::StopCause::states) walked.search.stopped_by.reset();
   return walked;
 }
 
-WalkSummary summarize_walks(const CheckTarget& target, const SearchResult& walked,
+WalkSummary summarize_walks(const CheckTarget& target, const SearchFindings& walked,
                             const RunOptions& options) {
   WalkSummary summary;
   summary.statistics = {.runs = walked.bounded->walks,

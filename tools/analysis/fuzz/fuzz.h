@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/search_result.h"
 
 namespace slotlab::fuzz {
 

@@ -7,7 +7,7 @@
 
 #include "models/scenario/default_checks.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/search/variation.h"
+#include "tools/analysis/target/variation.h"
 #include "tools/cluster/run/sampling.h"
 
 namespace slotlab::fuzz {

@@ -12,10 +12,10 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/answer/brief_answer.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/trace_replay.h"
 
 namespace slotlab::learn {
 namespace {

@@ -10,7 +10,7 @@
 #include "sim/base/ranges.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
-#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/judge/trace_replay.h"
 
 namespace slotlab::learn {
 namespace {

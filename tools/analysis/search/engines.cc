@@ -7,15 +7,12 @@
 #include <utility>
 
 #include "models/node/node.h"
-#include "models/node/step_codes.h"
 #include "models/properties/names.h"
-#include "models/scenario/default_checks.h"
-#include "models/scenario/involvement.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
-#include "tools/analysis/search/classifier.h"
-#include "tools/analysis/search/step_coverage.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/classifier.h"
+#include "tools/analysis/judge/step_coverage.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab {
 namespace {
@@ -34,35 +31,6 @@ std::string encode_node_feature(const sim::Actor& actor) {
   sim::encode(out, std::tie(election.votes, state.memory.not_claiming));
   if (!me.replica) sim::encode(out, me.config_epoch);
   return out.str();
-}
-
-bool is_detection_timer(sim::StepCode code) {
-  using enum node::StepKind;
-  return contains(std::array{suspect, report_timeout, fail_undo_timeout, vote_cooldown, heartbeat},
-                  node::step_kind(code));
-}
-
-// Whether a step can tell the states apart that the levels would merge. To wait without limit for
-// a view is harmless, unless the step waits for a flag of failure detection.
-bool depends_on_passing_state(const oper::Step& step) {
-  if (step.only_if) return true;
-  if (!step.send ||
-      !contains(std::initializer_list<std::string_view>{"NODES", "INFO", "SLOTS", "SHARDS",
-                                                        "REPLICAS", "SLAVES", "ROLE"},
-                scenario::find_command_action(*step.send)))
-    return false;
-  return !step.expect.empty() ||
-         (step.until && (step.error_policy.max_retries > 0 ||
-                         step.until->test == oper::Condition::Test::failing));
-}
-
-// Unlike those of a user, our own properties do not depend on each state of failure detection.
-bool can_merge_events(const scenario::Scenario& scenario) {
-  return !scenario::has_stated_checks(scenario) &&
-         (has_failure_detection(scenario) || scenario.has_replicas()) &&
-         std::ranges::none_of(scenario.operators, [](const scenario::OperatorSpec& op) {
-           return std::ranges::any_of(op.steps, depends_on_passing_state);
-         });
 }
 
 // A search may have only some of the properties, so this looks up the index in the target.
@@ -91,7 +59,7 @@ sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
 }
 
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
-void reject_overflowing_runs(const CheckTarget& target, SearchResult& result) {
+void reject_overflowing_runs(const CheckTarget& target, SearchFindings& result) {
   if (target.is_textbook()) return;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
@@ -107,8 +75,8 @@ void reject_overflowing_runs(const CheckTarget& target, SearchResult& result) {
 
 // Returns why the search has reached too little for a verdict, or "" if it has reached enough.
 // `unreached_step` is a sentence such as "no run completes step 2", or "" if there is no such step.
-std::string find_coverage_gap(const CheckTarget& target, const SearchResult& result,
-                              const std::string& unreached_step) {
+std::string find_coverage_gap(const CheckTarget& target, const SearchFindings& result,
+                              const std::string& unreached_step, bool is_never_done) {
   if (const auto rule = find_index(result.coverage.injected, 0u))
     return fmt::format("no run reaches the fault '{}'", target.system->spec().faults[*rule].name);
   // These two properties report an unfinished procedure themselves.
@@ -117,12 +85,11 @@ std::string find_coverage_gap(const CheckTarget& target, const SearchResult& res
   }
   if (!unreached_step.empty()) return unreached_step;
   // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
-  const bool is_known_never_to_finish = result.stop && result.stop->is_in_every_run;
-  return is_known_never_to_finish ? "no run completes the procedure" : "";
+  return is_never_done ? "no run completes the procedure" : "";
 }
 
-SearchResult reject_unsound_verdicts(const CheckTarget& target, bool requires_coverage,
-                                     SearchResult result) {
+SearchFindings reject_unsound_verdicts(const CheckTarget& target, bool requires_coverage,
+                                       SearchFindings result) {
   result.ignored_input = describe_unhonoured(target);
   // Finding no run proves nothing if something is unmodelled: either that ignored part of the
   // scenario, or a server rule that some run has needed.
@@ -141,8 +108,8 @@ SearchResult reject_unsound_verdicts(const CheckTarget& target, bool requires_co
 
 }  // namespace
 
-SearchResult search(const CheckTarget& target, const ExhaustiveSearch& request) {
-  SearchResult result;
+SearchFindings search(const CheckTarget& target, const ExhaustiveSearch& request) {
+  SearchFindings result;
   result.search = sim::explore(*target.space, request.options);
   // Puts the omitted messages back into the runs.
   sim::concretize(*target.space, *target.full_space(), result.search);
@@ -154,15 +121,16 @@ SearchResult search(const CheckTarget& target, const ExhaustiveSearch& request) 
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
-SearchResult search(const CheckTarget& target, const BoundedSearch& request) {
+SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
   sim::BoundedModel model = make_bounded_model(target, request.outcome);
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
   if (contains(model.properties, kLearnLevelGoal, &sim::Property::name)) {
     model.make_classifier = nullptr;  // A classifier computes severities, and this goal has none.
+    model.history.reset();
   }
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
-  SearchResult result;
+  SearchFindings result;
   result.search = std::move(bounded.search);
   for (sim::PropertyResult& each : result.search.properties) {
     if (request.outcome && each.severity == sim::Severity::transient)
@@ -185,26 +153,11 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target,
     return std::bind_front(find_run_severity, std::cref(target), outcome,
                            std::make_shared<Classifier>(target));
   };
-  sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
-                          encode_node_feature, make_classifier};
-  if (!target.simplifies_bystanders) return model;
-  if (!can_merge_events(*target.scenario)) {
-    const auto involvement = scenario::find_involvement(*target.scenario);
-    for (std::size_t i = 0; i < involvement.size(); ++i) {
-      if (involvement[i] == scenario::Involvement::bystander)
-        model.bystanders.push_back(target.roles->nodes[i]);
-    }
-    return model;
-  }
-  const auto get_actor = [&](std::size_t node) { return target.roles->nodes[node]; };
-  const scenario::Bystanders bystanders = scenario::find_bystanders(*target.scenario);
-  model.bystanders = map_to_vector(bystanders.all, get_actor);
-  model.duplicates = map_to_vector(bystanders.duplicates, get_actor);
-  model.is_detection_timer = is_detection_timer;
-  return model;
+  return {target.system,       target.properties, target.roles->nodes,
+          encode_node_feature, make_classifier,   properties::make_damage_history(*target.roles)};
 }
 
-void require_coverage(const CheckTarget& target, SearchResult& result) {
+void require_coverage(const CheckTarget& target, SearchFindings& result, bool is_never_done) {
   // `result.coverage` is known only for a complete exhaustive search or a complete level.
   const bool has_coverage = result.search.complete || result.completed_delays().has_value();
   if (target.is_textbook() || !has_coverage) return;
@@ -212,7 +165,7 @@ void require_coverage(const CheckTarget& target, SearchResult& result) {
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
   const std::string step = describe_unreached_step(target, result.coverage);
   if (!step.empty()) result.unreached_step = step + scope;  // It is reported even if it is allowed.
-  const std::string gap = find_coverage_gap(target, result, step);
+  const std::string gap = find_coverage_gap(target, result, step, is_never_done);
   if (!gap.empty()) mark_inconclusive(gap + scope, result);
 }
 
@@ -222,7 +175,7 @@ sim::PropertyResult withdraw_verdict(sim::PropertyResult property, const std::st
   return property;
 }
 
-void mark_inconclusive(const std::string& gap, SearchResult& result) {
+void mark_inconclusive(const std::string& gap, SearchFindings& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     result.gaps[i] = gap;  // Even if there is a counterexample, a worse one may have been missed.

@@ -1,101 +1,69 @@
-// A scenario need not say whether A or B starts with the greater config epoch, or node ID, although
-// that can change the outcome. Each possibility is an "order". OrderSearch repeats each search in
-// all orders, and keeps the worst run of each property. The caller decides which searches to run.
-//   level N  all runs with up to N delays, such as late messages
-//   work     about one unit per transition. A `work_limit` applies to the total of all searches.
-//   failure  a violation whose damage is permanent
+// Runs one job of a search. A scenario need not say whether A or B starts with the greater config
+// epoch, or node ID, although that can change the outcome. So the job is repeated in each such
+// order. A counterexample in one order suffices, but the job is complete only if all are.
 #pragma once
 
-#include <span>
+#include <memory>
 
-#include "sim/os/memory.h"
+#include "tools/analysis/context.h"
+#include "tools/analysis/judge/classifier.h"
 #include "tools/analysis/search/engines.h"
-#include "tools/analysis/search/initial_orders.h"
-#include "tools/analysis/search/stage_progress.h"
+#include "tools/analysis/search/job.h"
 
 namespace slotlab {
 
-class OrderSearch {
- public:
-  struct Settings {
-    bool ends_at_first_failure = false;     // Otherwise each property needs its own verdict.
-    bool ends_at_overflow = false;          // The caller can repeat the search with longer links.
-    std::uint32_t max_faults = UINT32_MAX;  // per run of a level
-  };
-  // REQUIRES: `target` is a scenario. All references outlive the object.
-  OrderSearch(const CheckTarget& target, const SearchOptions& options,
-              const AnalysisContext& context, Settings settings);
-  // Returns a search of another scenario with the same options.
-  OrderSearch make_variant(const CheckTarget& target, Settings settings) const {
-    return {target, options_, context_, settings};
-  }
-  // Counts the work of `variant`. If an interrupt, a limit on time or memory, or an overflow has
-  // ended it, ends this too.
-  void finish_variant(const OrderSearch& variant) {
-    variant_work_ += variant.total_work();
-    if (variant.is_cancelled()) progress_.cancelled_by = variant.progress_.cancelled_by;
-    if (variant.needs_longer_links()) progress_.has_overflow = true;
-  }
+// A counterexample, or the witness of a `sometimes` property. A witness has no severity.
+struct FoundRun {
+  sim::PropertyResult result;  // `result.run` is set.
+  InitialOrder order;
+  std::shared_ptr<const CheckTarget> target;  // in that order; the run replays only on this
+  std::optional<Classification> end = {};     // set if the violation is more than transient
+  bool prefers_fewer_faults = true;
 
-  enum class Completion : std::uint8_t { complete, nearly_complete, incomplete };
-  // Explores all states, but gives up at the first order that has more than `max_states`.
-  Completion search_exhaustively(std::uint64_t max_states);
-  // Resumes at the first incomplete level, and ends after the level `last`.
-  void search_levels_up_to(std::uint32_t last, std::uint64_t work_limit);
-  // Searches the levels 0 and 1, as far as they are required, with at most one fault in a run.
-  void search_single_faults(std::uint64_t work_limit);
-  // Runs guided random walks in the first `order_count` orders.
-  void walk(std::size_t order_count, std::uint64_t seed, std::uint64_t work_limit);
-  // For a search with other limits, adjust the result of make_request(), and run it in one order.
-  BoundedSearch make_request() const;
-  sim::ExploreResult search_order(std::size_t order, BoundedSearch request);
-
-  // What has been found for the target's own properties.
-  std::span<const PropertyEvidence> properties() const;
-  // The same for the properties that are added to watch the operators: "the procedure is done".
-  std::span<const PropertyEvidence> procedure_goals() const;
-  bool has_failure() const;
-  SearchResult make_result();
-
-  const StageProgress& progress() const { return progress_; }
-  std::uint64_t total_work() const { return progress_.work() + variant_work_; }
-  bool is_cancelled() const { return progress_.cancelled_by.has_value(); }
-  bool needs_longer_links() const {
-    return settings_.ends_at_overflow && progress_.has_overflow && !is_final();
-  }
-  bool should_continue() const { return !is_cancelled() && !is_final() && !needs_longer_links(); }
-
-  const CheckTarget& target() const { return target_; }
-  const SearchOptions& options() const { return options_; }
-  const Settings& settings() const { return settings_; }
-  InitialOrders& orders() { return orders_; }
-  // The delay bound of the command line or the scenario, if there is one.
-  std::optional<std::uint32_t> requested_delays() const {
-    return options_.max_delays ? options_.max_delays : target_.scenario->max_delays;
-  }
-
- private:
-  bool is_final() const;  // Whether no further run can change the result.
-  sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states);
-  bool search_next_level(std::uint64_t work_limit);
-  std::vector<std::size_t> list_undecided() const;
-  RunOrigin describe_origin(const PropertyEvidence& evidence);
-
-  const CheckTarget& target_;
-  const SearchOptions& options_;
-  const AnalysisContext& context_;
-  const Settings settings_;
-  const sim::ExploreOptions exhaustive_options_;
-  const os::Stopwatch stopwatch_;
-  InitialOrders orders_;
-  StageProgress progress_;
-  std::uint64_t variant_work_ = 0;
-  // For the first orders, all of level 1, if search_single_faults() has already covered it.
-  std::vector<sim::ExploreResult> known_level_;
-  std::vector<PropertyEvidence> evidence_;  // properties(), then procedure_goals()
+  // Of two runs of a property, the one with the greater rank is reported.
+  std::pair<std::optional<sim::Severity>, std::int64_t> rank() const;
+  // Whether no further run can change the verdict or the severity of its property.
+  bool is_final() const { return !result.severity || result.severity == sim::Severity::permanent; }
 };
 
-// Spends a small part of `budget`, in work, on simpler runs for the most severe counterexamples.
-void simplify_counterexamples(OrderSearch& search, std::uint64_t budget);
+struct PropertyFinding {
+  std::string name;
+  sim::Modality modality = sim::Modality::always;
+  std::optional<FoundRun> run = {};
+  std::optional<sim::PropertyResult> verdict = {};  // of a complete job that has not ignored it
+  std::string gap = {};  // Why even a complete job may have missed a violation, or "".
+};
+
+// All that a job has done and found.
+struct SearchRecord {
+  bool is_complete = false;         // It has tried all runs within its bound, or all its walks.
+  bool is_nearly_complete = false;  // An exhaustive search would probably fit a greater budget.
+  // A counterexample was set aside because it overflows a link whose capacity is left open.
+  bool needs_longer_links = false;
+  // The totals of all orders, and why the job has stopped. Only a textbook model has `properties`.
+  sim::ExploreResult counts = {};
+  std::uint64_t work = 0, walks = 0;
+  InitialOrders orders = {};
+
+  // The target's own properties. With the default ones, those of ProcedureGoals follow.
+  std::vector<PropertyFinding> properties = {};
+  bool has_unchecked_effects = false;  // see ProcedureGoals::is_truncated()
+  sim::SearchCoverage coverage = {};
+  std::string ignored_input = {};  // see SearchFindings
+  // A property with a permanent violation that there was no time to replay, or "".
+  std::string unconfirmed_property = {};
+
+  // Returns the interrupt, or the limit on time or memory, that has ended the job.
+  std::optional<sim::StopCause> find_cancellation() const;
+};
+
+// `target` is the job's variant. Takes the threads and the limits on depth, time and memory from
+// `options`. REQUIRES: job.is_search(). For a textbook model, the job is exhaustive.
+SearchRecord run_search_job(const CheckTarget& target, const Job& job, const SearchOptions& options,
+                            const AnalysisContext& context);
+
+// Returns the limits of the work around a search. Under MPI it has none, because the ranks would
+// reach them at different points, and then report different runs.
+sim::Budget select_replay_budget(const SearchOptions& options, const AnalysisContext& context);
 
 }  // namespace slotlab

@@ -7,7 +7,7 @@
 #include "models/scenario/involvement.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
-#include "tools/analysis/search/procedure_goals.h"
+#include "tools/analysis/judge/procedure_goals.h"
 #include "tools/analysis/server/script/script_runner.h"
 #include "tools/cluster/run/execution.h"
 

@@ -14,11 +14,10 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/stages.h"
-#include "tools/analysis/search/trace_replay.h"
-#include "tools/analysis/search/verdict_text.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/verdict_text.h"
+#include "tools/analysis/judge/trace_replay.h"
+#include "tools/analysis/judge/violation.h"
 
 namespace slotlab::show {
 namespace {
@@ -68,16 +67,16 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
 
 // Returns how certain it is that the property that the user has selected, or else every property,
 // has no counterexample. A `sometimes` property has none, so it `holds` even if it is unreachable.
-sim::Verdict judge_absence_of_violation(const SearchResult& result) {
-  bool is_bounded = false;
-  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    if (result.selected_property && *result.selected_property != i) continue;
-    const sim::Verdict verdict = result.search.properties[i].verdict;
-    if (verdict == sim::Verdict::inconclusive) return verdict;
-    if (verdict == sim::Verdict::bounded) is_bounded = true;
+sim::Verdict judge_absence_of_violation(const CheckResult& check) {
+  using enum sim::Verdict;
+  if (const std::optional<std::size_t> selected = check.search->selected_property) {
+    const sim::Verdict own = check.search->search.properties[*selected].verdict;
+    if (own != bounded) return own == inconclusive ? inconclusive : holds;
+  } else if (check.verdict.answer == Answer::fail) {
+    return violated;
   }
-  if (!is_bounded) return sim::Verdict::holds;
-  return result.status == Status::inconclusive ? sim::Verdict::inconclusive : sim::Verdict::bounded;
+  if (check.verdict.status == Status::inconclusive) return inconclusive;
+  return check.verdict.answer <= Answer::pass ? holds : bounded;
 }
 
 // Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
@@ -152,10 +151,7 @@ SelectedRun select_checked_run(const CheckResult& result) {
                              result.question.search.fail_on)};
   SelectedRun run = select_searched_run(result.target(), *result.search);
   if (run.verdict == sim::Verdict::violated) return run;
-  run.verdict = result.is_decided_by_timed_runs() ? sim::Verdict::inconclusive
-                                                  : judge_absence_of_violation(*result.search);
-  if (result.verdict.answer == Answer::fail && !result.search->selected_property)
-    run.verdict = sim::Verdict::violated;  // The scenario expects a violation.
+  run.verdict = judge_absence_of_violation(result);
   run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
   return run;
 }

@@ -11,10 +11,10 @@
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/context.h"
-#include "tools/analysis/search/run_verdicts.h"
-#include "tools/analysis/search/target.h"
-#include "tools/analysis/search/timeline.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/run_verdicts.h"
+#include "tools/analysis/judge/timeline.h"
+#include "tools/analysis/judge/violation.h"
+#include "tools/analysis/target/target.h"
 
 namespace slotlab::show {
 

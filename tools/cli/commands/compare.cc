@@ -9,7 +9,7 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/search/target.h"
+#include "tools/analysis/target/target.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"

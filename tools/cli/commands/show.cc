@@ -12,8 +12,8 @@
 #include "sim/time/time_text.h"
 #include "sim/trace/fingerprint.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/search/step_coverage.h"
-#include "tools/analysis/search/trace_replay.h"
+#include "tools/analysis/judge/step_coverage.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/show/run_selection.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
@@ -209,9 +209,8 @@ ExitStatus show_seed(const ShowOptions& options) {
 }
 
 show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& options) {
-  Question question{.target = std::move(target),
-                    .property = options.property,
-                    .wants = {.frequency = true, .example = true}};
+  Question question{
+      .target = std::move(target), .property = options.property, .wants = {.example = true}};
   question.search.threads = default_thread_count();
   question.search.budget.interrupt = &Interrupt::flag();
   return show::select_checked_run(

@@ -10,8 +10,8 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/learn/level.h"
-#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/commands/repl.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"

@@ -14,10 +14,10 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cluster/run/random_faults.h"
 
@@ -28,21 +28,18 @@ constexpr const char* kDocumentedRisk = "documented risk";
 
 enum class Banner { documented, inconclusive, unexpected_verdicts, violation, goal, pass };
 
-// Returns the banners in the order in which they are printed.
+// Returns the banners in the order in which they are printed. The first has the word of the answer.
 std::vector<Banner> choose_banners(const CheckTarget& target, const SearchResult& result,
                                    const AnswerParts& parts) {
   if (parts.is_confirmed_failure) return {Banner::violation};
-  const bool is_uncertain = parts.is_inconclusive || result.status == Status::inconclusive;
-  if (is_documented(result.answer)) {  // The damage stands even if more is unknown.
-    if (is_uncertain) return {Banner::documented, Banner::inconclusive};
-    return {Banner::documented};
-  }
   std::vector<Banner> banners;
-  if (is_uncertain) banners.push_back(Banner::inconclusive);
+  if (is_documented(result.answer)) banners.push_back(Banner::documented);
+  if (result.status == Status::inconclusive) banners.push_back(Banner::inconclusive);
   // A check can fail for a reason that no run shows, such as a goal that is not reached.
   if (result.status == Status::failed && !shows_unexpected_violation(target, result))
     banners.push_back(Banner::unexpected_verdicts);
-  if (find_reported_property_or_witness(result))  // A violation is shown even if it is expected.
+  // A violation is shown even if it is expected.
+  if (!is_documented(result.answer) && find_reported_property_or_witness(result))
     banners.push_back(shows_violation(result) ? Banner::violation : Banner::goal);
   return banners.empty() ? std::vector{Banner::pass} : banners;
 }
@@ -108,9 +105,6 @@ std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
 std::string describe_uncertainty(const CheckTarget& target, const SearchResult& result,
                                  const AnswerParts& parts) {
   std::vector<std::string> clauses = {result.ignored_input};
-  if (const auto cause = parts.comparison.cancelled_by)
-    clauses.push_back("the steps were not compared with the documented ones (" +
-                      format_stop_cause(*cause) + ")");
   if (result.stop) clauses.push_back(format_procedure_stop(*result.stop));  // a stuck operator
   append_range(clauses, list_unmet_expectations(target, result));
   const bool needs_longer_search =
@@ -172,7 +166,10 @@ std::string format_shown_run_table(const CheckTarget& target, const SearchResult
 // Returns the start of a sentence on all searched runs: "On 3 and 5 masters, no run".
 std::string format_no_run(const SearchResult& result) {
   if (result.scope.masters == 0) return "No run";
-  return "On " + describe_sizes(result.scope, result.scope.other_delays) + ", no run";
+  // Only a proof claims more for one size than for the other.
+  const auto& larger = result.scope.larger;
+  const auto delays = larger && result.answer != Answer::pass ? larger->delays : std::nullopt;
+  return "On " + describe_sizes(result.scope, delays) + ", no run";
 }
 
 // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
@@ -234,9 +231,11 @@ std::string describe_passed_properties(const CheckTarget& target, const SearchRe
   std::vector<std::string> names;
   for (const sim::PropertyResult& property : result.search.properties) {
     const bool is_final = target.scenario && property.modality == sim::Modality::eventually_always;
-    if (!is_goal(property)) names.push_back(property.name + (is_final ? " (in the end)" : ""));
+    if (!is_goal(property) && property.verdict != sim::Verdict::violated)
+      names.push_back(property.name + (is_final ? " (in the end)" : ""));
   }
-  return fmt::format("{} violates these properties{}:\n{}", format_no_run(result), version,
+  return fmt::format("{}{} violates these properties{}:\n{}", format_no_run(result),
+                     result.answer == Answer::pass ? "" : " that was tried", version,
                      join(names, ", "));
 }
 
@@ -262,15 +261,15 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
         text += format_shown_run_table(target, result);
         break;
       case Banner::goal:
-        text += format_banner(green("FOUND"), describe_reached_goal(target, result));
+        text +=
+            format_banner(green(answer_name(Answer::found)), describe_reached_goal(target, result));
         text += format_shown_run_table(target, result);
         break;
       case Banner::pass:
-        text += format_banner(
-            green(result.has_bounded_verdict() || !target.kept_slots.empty() ? "NO FAILURE FOUND"
-                                                                             : "PASS"),
-            has_default_checks(target) ? describe_default_pass(target, result, parts)
-                                       : describe_passed_properties(target, result));
+        text +=
+            format_banner(green(answer_name(result.answer)),
+                          has_default_checks(target) ? describe_default_pass(target, result, parts)
+                                                     : describe_passed_properties(target, result));
         break;
     }
   }

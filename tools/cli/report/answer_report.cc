@@ -15,10 +15,10 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/search.h"
-#include "tools/analysis/search/verdict_text.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/answer/search_result.h"
+#include "tools/analysis/answer/verdict_text.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/violation.h"
 #include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -146,7 +146,7 @@ std::string format_run_origin(const SearchResult& result, std::size_t property) 
   } else if (shows_violation(result) && origin.has_exact_delays) {
     needs = "0 delays. No link, timer or node has to be held back.";
   }
-  return format_answer_line("Needs", needs) + format_answer_line("Start", origin.order);
+  return format_answer_line("Needs", needs) + format_answer_line("Start", origin.order_text);
 }
 
 // Lists the results that no banner has. An outcome that several properties share is said once.
@@ -187,30 +187,11 @@ std::vector<std::string> list_fault_bounds(const SearchResult& result) {
   return faults;
 }
 
-// Says how far the search went: "All runs with up to 2 delays of a link or timer."
-std::string describe_searched_runs(const CheckTarget& target, const SearchResult& result) {
-  std::string text =
-      target.scenario && list_fault_bounds(result).empty() ? "All fault-free runs" : "All runs";
-  if (result.search.complete && !result.has_bounded_verdict())
-    return fmt::format("{} ({}).", text, format_count(result.search.states, "state"));
-  if (result.search.complete && !target.kept_slots.empty() && result.tolerated.empty())
-    return text +
-           ", but with only some slots or keys. A proof needs --no-reduction and a small "
-           "operation.";
-  const auto delays = result.completed_delays();
-  if (!delays) return {};
-  text += " " + sim::format_delay_bound(*result.bounded) + " of a link or timer";
-  const AnswerScope& scope = result.scope;
-  if (scope.other_kept_masters > scope.masters && scope.other_delays != delays)
-    text += fmt::format(" ({} on {} masters)", scope.other_delays, scope.other_masters);
-  return text + ".";
-}
-
 // Whether the assumption leaves a part of this scenario unchecked. The others are standard.
 bool is_about_input(const scenario::Assumption& assumption) {
   static const std::set<std::string> kNames = {
-      "no-failure-detection", "suppressed-heartbeats", "untracked-keys",  "no-keys",
-      "other-cluster",        "server-only",           "unreached-steps", "bystander-faults"};
+      "no-failure-detection", "suppressed-heartbeats", "untracked-keys", "no-keys", "other-cluster",
+      "server-only",          "unreached-steps",       "epoch-values",   "new-id"};
   return kNames.contains(assumption.name);
 }
 
@@ -223,9 +204,13 @@ std::string format_labelled_lines(const CheckTarget& target, const SearchResult&
                                result.search.properties[*find_reported_property(result)].name);
   text += format_answer_line("Also", list_other_results(target, result, parts.verbose));
   text += format_answer_line("Modified", describe_modified_rules(target));
+  if (const auto cause = parts.comparison.cancelled_by) {
+    text += format_answer_line("Steps", "They were not compared with the documented ones (" +
+                                            format_stop_cause(*cause) + ").");
+  }
   // A counterexample is valid whatever the bounds are.
-  if (!shows_violation(result) || result.status == Status::inconclusive || parts.verbose) {
-    text += format_answer_line("Searched", describe_searched_runs(target, result));
+  if (!shows_violation(result) || result.status == Status::inconclusive) {
+    text += format_answer_line("Searched", describe_scope(result.scope));
     if (!parts.verbose)
       text += format_answer_line(
           "Assumes", join_assumptions(filter_to_vector(result.assumptions, is_about_input)));
@@ -265,7 +250,8 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   std::string text = shown ? format_run_origin(result, *shown) : "";
   std::vector<std::string> checked;
-  if (result.bounded) checked = {describe_bounded_search(*result.bounded)};
+  if (result.bounded && !result.scope.all_states)
+    checked = {describe_bounded_search(*result.bounded)};
   for (const std::string& bound : list_fault_bounds(result)) checked.push_back("at most " + bound);
   if (result.varies_epochs) checked.emplace_back("every order of config epochs");
   if (result.varies_ids) checked.emplace_back("every order of node IDs");
@@ -273,7 +259,7 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
           format_answer_line(
               "Checked",
               join(checked, "; ") +
-                  (shown || !result.completed_delays()
+                  (shown || !result.completed_delays() || result.scope.all_states
                        ? ""
                        : std::string("\n") + explain_delay_bound(*result.completed_delays())));
   text += format_answer_line("Assumes", join_assumptions(result.assumptions));

@@ -8,19 +8,18 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/analysis/cause/variants.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/search_result.h"
+#include "tools/analysis/check/procedure_comparison.h"
 
 namespace slotlab::cli {
 
 // What the report needs besides the result of the check. Every part is optional.
 struct AnswerParts {
   ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
-  BriefAnswer verdict = {};             // Of all stages.
+  BriefAnswer verdict = {};             // Of all jobs.
   std::string server = {};              // Lines on what a server binary has done.
   bool is_confirmed_failure = false;    // The binary fails in the run that is shown.
-  bool is_inconclusive = false;         // The verdict is, even if that of the search is not.
   std::string trace = {};               // The file to which the run was saved.
   bool verbose = false;                 // Appends every verdict, event and bound.
   bool quiet = false;                   // With a binary, prints only the first paragraph.

@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "tools/analysis/search/brief_answer.h"
+#include "tools/analysis/answer/brief_answer.h"
 #include "tools/cli/report/check_report.h"
 
 namespace slotlab::cli {

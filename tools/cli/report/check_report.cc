@@ -7,14 +7,15 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/trace_replay.h"
-#include "tools/analysis/search/verdict_text.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/answer/verdict_text.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/trace_replay.h"
+#include "tools/analysis/judge/violation.h"
 #include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/estimate_report.h"
+#include "tools/cli/report/job_report.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
@@ -118,8 +119,8 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
-  report.result->text = answer.question.wants.advice ? format_answer(target, check, parts)
-                                                     : format_verdicts(target, check);
+  report.result->text = answer.question.wants.comparison ? format_answer(target, check, parts)
+                                                         : format_verdicts(target, check);
   if (check.bounded &&
       (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
@@ -132,7 +133,7 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   report.text =
       passed ? format_assumptions(check.assumptions) : format_answer(target, check, parts);
   if (passed) return report;
-  report.text += parts.verbose ? format_search_details(target, check)
+  report.text += parts.verbose ? format_jobs(answer.jobs) + format_search_details(target, check)
                                : format_answer_line("Setting", describe_setting(target));
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.
@@ -141,7 +142,7 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   return report;
 }
 
-// The timed runs have decided. Of the `earlier` stages, the report has only a line and the JSON.
+// The timed runs have decided. Of the search, the report has only a line and the JSON.
 CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier) {
   const BriefAnswer& verdict = check.verdict;
   CaseReport report{{.summary = verdict.unchecked, .note = earlier.note}, earlier.statistics};
@@ -160,9 +161,12 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   }
   if (verdict.seed && check.example) banner += format_causes(check.example->causes);
   result.text = banner + "\n";
-  if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server)
+  if (verdict.answer != Answer::fail && !check.server) {
+    result.text += format_answer_line("Searched", describe_scope(check.search->scope));
+  } else if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server) {
     result.text +=
         format_answer_line("Search", make_sentence(describe_answer(check.untimed_verdict)));
+  }
   report.text = verdict.status == Status::passed ? earlier.text : result.text;
   if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
   if (verdict.status == Status::failed) {
@@ -192,7 +196,6 @@ std::string announce_divergence(std::string report, const CheckResult& check) {
 CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   parts.comparison = check.comparison;
   parts.verdict = check.verdict;
-  parts.is_inconclusive = !check.server && check.untimed_verdict.status == Status::inconclusive;
   const CaseReport untimed =
       check.server ? make_server_report(check, parts) : make_search_report(check, parts);
   CaseReport report =
@@ -206,6 +209,10 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   report.result->details["headline"] =
       check.verdict.violation ? Json(describe_headline(check.verdict)) : Json();
   report.result->details.update(outcomes_to_json(check));
+  report.result->details["searched"] = text_or_null(
+      check.search && check.verdict.answer != Answer::fail ? describe_scope(check.search->scope)
+                                                           : "");
+  report.result->details["jobs"] = jobs_to_json(check.jobs);
   if (check.estimate) report.frequency = make_sentence(describe_outcomes(*check.estimate));
   for (const Alternative& each : check.alternatives) {
     if (!each.estimate.runs.empty())

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
+#include "tools/analysis/answer/brief_answer.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/search/brief_answer.h"
-#include "tools/analysis/search/suite.h"
+#include "tools/analysis/target/suite.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/verdicts.h"
 

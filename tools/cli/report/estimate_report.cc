@@ -14,9 +14,8 @@
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/chain.h"
 #include "tools/analysis/frequency/estimate.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/stages.h"
-#include "tools/analysis/search/violation.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/violation.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/recovery_report.h"
@@ -250,6 +249,11 @@ std::string describe_safer_choice(const CheckResult& check) {
     if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
       best = &each;
   }
+  for (const Alternative& each : check.alternatives) {
+    if (each.estimate.is_stopped)
+      lines.push_back(fmt::format("The comparison with {} is incomplete: {}.", each.name,
+                                  each.estimate.unchecked));
+  }
   if (!best) return join(lines, "\n");
   std::string price = "That is safer, not safe.";
   if (best->estimate.max(Measure::lost_keys) > check.estimate->max(Measure::lost_keys))
@@ -372,7 +376,7 @@ std::string describe_node_timeout(const Estimate& estimate) {
 
 }  // namespace
 
-std::string describe_setting(const CheckTarget& target, const std::optional<Estimate>& estimate) {
+std::string describe_setting(const CheckTarget& target, const Estimate* estimate) {
   if (target.is_textbook()) return target.title;
   const scenario::Scenario& whole = target.whole();
   std::vector<std::string> parts;
@@ -485,13 +489,12 @@ std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckR
           {"Unchecked", check.unsearched.empty() ? "" : make_sentence(check.unsearched)},
           {"Clients", check.estimate ? describe_clients(*check.estimate) : ""},
           {"Recovery", describe_recoveries(check.recoveries)},
-          {"Fix", join(check.fixes, "\n")},
           {"Safer", describe_safer_choice(check)},
-          {"Setting", describe_setting(check.target(), check.estimate)}};
+          {"Setting", describe_setting(check.target(), check.estimate.get())}};
 }
 
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {
-  const Estimate& estimate = check.estimate.value();
+  const Estimate& estimate = *check.estimate;
   std::string text = format_extent(estimate);
   if (const auto& run = check.example; run && run->violation) {
     text += format_answer_line(

@@ -13,7 +13,7 @@ namespace slotlab::cli {
 // Describes the moves, nodes and keys of the scenario, its traffic if it has had timed runs, and
 // the part that the search keeps.
 std::string describe_setting(const CheckTarget& target,
-                             const std::optional<frequency::Estimate>& estimate = {});
+                             const frequency::Estimate* estimate = nullptr);
 
 // Returns the rows of "Outcomes": the word, the number of runs and a remark. None without such
 // runs.

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/search_result.h"
 
 namespace slotlab::cli {
 

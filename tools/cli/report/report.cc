@@ -6,8 +6,8 @@
 
 #include "models/properties/violation_text.h"
 #include "sim/base/text.h"
-#include "tools/analysis/search/event_clause.h"
-#include "tools/analysis/search/search.h"
+#include "tools/analysis/answer/search_result.h"
+#include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"

@@ -10,7 +10,7 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/answer/verdict_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
@@ -95,7 +95,7 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
   // An origin has the fewest delays that a run needs, and its order of config epochs and node IDs.
   const bool has_origin = property.run && !result.origins.empty();
   json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
-  json["order"] = has_origin ? text_or_null(result.origins[index].order) : Json();
+  json["order"] = has_origin ? text_or_null(result.origins[index].order_text) : Json();
   const auto& timeline = result.timelines[index];
   json["trace"] = timeline ? Json(format_event_labels(*timeline)) : Json();
   json["cycle_start"] = timeline ? value_or_null(timeline->cycle_start) : Json();

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/search/run_verdicts.h"
-#include "tools/analysis/search/verdict_text.h"
+#include "tools/analysis/answer/verdict_text.h"
+#include "tools/analysis/judge/run_verdicts.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/report.h"
 

@@ -7,9 +7,9 @@
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/crash_points/crash_analysis.h"
+#include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/learn/procedure.h"
-#include "tools/analysis/search/trace_replay.h"
 #include "tools/cli/web/cluster_json.h"
 
 namespace slotlab::cli {

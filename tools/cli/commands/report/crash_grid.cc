@@ -12,7 +12,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/frequency/estimate.h"
-#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"

@@ -16,7 +16,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/search/event_clause.h"
+#include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/server/server_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"

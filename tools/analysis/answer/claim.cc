@@ -1,0 +1,116 @@
+#include "tools/analysis/answer/claim.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+
+namespace slotlab {
+namespace {
+
+// Returns "all 6 nodes", or "8 of the 50 nodes with 2 of 100 moving slots".
+std::string describe_cluster(const Claim& claim) {
+  std::string text = claim.kept_node_count < claim.nodes
+                         ? fmt::format("{} of the {} nodes", claim.kept_node_count, claim.nodes)
+                     : claim.nodes > 1 ? fmt::format("all {} nodes", claim.nodes)
+                                       : "the node";
+  if (!claim.kept_slots.empty()) text += " with " + claim.kept_slots;
+  return text;
+}
+
+std::string describe_bound(std::uint32_t delays) {
+  if (delays == 0) return "without a delay";
+  return "with up to " + format_count(delays, "delay");
+}
+
+// Returns "" if no job has been completed.
+std::string describe_claim(const Claim& claim) {
+  if (!claim.all_states && !claim.delays) return {};
+  std::string text = claim.has_faults || claim.nodes == 0 ? "All runs" : "All fault-free runs";
+  if (claim.all_states) {
+    text += fmt::format(" ({})", format_count(*claim.all_states, "state"));
+  } else {
+    text += claim.delays == 0u
+                ? " that follow the default schedule, in which nothing is late,"
+                : fmt::format(" {} from the default schedule,", describe_bound(*claim.delays));
+  }
+  if (claim.nodes == 0) return text;
+  text += fmt::format(
+      " on {}, {}", describe_cluster(claim),
+      claim.clients == 0
+          ? "without clients"
+          : "with the scenario's " + std::string(claim.clients > 1 ? "clients" : "client"));
+  if (claim.epoch_orders > 0)
+    text += fmt::format(", in only {} of the possible orders of config epochs", claim.epoch_orders);
+  return text;
+}
+
+// If the reduction drops the further masters again, their search says nothing new.
+bool has_larger_claim(const AnswerScope& scope) {
+  return scope.larger && scope.larger->delays && scope.larger->kept_masters > scope.masters;
+}
+
+std::string describe_larger_claim(const AnswerScope& scope) {
+  if (!has_larger_claim(scope)) return {};
+  const Claim& larger = *scope.larger;
+  const std::string cluster = larger.kept_node_count < larger.nodes
+                                  ? fmt::format("{} masters ({} of {} nodes)", larger.masters,
+                                                larger.kept_node_count, larger.nodes)
+                                  : fmt::format("{} masters", larger.masters);
+  if (!scope.all_states && larger.delays == scope.delays) return "; likewise on " + cluster;
+  return fmt::format("; on {}, those {}", cluster, describe_bound(*larger.delays));
+}
+
+// Says which part of a default check did not fit, and which option asks for it.
+std::string describe_shortfall(const AnswerScope& scope) {
+  if (scope.all_states && (scope.kept_node_count < scope.nodes || !scope.kept_slots.empty()))
+    return "A proof needs the whole scenario, which is too large.";
+  if (!scope.all_states && scope.is_limited_by_budget)
+    return "Runs with a delay did not fit the budget; use --delays 1 to cover them.";
+  if (has_larger_claim(scope) && scope.larger->is_limited_by_budget)
+    return "There, runs with a delay did not fit the budget; use --delays 1 to cover them.";
+  return {};
+}
+
+}  // namespace
+
+std::string describe_scope(const AnswerScope& scope) {
+  const std::string claim = describe_claim(scope);
+  std::vector<std::string> sentences, omitted, sampled;
+  if (!claim.empty())
+    sentences = {claim + describe_larger_claim(scope) + ".", describe_shortfall(scope)};
+  if (scope.delays && !scope.all_states) {
+    std::vector<std::string>& list = scope.has_walks ? sampled : omitted;
+    list.emplace_back(*scope.delays == 0 ? "delays" : "more delays");
+    list.emplace_back("other orders of simultaneous events");
+    list.emplace_back("stale heartbeats");
+  }
+  if (claim.empty() && scope.has_walks) sampled = {"random runs"};
+  if (scope.has_added_clients)
+    sampled.emplace_back(scope.clients > 0 ? "one more client command" : "one client command");
+  if (scope.has_added_refusal) sampled.emplace_back("a refused MIGRATE");
+  if (!omitted.empty()) sentences.push_back("Not covered: " + join(omitted, ", ") + ".");
+  if (!sampled.empty()) sentences.push_back("Only sampled: " + join(sampled, ", ") + ".");
+  std::erase(sentences, "");
+  return join_with_spaces(sentences);
+}
+
+std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays) {
+  const auto format = [](const Claim& claim) {
+    const std::size_t kept = claim.kept_masters;
+    return (kept < claim.masters ? format_count(kept, "representative") + " of " : "") +
+           std::to_string(claim.masters);
+  };
+  const std::string own = format(scope) + (scope.masters == 1 ? " master" : " masters");
+  if (!has_larger_claim(scope)) return own;
+  const Claim& larger = *scope.larger;
+  if (delays != larger.delays)
+    return fmt::format("{} (and on {} {})", own, format(larger), describe_bound(*larger.delays));
+  if (larger.kept_masters < larger.masters) return own + " and " + format(larger);
+  return fmt::format("{} and {} masters", scope.masters, format(larger));
+}
+
+}  // namespace slotlab

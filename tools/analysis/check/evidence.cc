@@ -1,0 +1,142 @@
+#include "tools/analysis/check/evidence.h"
+
+#include <algorithm>
+#include <ranges>
+
+namespace slotlab {
+namespace {
+
+bool is_complete_level(const JobResult& result) {
+  return result.job.engine == Engine::level && result.search.is_complete &&
+         !result.job.is_restricted();
+}
+
+// REQUIRES: `result` is an element of `results`, and has a run for the property.
+KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t property) {
+  const Job& job = result.job;
+  KeptRun kept{&result, &*result.search.properties[property].run, property};
+  // A run that a complete level has not found needs more delays than that allows.
+  for (const JobResult& earlier : std::span(results.data(), &result)) {
+    const Job& level = earlier.job;
+    const bool would_find =
+        !level.is_sparse && level.max_faults >= count_faults(kept.run()) &&
+        (!level.outcome || level.outcome == job.outcome) &&
+        (!level.simplified_property || level.simplified_property == job.simplified_property);
+    if (level.engine == Engine::level && level.variant == job.variant &&
+        earlier.search.is_complete && would_find)
+      kept.min_delays = std::max(kept.min_delays, level.delays + 1);
+  }
+  if (job.engine == Engine::level) {
+    kept.has_exact_delays = kept.min_delays >= job.delays;
+    kept.min_delays = std::min(kept.min_delays, job.delays);
+  }
+  return kept;
+}
+
+}  // namespace
+
+void PropertyEvidence::add_run(const KeptRun& run) {
+  if (!kept || run.found->rank() > kept->found->rank()) {
+    kept = run;
+    return;
+  }
+  if (run.found->rank() < kept->found->rank() || !run.has_exact_delays || kept->has_exact_delays)
+    return;
+  // A report states the delays that such a violation needs, and shows one example. A run of the
+  // exhaustive search remains the better example, because it is a shortest one.
+  if (kept->result->job.engine != Engine::exhaustive) kept = run;
+  kept->min_delays = run.min_delays;
+  kept->has_exact_delays = true;
+}
+
+bool PropertyEvidence::is_proved() const {
+  return !kept && exhaustive_verdict && exhaustive_verdict->verdict != sim::Verdict::inconclusive;
+}
+
+const JobResult* Evidence::find_latest(Engine engine) const {
+  const auto* const found = find_last_if(results, [&](const JobResult* each) {
+    return each->job.engine == engine && !each->job.is_restricted();
+  });
+  return found ? *found : nullptr;
+}
+
+Evidence gather_evidence(JobResults results, const Variant& variant) {
+  Evidence evidence;
+  for (const JobResult& result : results) {
+    if (!result.job.is_search() || result.job.variant != variant) continue;
+    const SearchRecord& record = result.search;
+    evidence.results.push_back(&result);
+    evidence.work += record.work;
+    const bool is_level = is_complete_level(result) && result.job.delays == evidence.levels.size();
+    if (is_level) evidence.levels.push_back(&result);
+    if (record.counts.complete) evidence.exhaustive = &result;
+    for (std::size_t p = 0; p < record.properties.size(); ++p) {
+      const PropertyFinding& finding = record.properties[p];
+      const std::size_t own = result.target->properties.size();
+      std::vector<PropertyEvidence>& list = p < own ? evidence.properties : evidence.goals;
+      const std::size_t index = p < own ? p : p - own;
+      if (index == list.size()) list.push_back({finding.name, finding.modality});
+      PropertyEvidence& property = list[index];
+      if (finding.run) property.add_run(make_kept_run(results, result, p));
+      if (record.counts.complete) property.exhaustive_verdict = finding.verdict;
+      if (is_level && finding.verdict) property.bounded_verdict = finding.verdict;
+      // The gap of an overflow ends when the job is repeated with longer links.
+      if (property.gap.empty() && !record.needs_longer_links) property.gap = finding.gap;
+    }
+  }
+  return evidence;
+}
+
+std::optional<sim::StopCause> find_cancellation(JobResults results) {
+  for (const JobResult& result : results) {
+    if (const auto cause = result.search.find_cancellation()) return cause;
+  }
+  return std::nullopt;
+}
+
+Failures list_failures(const Question& question, JobResults results) {
+  const auto rank = [](const KeptRun& run) {  // The greater is the better example.
+    return std::tuple(kOutageOfData.accepts(run.found->end->outcome), run.found->rank(),
+                      run.has_exact_delays, run.found->result.modality == sim::Modality::always);
+  };
+  Failures failures;
+  if (!has_default_checks(*question.target)) return failures;
+  for (const JobResult& result : results) {
+    if (result.job.variant.check != Variant::Check::asked) continue;
+    for (std::size_t p = 0; p < result.search.properties.size(); ++p) {
+      const std::optional<FoundRun>& found = result.search.properties[p].run;
+      if (!found || found->result.severity != sim::Severity::permanent) continue;
+      const KeptRun run = make_kept_run(results, result, p);
+      KeptRun& best = failures.try_emplace(run.kind(), run).first->second;
+      if (rank(run) > rank(best)) best = run;
+    }
+  }
+  return failures;
+}
+
+std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results,
+                                                         bool has_more_masters) {
+  const JobResult* const found = find_first_if(results, [&](const JobResult& each) {
+    return each.estimate && each.job.variant.has_more_masters == has_more_masters;
+  });
+  return found ? found->estimate : nullptr;
+}
+
+OutcomeCounts count_failures(const frequency::Estimate* estimate) {
+  OutcomeCounts counts;
+  for (std::size_t i = 0; estimate && i < estimate->runs.size(); ++i)
+    ++counts[estimate->runs[i].failure];
+  counts.erase(OutcomeKind::done);
+  return counts;
+}
+
+const KeptRun& select_failure(const Failures& failures, JobResults results) {
+  SIM_ASSERT(!failures.empty());
+  const KeptRun& worst = failures.rbegin()->second;
+  const OutcomeCounts counts =
+      count_failures(find_estimate(results, worst.result->job.variant.has_more_masters).get());
+  const KeptRun* const usual = find_or_null(failures, find_most_frequent(counts));
+  return usual && !counts.empty() ? *usual : worst;
+}
+
+}  // namespace slotlab

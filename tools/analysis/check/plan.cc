@@ -1,0 +1,491 @@
+// Each rule of the Planner returns the next job that it wants, if any, and the first rule wins.
+//   failure             a violation whose damage is permanent; any other violation is "mild"
+//   default properties  those of a scenario without a `check` key
+#include "tools/analysis/check/plan.h"
+
+#include <algorithm>
+
+#include "models/scenario/involvement.h"
+#include "tools/analysis/check/summary.h"
+#include "tools/analysis/target/client_probes.h"
+
+namespace slotlab {
+namespace {
+
+// The budgets of the searches are multiples of one unit: half of the check's work, or this much for
+// each state of --max-states.
+constexpr std::uint64_t kWorkPerState = 10;
+constexpr std::uint32_t kMaxDefaultDelays = 2;  // The last level, unless the user sets one.
+
+bool needs_timed_runs(const Question& question) {
+  if (!question.target || !question.target->scenario || question.goal) return false;
+  if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
+  return has_default_checks(*question.target) || !question.target->is_whole() ||
+         ((question.runs || question.seed) && !question.servers) ||
+         question.target->whole().timing != scenario::TimingSpec();
+}
+
+// Whether an involved node can fail, or two faults or operators can meet. Otherwise the walks
+// seldom find more than the levels.
+bool has_deep_races(const CheckTarget& target) {
+  const scenario::Scenario& scenario = *target.scenario;
+  if (!has_default_checks(target) || scenario.faults.size() > 1) return true;
+  const auto is_independent = [](const scenario::OperatorSpec& op) { return !op.wait_for; };
+  const auto is_failover = [](const oper::Command& command) {
+    return scenario::find_command_action(command) == "FAILOVER";
+  };
+  const std::set<std::string> involved = scenario::list_involved_shards(scenario);
+  const auto is_involved = [&](const std::string& name) {
+    return !scenario.node(name) || involved.contains(find_initial_shard(scenario, name));
+  };
+  const auto hits_involved = [&](const scenario::FaultSpec& fault) {
+    return fault.any || std::ranges::any_of(list_named_targets(scenario, fault), is_involved);
+  };
+  return std::ranges::count_if(scenario.operators, is_independent) != 1 ||
+         find_command_step(scenario, is_failover) || scenario.servers.max_false_suspicions > 0 ||
+         std::ranges::any_of(scenario.faults, hits_involved);
+}
+
+// Whether the scenario has automatic failover on five or more nodes. A promotion then takes more
+// events than the exhaustive search can reach, and each further level grows much faster.
+bool has_deep_failover(const CheckTarget& target) {
+  return scenario::has_failure_detection(*target.scenario) && target.scenario->nodes.size() >= 5;
+}
+
+// Whether a step can be repeated or put off without limit, although every node is up.
+bool can_wait_forever(const scenario::Scenario& scenario) {
+  return std::ranges::any_of(scenario.operators, [](const scenario::OperatorSpec& op) {
+    return op.wait_for || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+             return step.wait_for || step.error_policy.max_retries == 0;  // 0 means unlimited
+           });
+  });
+}
+
+class Planner {
+ public:
+  Planner(const Question& question, JobResults results)
+      : question_(question),
+        target_(question.target.value()),
+        results_(results),
+        bound_(find_requested_delays(question)),
+        unit_(question.search.max_states
+                  ? kWorkPerState * std::min<std::uint64_t>(*question.search.max_states, UINT32_MAX)
+                  : question.search.work / 2),
+        failures_(list_failures(question, results)) {}
+
+  std::optional<Job> choose() const {
+    // The timed runs come first, so that a slow search cannot hide them.
+    if (auto job = time_runs({})) return job;
+    if (target_.is_textbook())
+      return if_new(
+          {.engine = Engine::exhaustive, .max_states = max_states(), .is_required = true});
+    if (!target_.obstacle.empty()) return std::nullopt;
+    using Rule = std::optional<Job> (Planner::*)() const;
+    for (const Rule rule : {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
+                            &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
+                            &Planner::complete_level_zero, &Planner::check_termination,
+                            &Planner::search_open_cases, &Planner::time_larger_cluster,
+                            &Planner::search_other_outcomes, &Planner::simplify_runs}) {
+      if (find_cancellation(results_)) break;
+      if (const std::optional<Job> job = (this->*rule)()) return add_known_facts(*job);
+    }
+    return std::nullopt;
+  }
+
+ private:
+  // The rules, in their order.
+
+  std::optional<Job> time_runs(const Variant& variant) const {
+    if (!needs_timed_runs(question_)) return std::nullopt;
+    return if_new({.engine = Engine::timed_runs,
+                   .variant = variant,
+                   .max_work = question_.search.work / 2,
+                   .is_required = true});
+  }
+
+  // TCP drops no messages, so a counterexample must not depend on a full link.
+  std::optional<Job> lengthen_links() const {
+    if (results_.empty() || !results_.back().search.needs_longer_links) return std::nullopt;
+    Job job = results_.back().job;
+    job.link_capacity = static_cast<std::uint16_t>(std::min<int>(
+        8 * results_.back().target->scenario->network.link_capacity(), scenario::kMaxLinkCapacity));
+    return job;
+  }
+
+  std::optional<Job> search_levels() const {
+    if (is_decided({})) return std::nullopt;
+    if (bound_) return find_next_level({.is_required = true}, *bound_);
+    return search_or_sample_levels({.max_work = unit_}, kUsualDelays);
+  }
+
+  // Searches the levels up to `last`, as far as they may fit. If they do not, samples the last one.
+  // Most failures need only one of the faults, and a delay just before some node learns something.
+  std::optional<Job> search_or_sample_levels(Job job, std::uint32_t last) const {
+    constexpr std::uint64_t kMinGrowth = 20;
+    if (auto next = find_next_level(job, 0)) return next;
+    const bool may_fit = kMinGrowth * find_result(make_level(job, 0))->search.work <= job.max_work;
+    if (auto next = may_fit ? find_next_level(job, last) : std::nullopt) return next;
+    const JobResult* const result = find_result(make_level(job, last));
+    if (result && result->search.is_complete) return std::nullopt;
+    job.max_faults = 1;
+    job.is_sparse = true;
+    return find_next_level(job, last, /*first=*/last);
+  }
+
+  std::optional<Job> prove() const { return prove_variant({}); }
+
+  // An exhaustive search is worth trying if the levels were small.
+  std::optional<Job> prove_variant(const Variant& variant) const {
+    constexpr std::uint64_t kTrialStates = 200'000;
+    const Evidence evidence = gather(variant);
+    if (bound_ || (is_decided(variant) && target_.search != SearchKind::full)) return std::nullopt;
+    if (evidence.exhaustive) return prove_recovery(evidence);
+    Job job{.engine = Engine::exhaustive, .variant = variant, .max_states = max_states()};
+    if (target_.search == SearchKind::full || question_.search.max_states) return if_new(job);
+    job.max_work = 3 * unit_;
+    job.max_states = unit_ / kWorkPerState;
+    const JobResult* const trial = evidence.find_latest(Engine::exhaustive);
+    if (trial) return trial->search.is_nearly_complete ? if_new(job) : std::nullopt;
+    if (!evidence.has_level(kUsualDelays)) return std::nullopt;
+    const std::uint64_t work_per_order =
+        evidence.work / evidence.levels.back()->search.orders.list.size();
+    job.max_states = kTrialStates;
+    if (work_per_order <= (has_deep_failover(target_) ? 5'000u : 100'000u)) return job;
+    return std::nullopt;
+  }
+
+  // The default properties tolerate a violation that ends, so a proof must show that each does.
+  std::optional<Job> prove_recovery(const Evidence& evidence) const {
+    const auto may_recover = [](const PropertyEvidence& each) {
+      return each.is_proved() || (each.modality == sim::Modality::always &&
+                                  each.severity() == sim::Severity::transient);
+    };
+    const CheckTarget& searched = *evidence.exhaustive->target;
+    if (!has_default_checks(target_) || !searched.is_whole() || searched.scenario->has_replicas() ||
+        !std::ranges::all_of(evidence.properties, may_recover))
+      return std::nullopt;
+    const Job& first = evidence.exhaustive->job;
+    Job job{Engine::exhaustive, first.variant};
+    job.variant.check = Variant::Check::recovery;
+    job.max_states = first.max_states;
+    return if_new(job);
+  }
+
+  // Searches one more level if that is likely to fit, and spends the rest on walks.
+  std::optional<Job> sample_further() const {
+    const Evidence evidence = gather({});
+    if (bound_ || is_decided({}) || evidence.find_latest(Engine::walks)) return std::nullopt;
+    const std::uint64_t planned = has_deep_races(target_) ? unit_ : unit_ / 3;
+    std::uint64_t left = subtract_work(planned, evidence.work);
+    std::uint64_t walk_work = std::max(left, planned / 2);
+    if (evidence.exhaustive) {  // Only more severe runs remain to be found.
+      const std::uint64_t half = evidence.exhaustive->search.work / 2;
+      left = walk_work = std::clamp<std::uint64_t>(half, kMinUsefulWork, 2'000'000);
+    }
+    const std::uint64_t typical_growth = has_deep_failover(target_) ? 100 : 25;
+    if (evidence.has_level(kUsualDelays) &&
+        typical_growth * evidence.levels[kUsualDelays]->search.work <= left / 2) {
+      if (auto job = if_new(make_level({.max_work = left / 2}, kMaxDefaultDelays))) return job;
+    }
+    // The limit by the work so far lets a small scenario end soon.
+    Job job{.engine = Engine::walks,
+            .max_work = std::min(walk_work, 100 * evidence.work),
+            .orders = find_known_orders(evidence),
+            .seed = unit_};  // A greater budget does not repeat the same walks.
+    if (has_deep_failover(target_)) {
+      // Walks build on earlier ones, so a failover needs much work in one order. If work is short,
+      // use fewer orders. The first ones vary the epochs, and are always used.
+      constexpr std::uint64_t kWorkPerOrder = 2'000'000;
+      job.orders->list.resize(std::clamp(static_cast<std::size_t>(job.max_work / kWorkPerOrder),
+                                         job.orders->epoch_orders, job.orders->list.size()));
+    }
+    return job;
+  }
+
+  // If the reduced scenario was small enough for an exhaustive search, the whole one may be too.
+  std::optional<Job> search_whole() const {
+    constexpr std::size_t kMaxNodes = 8;
+    const Variant whole{.is_whole = true};
+    const Evidence reduced = gather({});
+    const auto lacks_run = [](const PropertyEvidence& each) { return !each.kept; };
+    if (target_.is_whole() || !reduced.exhaustive || target_.has_replaced_properties ||
+        target_.whole().nodes.size() > kMaxNodes || is_decided(whole) ||
+        std::ranges::none_of(reduced.properties, lacks_run))
+      return std::nullopt;
+    if (gather(whole).results.empty() && !make_variant_target(target_, whole).is_whole())
+      return std::nullopt;
+    if (auto job = find_next_level({.variant = whole, .max_work = unit_ / 7}, kUsualDelays))
+      return job;
+    return prove_variant(whole);
+  }
+
+  std::optional<Job> add_clients() const {
+    return failures_.empty() ? sample_clients({}) : std::nullopt;
+  }
+
+  // Each job adds a client with one command to `model`, the cheapest first.
+  std::optional<Job> sample_clients(const Job& model) const {
+    constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWorkPerDelay = 400'000;
+    if (!has_default_checks(target_) || !question_.search.adds_clients) return std::nullopt;
+    const scenario::Scenario& scenario = *target_.scenario;
+    const bool has_clients = !scenario.clients.sessions.empty();
+    const std::vector<client::Args> commands = list_probe_commands(scenario);
+    Job job = model;
+    job.max_faults = 0;
+    for (std::uint32_t delays = 0; delays <= usual_delays(); ++delays) {
+      for (const client::Args& command : commands) {
+        // A DEL with delays is meant to find a MIGRATE that times out, and leaves a copy of the
+        // key. Without timeouts it is skipped, since it would report a known effect of a late
+        // replica in the proposed `handover` protocol.
+        if (delays > 0 && command.front() == "DEL" && scenario.servers.max_migrate_timeouts == 0)
+          continue;
+        job.variant.added_command = command;
+        job.max_work = delays > 0 || has_clients ? kSampleWork : unit_ / 4 / commands.size();
+        if (auto next = find_next_level(job, delays)) return next;
+      }
+    }
+    // The scenario's own clients have been searched with the faults. Otherwise the writes to moving
+    // slots are, which adds up to a fifth to the work.
+    if (has_clients || !has_faults()) return std::nullopt;
+    const std::vector<client::Args> writes = list_writes_to_moving_slots(scenario);
+    std::uint64_t work = 0;
+    for (const JobResult* each : gather(model.variant).results) {
+      if (each->job.outcome == model.outcome) work += each->search.work / 10;
+    }
+    job.max_faults = UINT32_MAX;
+    for (const client::Args& command : writes) {
+      job.variant.added_command = command;
+      job.max_work = std::max(work, kMinFaultWorkPerDelay) / writes.size();
+      if (auto next = find_next_level(job, usual_delays())) return next;
+    }
+    return std::nullopt;
+  }
+
+  // There is no all-clear without level 0. If it did not fit, it gets a far greater budget, but
+  // only now that the samples have found no failure.
+  std::optional<Job> complete_level_zero() const {
+    const Evidence evidence = gather({});
+    if (is_decided({}) || evidence.has_level(0) || evidence.exhaustive) return std::nullopt;
+    return find_next_level({.is_required = true}, 0);
+  }
+
+  // A procedure that never ends cannot be judged. One that stops is worth a sentence.
+  std::optional<Job> check_termination() const {
+    constexpr std::uint64_t kWorkWithoutWaits = 200'000;
+    const Evidence evidence = gather({});
+    if (!failures_.empty() || evidence.goals.empty() || !evidence.has_level(0)) return std::nullopt;
+    const bool can_wait = can_wait_forever(*target_.scenario);
+    return find_next_level({.variant = {.check = Variant::Check::termination},
+                            .max_work = can_wait ? unit_ / 3 : kWorkWithoutWaits,
+                            .is_required = can_wait},
+                           static_cast<std::uint32_t>(evidence.levels.size() - 1));
+  }
+
+  // These come last, so that a failure needs nothing that the user has not asked about, unless
+  // there is no other.
+  std::optional<Job> search_open_cases() const {
+    const bool may_refuse = !question_.goal && add_refusal(*target_.scenario).has_value();
+    const bool may_grow = !question_.goal && question_.has_open_size &&
+                          count_failures(find_estimate(results_, false).get()).empty();
+    const auto search = [&](const Variant& variant) -> std::optional<Job> {
+      if (is_decided(variant)) return std::nullopt;
+      const Job job{.variant = variant, .max_work = unit_, .is_required = true};
+      return bound_ ? find_next_level(job, usual_delays())
+                    : search_or_sample_levels(job, kUsualDelays);
+    };
+    std::optional<Job> job = may_refuse ? search({.has_refusal = true}) : std::nullopt;
+    if (!job && may_grow) job = search({.has_more_masters = true});
+    if (!job || !gather(job->variant).results.empty()) return job;
+    const SearchResult known = summarize_search(question_, results_).result;
+    return known.status == Status::passed && known.answer != Answer::fail ? job : std::nullopt;
+  }
+
+  // The timed runs must have the cluster that the report is about.
+  std::optional<Job> time_larger_cluster() const {
+    const Variant larger{.has_more_masters = true};
+    if (gather(larger).results.empty() || !time_runs(larger)) return std::nullopt;
+    const bool is_worse = summarize_search(question_, results_).result.scope.needs_more_masters();
+    return is_worse ? time_runs(larger) : std::nullopt;
+  }
+
+  // A search of the default properties ends at its first failure. So each worse outcome takes jobs
+  // of its own, and so does the most frequent outcome of the timed runs.
+  std::optional<Job> search_other_outcomes() const {
+    if (failures_.empty() || question_.property) return std::nullopt;
+    Job model{.variant = failures_.begin()->second.result->job.variant, .max_work = unit_ / 3};
+    model.variant.added_command.clear();
+    const OutcomeKind usual = find_most_frequent(
+        count_failures(find_estimate(results_, model.variant.has_more_masters).get()));
+    for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
+      if (failures_.contains(kind) || kind == OutcomeKind::done ||
+          (kind < failures_.rbegin()->first && kind != usual))
+        continue;
+      model.outcome = {kind};
+      if (auto job = search_or_sample_levels(model, usual_delays())) return job;
+      if (auto job = sample_clients(model)) return job;
+    }
+    const KeptRun& shown = select_failure(failures_, results_);
+    if (shown.kind() != OutcomeKind::outage || kOutageOfData.accepts(shown.found->end->outcome))
+      return std::nullopt;
+    model.outcome = kOutageOfData;
+    return search_or_sample_levels(model, std::min(shown.min_delays, usual_delays()));
+  }
+
+  std::optional<Job> simplify_runs() const {
+    if (!failures_.empty() && !question_.property) {
+      const KeptRun& shown = select_failure(failures_, results_);
+      const bool is_of_data = kOutageOfData.accepts(shown.found->end->outcome);
+      return simplify(shown, is_of_data ? kOutageOfData : WantedOutcome{shown.kind()});
+    }
+    const Evidence evidence = gather({});
+    std::optional<sim::Severity> worst;
+    for (const PropertyEvidence& each : evidence.properties)
+      worst = std::max(worst, each.severity());
+    if (!worst || (has_default_checks(target_) && failures_.empty())) return std::nullopt;
+    for (const PropertyEvidence& each : evidence.properties) {
+      if (auto job = each.severity() == worst ? simplify(*each.kept, {}) : std::nullopt) return job;
+    }
+    return std::nullopt;
+  }
+
+  // The first counterexample may have two crashes where one suffices, and a walk does not show how
+  // many delays are needed. So the low levels are searched again, with a limit on faults. The
+  // verdict is already known, so this is worth only a small budget.
+  std::optional<Job> simplify(const KeptRun& known, std::optional<WantedOutcome> outcome) const {
+    std::uint64_t left = std::max(unit_ / 6, kMinUsefulWork);
+    for (const JobResult& each : results_) {
+      if (each.job.simplified_property) left = subtract_work(left, each.search.work);
+    }
+    if (left == 0) return std::nullopt;
+    Job job{.variant = known.result->job.variant,
+            .outcome = outcome,
+            .simplified_property = known.property,
+            .max_work = left,
+            .stop_at = known.severity()};
+    const std::uint32_t faults = count_faults(known.run());
+    for (job.max_faults = 0; known.found->prefers_fewer_faults && job.max_faults < faults;
+         ++job.max_faults) {
+      if (auto next = find_next_level(job, usual_delays(), known.min_delays)) return next;
+    }
+    const Evidence evidence = gather(job.variant);
+    if (known.has_exact_delays || evidence.levels.empty()) return std::nullopt;
+    // In one order, a level is likely to cost at least twice as much as the one before it.
+    const SearchRecord& last = evidence.levels.back()->search;
+    if (2 * last.work / last.orders.list.size() > left) return std::nullopt;
+    job.max_faults = faults;
+    job.orders = InitialOrders{{known.found->order}};
+    return find_next_level(job, kMaxDefaultDelays, known.min_delays);
+  }
+
+  // What the rules have in common.
+
+  Evidence gather(const Variant& variant) const { return gather_evidence(results_, variant); }
+  std::uint64_t max_states() const { return choose_max_states(target_, question_.search); }
+  std::uint32_t usual_delays() const {
+    return std::min(bound_.value_or(kUsualDelays), kUsualDelays);
+  }
+  bool has_faults() const {
+    return !target_.scenario->faults.empty() ||
+           std::ranges::any_of(target_.scenario->operators, &scenario::OperatorSpec::may_abort);
+  }
+
+  // Whether no further run of the variant can change the verdict.
+  bool is_decided(const Variant& variant) const {
+    const std::vector<PropertyEvidence> known = gather(variant).properties;
+    return !failures_.empty() ||
+           (!known.empty() && std::ranges::all_of(known, &PropertyEvidence::is_final));
+  }
+
+  // Returns the latest result of the job, whatever its budget of work and its links were, or null.
+  const JobResult* find_result(const Job& job) const {
+    const auto identify = [](const Job& each) {
+      return std::tie(each.engine, each.variant, each.delays, each.max_faults, each.is_sparse,
+                      each.outcome, each.simplified_property, each.max_states, each.is_required);
+    };
+    return find_last_if(results_, [&](auto& each) { return identify(each.job) == identify(job); });
+  }
+  std::optional<Job> if_new(const Job& job) const {
+    return find_result(job) ? std::nullopt : std::optional(job);
+  }
+
+  // Of the levels of a required `job`, only those up to the user's bound stay required, or level 0
+  // if there is none. They may exceed the budget, since there is no verdict without them.
+  Job make_level(Job job, std::uint32_t delays) const {
+    job.delays = delays;
+    job.is_required = job.is_required && delays <= bound_.value_or(0);
+    if (delays == 0) job.max_work = std::min(job.max_work, unit_ / 3);
+    if (job.is_required) job.max_work = bound_ ? UINT64_MAX : 4 * unit_;
+    if (bound_ || question_.search.max_states) job.max_states = max_states();
+    return job;
+  }
+
+  // Returns the lowest level from `first` to `last` that is new, unless one before it is
+  // incomplete.
+  std::optional<Job> find_next_level(const Job& job, std::uint32_t last,
+                                     std::uint32_t first = 0) const {
+    for (std::uint32_t delays = first; delays <= last; ++delays) {
+      const Job level = make_level(job, delays);
+      const JobResult* const result = find_result(level);
+      if (!result) return level;
+      if (!result->search.is_complete) break;
+    }
+    return std::nullopt;
+  }
+
+  // Returns the most orders that any level has found, so that a job can divide its budget.
+  static std::optional<InitialOrders> find_known_orders(const Evidence& evidence) {
+    std::optional<InitialOrders> known;
+    for (const JobResult* each : evidence.results) {
+      if (each->job.engine == Engine::level && !each->job.simplified_property)
+        known = each->search.orders;
+    }
+    return known;
+  }
+
+  // Saves a search from repeating what earlier ones have settled.
+  Job add_known_facts(Job job) const {
+    if (!job.is_search()) return job;
+    for (const JobResult& each : results_)
+      job.link_capacity = std::max(job.link_capacity, each.job.link_capacity);
+    if (job.engine == Engine::exhaustive) return job;
+    Evidence evidence = gather(job.variant);
+    if (!job.orders) job.orders = find_known_orders(evidence);
+    // The default properties ask a single question, which the first failure answers.
+    const bool ends_at_failure =
+        has_default_checks(target_) && job.variant.check == Variant::Check::asked;
+    if (ends_at_failure && !job.stop_at) job.stop_at = sim::Severity::permanent;
+    append_range(evidence.properties, evidence.goals);
+    job.ignored_properties.clear();
+    for (std::size_t p = 0; p < evidence.properties.size(); ++p) {
+      const PropertyEvidence& property = evidence.properties[p];
+      bool is_ignored = property.is_final();
+      if (job.outcome) {  // Only a property about keys can show a loss of data.
+        is_ignored = is_goal(property) || (job.outcome->permanent == OutcomeKind::data_loss &&
+                                           !job.simplified_property &&
+                                           find_scope(property.name) != properties::Scope::data);
+      } else if (job.simplified_property) {
+        is_ignored = p != job.simplified_property;
+      }
+      if (is_ignored) job.ignored_properties.push_back(p);
+    }
+    return job;
+  }
+
+  const Question& question_;
+  const CheckTarget& target_;
+  const JobResults results_;
+  const std::optional<std::uint32_t> bound_;
+  const std::uint64_t unit_;
+  const Failures failures_;
+};
+
+}  // namespace
+
+std::optional<Job> choose_next_job(const Question& question, JobResults results) {
+  if (!results.empty() && results.back().job.engine == Engine::binaries) return std::nullopt;
+  std::optional<Job> job = question.target ? Planner(question, results).choose() : std::nullopt;
+  if (!job && question.servers) job = Job{.engine = Engine::binaries, .is_required = true};
+  return job;
+}
+
+}  // namespace slotlab

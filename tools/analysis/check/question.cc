@@ -1,0 +1,47 @@
+#include "tools/analysis/check/question.h"
+
+#include <fmt/format.h>
+
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "tools/analysis/judge/step_coverage.h"
+#include "tools/analysis/judge/trace_replay.h"
+
+namespace slotlab {
+
+Question prepare_question(Question question) {
+  SIM_ASSERT(question.target || (question.servers && !question.file.empty()));
+  if (!question.target) return question;
+  CheckTarget& target = *question.target;
+  if (target.unreduced && (question.goal || question.is_unreduced)) {
+    target = make_target(
+        target.whole(), target.dialect, target.search,
+        {question.is_unreduced, properties::list_goal_operands(question.goal.value_or(""))});
+  }
+  if (question.goal) set_reachability_goal(*question.goal, target);
+  std::map<std::string, std::string> idle;
+  if (target.scenario && !question.goal && target.scenario->expects.empty())
+    sim::run_within(question.search.budget, [&] { idle = find_idle_tools(target); });
+  if (!idle.empty() && target.scenario->operators.size() == 1) {  // There is nothing to check.
+    target.obstacle = idle.begin()->second;
+    question.timed_runs = TimedRuns::none;
+  }
+  if (!question.is_unreduced && !question.goal)
+    prune_bystanders(target);                                    // A goal may name any node.
+  if (question.search.fail_on) target.has_expectations = false;  // They count every violation.
+  target.idle_tools = std::move(idle);
+  if (question.property) find_property_index(*target.space, *question.property, "--property");
+  if (target.is_textbook() && question.search.max_delays) {
+    throw InputError(
+        fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
+                    target.name));
+  }
+  return question;
+}
+
+std::optional<std::uint32_t> find_requested_delays(const Question& question) {
+  if (question.search.max_delays || !question.target->scenario) return question.search.max_delays;
+  return question.target->scenario->max_delays;
+}
+
+}  // namespace slotlab

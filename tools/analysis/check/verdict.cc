@@ -1,0 +1,231 @@
+#include "tools/analysis/check/verdict.h"
+
+#include <fmt/format.h>
+
+#include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/check/plan.h"
+#include "tools/analysis/check/summary.h"
+
+namespace slotlab {
+namespace {
+
+// Shrinks the reported runs and, if the caller wants that, finds their causes.
+SearchResult describe_runs(const Question& question, const SearchSummary& summary,
+                           const AnalysisContext& context) {
+  context.on_progress("explaining the result");
+  SearchResult result = replay_runs(summary, select_replay_budget(question.search, context));
+  if (result.status == Status::passed ? question.wants.expected_causes : question.wants.causes)
+    explain_violations(*summary.target, question.search.budget, result);
+  return result;
+}
+
+// The binaries get the cluster and the runs that the earlier jobs would report.
+JobResult run_on_binaries(const Question& question, const Job& job, JobResults earlier,
+                          const AnalysisContext& context) {
+  JobResult result{job, nullptr};
+  Question reported = question;
+  if (question.target) {
+    const SearchSummary summary = summarize_search(question, earlier);
+    result.target = summary.target;
+    result.replayed = describe_runs(question, summary, context);
+    reported.target = *summary.target;
+  }
+  result.server = question.servers->confirm(reported, result.replayed, context);
+  return result;
+}
+
+JobResult run_job(const Question& question, const Job& job, JobResults earlier,
+                  const AnalysisContext& context) {
+  if (job.engine == Engine::binaries) return run_on_binaries(question, job, earlier, context);
+  JobResult result{job,
+                   std::make_shared<const CheckTarget>(make_variant_target(
+                       *question.target, job.variant, question.is_unreduced, job.link_capacity))};
+  if (job.is_search()) {
+    result.search = run_search_job(*result.target, job, question.search, context);
+    return result;
+  }
+  result.estimate = std::make_shared<const frequency::Estimate>(frequency::estimate_frequency(
+      *result.target,
+      {question.runs, question.seed.value_or(1), select_backend(question),
+       question.max_default_runs, job.max_work},
+      question.search, context));
+  return result;
+}
+
+bool has_failure(const Question& question, JobResults results) {
+  const auto has_failed_run = [](const JobResult& each) {
+    return !count_failures(each.estimate.get()).empty();
+  };
+  return std::ranges::any_of(results, has_failed_run) ||
+         (question.target && !list_failures(question, results).empty());
+}
+
+// Returns why the search for an outcome worse than `worst` is incomplete, or "".
+std::string describe_unsearched(JobResults results, OutcomeKind worst) {
+  for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
+    // Unless the levels are complete, a sample follows them.
+    const JobResult* const last = find_last_if(results, [&](const JobResult& each) {
+      return each.job.outcome == WantedOutcome{kind} && each.job.variant.added_command.empty();
+    });
+    if (kind > worst && last && (last->job.is_sparse || !last->search.is_complete)) {
+      return fmt::format(
+          "the search for {} is incomplete ({})", outcome_name(kind),
+          format_stop_cause(last->search.find_cancellation().value_or(sim::StopCause::states)));
+    }
+  }
+  const std::optional<sim::StopCause> cause = find_cancellation(results);
+  if (!cause || worst == OutcomeKind::data_loss) return {};
+  return fmt::format("the search for a worse outcome is incomplete ({})",
+                     format_stop_cause(*cause));
+}
+
+// `shown` has the failure of select_failure().
+std::map<OutcomeKind, BriefAnswer> list_counterexamples(const Question& question,
+                                                        JobResults results,
+                                                        const SearchResult& shown,
+                                                        const AnalysisContext& context) {
+  std::map<OutcomeKind, BriefAnswer> found;
+  const Failures failures = list_failures(question, results);
+  for (const auto& [kind, failure] : failures) {
+    if (kind == OutcomeKind::done || question.property) continue;
+    const BriefAnswer brief =
+        make_brief_answer(&failure == &select_failure(failures, results)
+                              ? shown
+                              : replay_runs(summarize_search(question, results, &failure),
+                                            select_replay_budget(question.search, context)));
+    if (brief.answer == Answer::fail) found[kind] = brief;
+  }
+  return found;
+}
+
+// A pass does not count if some work has no result. Documented damage that was found stands.
+BriefAnswer add_unchecked(BriefAnswer verdict, const std::string& reason) {
+  if (reason.empty() || verdict.status != Status::passed) return verdict;
+  if (!is_documented(verdict.answer)) verdict.answer = Answer::inconclusive;
+  verdict.status = Status::inconclusive;
+  verdict.unchecked = reason;
+  return verdict;
+}
+
+// Whether the search has a counterexample for the property that a timed run violates, and the
+// scenario expects none that is milder than that run.
+bool has_counterexample(const CheckVerdict& result, const frequency::OrdinaryRun& run) {
+  const std::vector<sim::PropertyResult>& properties = result.search->search.properties;
+  const auto index = find_index(properties, run.violation->property, &sim::PropertyResult::name);
+  if (!index || !result.search->violations[*index]) return false;
+  const CheckTarget& target = result.target();
+  return !target.has_expectations || !target.expected_severity[*index] ||
+         run.violation->severity <= target.expected_severity[*index];
+}
+
+// Returns the verdict of all jobs. A timed run is explained only if no counterexample is like it.
+BriefAnswer merge_verdicts(const CheckVerdict& result) {
+  BriefAnswer verdict = result.untimed_verdict;
+  if (!result.estimate) return verdict;
+  const frequency::Estimate& estimate = *result.estimate;
+  const frequency::OrdinaryRun* const run = result.select_timed_run();
+  // A violation that the scenario expects is no failure, except on a binary.
+  const bool is_expected = !result.server && run && run->failure != OutcomeKind::done &&
+                           has_counterexample(result, *run);
+  const bool has_failed =
+      is_expected || (verdict.status == Status::failed && (result.server || verdict.violation));
+  const bool can_yield =
+      !result.counterexamples.empty() && !(result.server && result.server->shows_runs);
+  const std::string stop = estimate.scenario.expects.empty() ? estimate.describe_usual_stop() : "";
+  if (run && run->failure != OutcomeKind::done &&
+      (!has_failed || (can_yield && run->failure != verdict.kind()))) {
+    verdict = make_timed_answer(*run, /*has_failed=*/true);
+  } else if (run && run->violation && verdict.answer != Answer::fail &&
+             run->outcome.kind() > verdict.outcome.kind() &&
+             (!is_documented(verdict.answer) ||
+              make_documented_answer(run->outcome.kind()) >= verdict.answer)) {
+    verdict = add_unchecked(make_timed_answer(*run, /*has_failed=*/false), verdict.unchecked);
+    verdict.status = result.untimed_verdict.status;
+  }
+  verdict.names_outcome = checks_outcome(result.target());
+  verdict.runs = estimate.count_outcomes();
+  verdict.failed_runs = count_failures(&estimate);
+  if (has_failed && !result.counterexamples.empty())
+    verdict.worst_failure = result.counterexamples.rbegin()->first;
+  if (run) verdict.worst_failure = std::max(verdict.worst_failure, estimate.find_worst()->failure);
+  const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;
+  verdict.is_measurable = !verdict.scope.needs_refusal && (has_clients || !verdict.has_client);
+  return verdict.answer == Answer::fail
+             ? verdict
+             : add_unchecked(verdict, stop.empty() ? estimate.unchecked : stop);
+}
+
+}  // namespace
+
+const frequency::OrdinaryRun* CheckVerdict::select_timed_run() const {
+  if (!estimate) return nullptr;
+  // An expected violation must not hide the failure of another property.
+  const auto is_unexpected = [&](const frequency::OrdinaryRun& run) {
+    return run.failure != OutcomeKind::done && !has_counterexample(*this, run);
+  };
+  for (const auto* runs : {&estimate->runs, &estimate->other_runs}) {
+    if (search->verdict != sim::Verdict::violated || search->status == Status::failed) break;
+    if (const auto* run = find_first_if(*runs, is_unexpected)) return run;
+  }
+  const OutcomeCounts failures = count_failures(estimate.get());
+  return failures.empty() ? estimate->find_worst()
+                          : estimate->find_worst(find_most_frequent(failures));
+}
+
+std::vector<JobResult> run_jobs(const Question& question, const AnalysisContext& context) {
+  std::vector<JobResult> results;
+  while (const std::optional<Job> job = choose_next_job(question, results)) {
+    results.push_back(run_job(question, *job, results,
+                              has_failure(question, results) ? context.after_failure() : context));
+  }
+  return results;
+}
+
+CheckVerdict make_verdict(const Question& question, JobResults results,
+                          const AnalysisContext& given) {
+  const AnalysisContext context = has_failure(question, results) ? given.after_failure() : given;
+  CheckVerdict result;
+  if (question.servers) {
+    const JobResult& last = results.back();
+    std::tie(result.searched, result.search, result.server) =
+        std::tie(last.target, last.replayed, last.server);
+    result.untimed_verdict = result.server->verdict;
+  } else {
+    const SearchSummary summary = summarize_search(question, results);
+    result.searched = summary.target;
+    result.search = describe_runs(question, summary, context);
+    result.untimed_verdict = make_brief_answer(*result.search);
+  }
+  if (result.search) {
+    result.estimate = find_estimate(results, result.search->scope.needs_more_masters());
+    result.counterexamples = list_counterexamples(question, results, *result.search, context);
+  }
+  if (!result.counterexamples.empty())
+    result.unsearched = describe_unsearched(results, result.counterexamples.rbegin()->first);
+  result.verdict = merge_verdicts(result);
+  return result;
+}
+
+SearchResult search_target(CheckTarget target, const SearchOptions& options,
+                           const AnalysisContext& context, bool is_unreduced) {
+  const Question question = prepare_question({.target = std::move(target),
+                                              .search = options,
+                                              .is_unreduced = is_unreduced,
+                                              .timed_runs = TimedRuns::none});
+  return *make_verdict(question, run_jobs(question, context), context).search;
+}
+
+BriefAnswer make_timed_answer(const frequency::OrdinaryRun& run, bool has_failed) {
+  return {.answer = has_failed ? Answer::fail : make_documented_answer(run.outcome.kind()),
+          .status = has_failed ? Status::failed : Status::passed,
+          .violation = run.violation,
+          .headline = describe_end(run.outcome, *run.violation),
+          .outcome = run.outcome,
+          .seed = run.seed};
+}
+
+frequency::Backend select_backend(const Question& question) {
+  return question.servers ? question.servers->make_backend() : frequency::make_model_backend();
+}
+
+}  // namespace slotlab

@@ -1,0 +1,292 @@
+// evaluate() replays a run on `continuation_`, a simulator with one current state, and then lets it
+// go on without faults. The outcome is the first of these that applies:
+//   1. permanent damage, such as a key lost while a slot had two owners;
+//   2. for a property about data, a documented loss of data;
+//   3. a lasting violation: the property is still false at the end;
+//   4. any other damage;
+//   5. a recovery, which makes the violation transient.
+// A loss is "documented" if Redis allows it, as for an unreplicated write. Its `excuse` says why.
+#include "tools/analysis/judge/classifier.h"
+
+#include <algorithm>
+
+#include "models/properties/predicates.h"
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
+#include "sim/base/quantities.h"
+
+namespace slotlab {
+namespace {
+
+using properties::Damage;
+using properties::Violation;
+
+// Sets `is_violation` and the positions. truth[N] says whether the property holds after N actions.
+void locate_violations(const std::vector<bool>& truth, bool allows_recovery, bool has_cycle,
+                       Classification& result) {
+  bool was_ever_false = false;
+  for (std::size_t position = 0; position < truth.size(); ++position) {
+    const bool held_before = position == 0 || truth[position - 1];
+    if (held_before && !truth[position]) {
+      if (!was_ever_false) result.first_violation = position;
+      was_ever_false = true;
+      result.onset = position;
+      result.recovery.reset();
+    }
+    // A run that ends in a cycle repeats its violation forever, so it never recovers.
+    if (!held_before && truth[position] && !has_cycle) result.recovery = position;
+  }
+  result.is_violation = was_ever_false && !(allows_recovery && result.recovery);
+}
+
+// Returns the violation of `property` that remains in `end`, the last state of `run`, if any.
+std::optional<Violation> find_lasting_violation(const sim::Property& property,
+                                                const properties::ActorRoles& roles,
+                                                const Classification& run,
+                                                const sim::SystemView& end) {
+  // A property about the clients' history (too many redirections) never becomes true again, so its
+  // violation lasts only if the nodes still redirect in a loop.
+  if (find_scope(property.name) == properties::Scope::history)
+    return properties::find_redirection_loop(roles, end);
+  if (run.recovery) return std::nullopt;
+  const std::optional<Violation> violation = properties::find_violation(property, end);
+  if (violation && has_message(*violation)) return violation;
+  // A property without details, such as procedure-done, gets a general message.
+  return Violation{.property = property.name, .kind = Violation::Kind::still_violated};
+}
+
+bool is_data_property(const sim::Property& property) {
+  return find_scope(property.name) == properties::Scope::data;
+}
+
+// Returns the severity and the excuse of a violation that remains in `end`.
+properties::Rating rate_lasting(const Violation& violation, const sim::Property& property,
+                                const properties::DamageMonitor& monitor,
+                                const sim::SystemView& end) {
+  // A violation about keys, or one with an excuse, was rated by the property that found it.
+  if (is_data_property(property) || !violation.excuse.empty())
+    return {violation.severity, violation.excuse};
+  // The monitor rates the others by what has happened in the run. It has further rules for some
+  // built-in properties: no-open-slots, for example, is excused if the operator was interrupted.
+  const properties::PropertyInfo* const built_in = properties::find_property_info(property);
+  return monitor.rate_lasting_violation(built_in ? built_in->name : "", end);
+}
+
+// Whether the outcome is `damage`, although a violation of `property` lasts too. Nothing is worse
+// than permanent damage, and a documented loss of data is why a data property is violated.
+bool supersedes_violation(const Damage& damage, const sim::Property& property) {
+  if (damage.violation.severity == sim::Severity::permanent) return true;
+  return is_data_property(property) && damage.kind == Damage::Kind::data;
+}
+
+bool checks_property(const CheckTarget& target, const char* name) {
+  return std::ranges::any_of(target.properties, [&](const sim::Property& each) {
+    return each.name == name && !is_goal(each);
+  });
+}
+
+// Returns the position of the last promotion if a node stays down, or else 0. A counterexample must
+// include it, or a reader would expect the failover to repair the damage.
+std::size_t find_last_promotion(const Classification& result, const sim::SystemView& end) {
+  if (!contains(end.environment().status, sim::Status::permanently_down)) return 0;
+  const auto* const promotion = find_last_if(result.milestones, [](const auto& milestone) {
+    return milestone.kind == properties::Milestone::Kind::promotion;
+  });
+  return promotion ? promotion->event : 0;
+}
+
+// Returns the position at which a reader can first see `damage`, the outcome of `run`.
+std::size_t locate_damage(const Damage& damage, const Classification& run, bool violation_lasts) {
+  if (!violation_lasts) return std::max(run.first_violation, damage.event);
+  // A lasting violation is evidence enough, except that no single state shows an undone failover.
+  return damage.kind == Damage::Kind::undone_failover ? std::max(run.onset, damage.event)
+                                                      : run.onset;
+}
+
+}  // namespace
+
+bool checks_outcome(const CheckTarget& target) {
+  return checks_property(target, properties::kSlotsServed);
+}
+
+properties::Scope find_scope(const std::string& property) {
+  const properties::PropertyInfo* const info = properties::find_property(property);
+  return info == nullptr ? properties::Scope::cluster : info->scope;
+}
+
+std::string format_with_excuse(const Classification& run) {
+  if (run.has_documented_data_damage()) return format_excuse(run.violation.excuse);
+  return properties::format_with_excuse(run.violation);
+}
+
+Classifier::Classifier(const CheckTarget& target) : target_(target), continuation_(target) {
+  const sim::World initial(target.system);
+  initial_damage_ = properties::DamageMonitor(*target.roles, initial).list_damage(initial);
+}
+
+// Evaluates the property in the current state. For `P leads to Q`, evaluates Q.
+bool Classifier::holds(std::size_t property) const {
+  const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
+  // There is one bit for the P of each property, and then one for each Q.
+  const sim::PropertyBits bits = predicates_.check(continuation_.state().components);
+  const std::size_t bit = is_leads_to ? sim::kMaxProperties + property : property;
+  return ((bits >> bit) & 1) != 0;
+}
+
+// Returns the length of the prefix of `run` to classify. For an invariant, the prefix ends before
+// the first fault after the last violating state, since that fault is unrelated to the violation.
+std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
+  const std::size_t size = run.actions.size();
+  if (target_.properties[property].modality != sim::Modality::always) return size;
+  continuation_.restart();
+  std::size_t last_violation = size;  // a position; stays at the end if there is no violation
+  for (std::size_t position = 0; position <= size; ++position) {
+    if (position > 0) continuation_.take(run.actions[position - 1]);
+    if (!holds(property)) last_violation = position;
+  }
+  for (std::size_t position = last_violation + 1; position < size; ++position) {
+    if (sim::is_fault(run.actions[position].kind())) return position;
+  }
+  return size;
+}
+
+// Returns the damage that concerns `property` and is due to the run. `list` is worst first.
+std::vector<Damage> Classifier::select_damage(const sim::Property& property,
+                                              std::vector<Damage> list) const {
+  const auto ignore = [&](Damage::Kind kind) {
+    std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
+  };
+  // A master crashes, and both its slot and an unreplicated key are lost. A property about keys
+  // then reports the key, provided that another property of the scenario reports the rest.
+  if (is_data_property(property) && contains(list, Damage::Kind::data, &Damage::kind) &&
+      !checks_outcome(target_)) {
+    if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
+    if (checks_property(target_, properties::kViewsAgree)) ignore(Damage::Kind::views);
+  }
+  if (!checks_outcome(target_)) ignore(Damage::Kind::unserved_slot);
+  // Views need heartbeats to converge.
+  if (!target_.scenario->network.suppressed_heartbeats.empty()) ignore(Damage::Kind::views);
+  std::erase_if(list, [&](const Damage& damage) {
+    return contains(initial_damage_, damage.violation, &Damage::violation);
+  });
+  return list;
+}
+
+// Sets `violation`, `outcome`, `damage` and `shown_at` of a violating run whose last state is
+// `end`.
+void Classifier::set_outcome(const sim::Property& property,
+                             const properties::DamageMonitor& monitor, const sim::SystemView& end,
+                             Classification& result) const {
+  const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
+  const std::vector<Damage> all = select_damage(property, monitor.list_damage(end));
+  const Damage* const damage = all.empty() ? nullptr : &all.front();
+  const std::size_t promotion = find_last_promotion(result, end);
+  if (damage && (!lasting || supersedes_violation(*damage, property))) {
+    result.violation = damage->violation;
+    result.damage = damage->kind;
+    result.shown_at = std::max(locate_damage(*damage, result, lasting.has_value()), promotion);
+  } else if (lasting) {
+    result.violation = *lasting;
+    result.violation.set_rating(rate_lasting(*lasting, property, monitor, end));
+    result.shown_at = std::max(result.onset, promotion);
+  } else {
+    result.violation = {.property = property.name, .kind = Violation::Kind::recovered};
+    result.violation.set_rating(properties::classify({.has_recovered = true}));
+    result.shown_at = result.first_violation;
+  }
+  if (damage || lasting) result.outcome = monitor.measure_outcome(end);
+  result.outcome.is_unfinished = true;
+  OutcomeKind worst = std::max(result.outcome.permanent, result.violation.outcome());
+  for (const Damage& each : all) {
+    if (each.violation.excuse.empty()) worst = std::max(worst, each.violation.outcome());
+  }
+  const bool is_permanent = result.violation.severity == sim::Severity::permanent;
+  result.outcome.permanent =
+      is_permanent ? std::min(worst, result.outcome.kind()) : OutcomeKind::done;
+}
+
+// Whether `run` uses up a bound of the search, such as that on elections, which a server lacks.
+bool Classifier::exhausts_budget(const sim::Run& run) {
+  continuation_.restart();
+  for (const sim::Action action : run.actions) continuation_.take(action);
+  const std::vector<sim::StepBudget>& budgets = target_.system->spec().step_budgets;
+  bool is_exhausted = false;
+  continuation_.visit([&](const sim::SystemView& end) {
+    for (std::size_t i = 0; i < budgets.size(); ++i) {
+      const std::uint8_t used = end.environment().steps_used[i];
+      if (used > 0 && used >= budgets[i].max_count) is_exhausted = true;
+    }
+  });
+  return is_exhausted;
+}
+
+// Whether a ban of CLUSTER FORGET expires in the cycle, and so is renewed by gossip forever. A
+// search has no clock, but servers gossip the remaining time of a ban, so that all its copies end
+// together. SOURCE: Redis 7.2, clusterMsgPingExtForgottenNode.
+bool Classifier::renews_ban(const sim::Run& run) {
+  if (!target_.roles->can_lose_members) return false;
+  continuation_.restart();
+  for (std::size_t i = 0; i < run.actions.size(); ++i) {
+    const sim::EventId id =
+        continuation_.space().describe(continuation_.state().components, run.actions[i]).id;
+    if (i >= run.cycle_start && contains(id.args, "blacklist-timeout")) return true;
+    continuation_.take(run.actions[i]);
+  }
+  return false;
+}
+
+Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
+  const bool has_cycle = run.cycle_start != SIZE_MAX;
+  if (has_cycle && renews_ban(run))  // On servers, the cycle ends.
+    return classify(property, {.actions = run.actions}, /*allows_recovery=*/false);
+  // An invariant must hold in every state, but a liveness property only in the end.
+  const bool allows_recovery = target_.properties[property].modality != sim::Modality::always;
+  // A bound may be all that keeps a cycle from recovering, so look at what remains without it.
+  if (has_cycle && exhausts_budget(run)) {
+    Classification continued = classify(property, {.actions = run.actions}, allows_recovery);
+    if (continued.is_violation) return continued;
+  }
+  return classify(property, run, allows_recovery);
+}
+
+// Without `allows_recovery`, a violation that ends counts too, as a transient one.
+Classification Classifier::classify(std::size_t property, const sim::Run& run,
+                                    bool allows_recovery) {
+  const std::size_t related = count_related_events(property, run);
+  continuation_.restart();
+  Classification result;
+  std::optional<properties::DamageMonitor> monitor;  // collects the damage and the milestones
+  continuation_.visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
+  std::vector<bool> truth = {holds(property)};  // by position
+  const auto record = [&](sim::Action action) {
+    result.actions.push_back(action);
+    continuation_.visit([&](const sim::SystemView& view) { monitor->observe(view); });
+    truth.push_back(holds(property));
+  };
+  for (std::size_t i = 0; i < related; ++i) {
+    continuation_.take(run.actions[i]);
+    record(run.actions[i]);
+  }
+
+  const sim::Property& checked = target_.properties[property];
+  const bool is_liveness = checked.modality != sim::Modality::always;
+  const bool has_cycle = is_liveness && run.cycle_start != SIZE_MAX;
+  // A liveness property must come true even without the steps that an operator may put off forever.
+  const bool is_fully_known =
+      has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
+  result.milestones = monitor->milestones();
+  locate_violations(truth, allows_recovery, has_cycle, result);
+  if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
+    result.shown_at = result.first_violation;
+    result.violation = {.property = checked.name,
+                        .kind = Violation::Kind::not_quiescent,
+                        .values = {format_count(kMaxContinuationEvents, "further event")}};
+  } else if (result.is_violation) {
+    continuation_.visit(
+        [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
+    result.severity = result.violation.severity;
+  }
+  return result;
+}
+
+}  // namespace slotlab

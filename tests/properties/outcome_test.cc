@@ -171,6 +171,7 @@ std::pair<Json, Json> make_timed_run(const frequency::Backend& backend,
   const auto run = run_ordinary(timed, {start, backend.server}, {},
                                 *rc::gen::resize(100, rc::gen::inRange(1u, 100'000u)));
   RC_PRE(run.unchecked.empty());
+  RC_PRE(cluster->failures().empty());  // A server that fails by itself ends the run at once.
   const Json json =
       cli::estimate_to_json({.scenario = timed.with_ranges(), .runs = {run}})["worst_run"];
   std::map<std::string, RunningNode> nodes;

@@ -238,7 +238,10 @@ def list_orders(scenario):
 @pytest.mark.long
 def test_generated_proofs_are_not_contradicted(slotlab, write_file, tmp_path, pytestconfig):
     count, answers, contradicted = pytestconfig.getoption("scenarios") or 20, [], []
-    for index in range(count):
+    for index in itertools.count():
+        if index >= count and min(answers.count("PASS"), answers.count("FAIL")) >= count // 4:
+            break
+        assert index < 10 * count  # Over a fifth have each answer, so a false alarm is below 1e-6.
         scenario = generate_small_scenario(random.Random(f"{SEED}/{index}"))
         path = write_file(json.dumps(scenario))
         answers.append(check(slotlab, path, NO_TIMED_RUNS)["answer"])
@@ -254,8 +257,6 @@ def test_generated_proofs_are_not_contradicted(slotlab, write_file, tmp_path, py
             contradicted.append(scenario)
     print(collections.Counter(answers))
     assert not contradicted, "\n".join(map(json.dumps, contradicted))
-    if count >= 300:  # At least 39 % have each answer, so a false alarm is below 1e-6.
-        assert min(answers.count("PASS"), answers.count("FAIL")) >= count // 4
 
 
 def generate_wider_question(rng):

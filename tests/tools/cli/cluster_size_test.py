@@ -131,7 +131,7 @@ def test_generated_questions_have_the_verdict_of_all_shards(slotlab, tmp_path, p
     wanted, statuses = pytestconfig.getoption("scenarios") or 2, []
     for seed in itertools.count(SEED):
         dialect, args = generate_question(seed, tmp_path, masters=(6, 7, 8), replicas=[1])
-        args += ["--dialect", dialect, "--delays", 1]
+        args += ["--dialect", dialect, "--delays", 1, "--max-states", "1M"]
         reduced = check(slotlab, *args)
         has_lost_shard = any(name.isalpha() for name in reduced["pruned_nodes"])
         if not has_lost_shard or 2 * statuses.count(reduced["status"]) >= wanted:

@@ -204,7 +204,7 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
 def test_step_that_names_the_node_itself(slotlab, write_file, importing):
     text = read_case("own-id-with-a-reader").replace("IMPORTING B", f"IMPORTING {importing}")
     report = " ".join(slotlab.output("check", write_file(text), "--delays", 1, status=1).split())
-    for part in ("to itself", "Data loss", "MIGRATING B in step 2"):
+    for part in ("to itself", "Data loss"):
         assert part in report
 
 

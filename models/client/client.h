@@ -105,6 +105,11 @@ class Clients final : public sim::Actor {
 
   const ClientsSpec& spec() const { return *spec_; }
   const ClientsState& state() const { return state_; }
+  struct Failure {
+    std::string session, error;  // the server's error, or "no reply"
+  };
+  // Returns the last command that has ended without a result, if any.
+  const std::optional<Failure>& last_failure() const { return last_failure_; }
   bool is_finished(std::size_t session) const;
 
   std::unique_ptr<sim::Actor> clone() const override;
@@ -155,6 +160,7 @@ class Clients final : public sim::Actor {
 
   ClientsSpecPtr spec_;
   ClientsState state_;
+  std::optional<Failure> last_failure_;  // It affects no later event, so it is not in the state.
 };
 
 }  // namespace slotlab::client

@@ -140,6 +140,7 @@ void Clients::on_error(const Request& request, PendingCommand& pending, const st
   }
   if (!retry || is_last_attempt(spec_->sessions[session].policy, pending.attempts)) {
     fail_command(session, pending, retry ? "too many attempts" : error, effects);
+    last_failure_->error = replace_addresses(error, spec_->nodes);
   }
 }
 
@@ -164,6 +165,7 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
   } else if (maybe_executed) {
     effects.note("no reply; the outcome is unknown");
     increment_up_to(current.errors, 254);
+    last_failure_ = {spec_->sessions[session].name, "no reply"};
     finish(session, request.command);
   } else {
     fail_command(session, *pending, "no reply", effects);
@@ -180,6 +182,7 @@ void Clients::fail_command(std::size_t session, PendingCommand& pending, const s
     effects.note("command failed: " + replace_addresses(reason, spec_->nodes));
   }
   increment_up_to(state_.sessions[session].errors, 254);
+  last_failure_ = {spec_->sessions[session].name, replace_addresses(reason, spec_->nodes)};
   for (const auto& [key, id] : pending.ops) state_.registers.at(key).reject(id);
   finish(session, pending.command);
 }

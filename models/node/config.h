@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -44,10 +45,14 @@ struct NodeSettings {
   bool timed_guards = false;       // enables guards that compare clocks (timed driver)
   // If set, the order of GETKEYSINSLOT and the nodes in gossip are random, as on a server.
   std::optional<std::uint64_t> random_seed = {};
-  bool power_loss = false;              // track the synced and written nodes.conf separately
-  bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
-  bool full_coverage = true;            // cluster-require-full-coverage
-  bool allow_replica_migration = true;  // cluster-allow-replica-migration
+  // A new link waits for clusterCron, as on a server. Only timed runs spend that time.
+  bool connects_in_cron = false;
+  std::function<sim::Instant()> clock = {};  // set only in timed runs
+  sim::Duration sync_delay = {};             // repl-diskless-sync-delay; likewise
+  bool power_loss = false;                   // track the synced and written nodes.conf separately
+  bool can_crash = true;                     // false: no crash faults, so nodes.conf is not tracked
+  bool full_coverage = true;                 // cluster-require-full-coverage
+  bool allow_replica_migration = true;       // cluster-allow-replica-migration
   // The nodes whose configuration file sets cluster-replica-no-failover.
   std::vector<sim::ActorId> no_failover = {};
   sim::Duration node_timeout = sim::milliseconds(15000);
@@ -55,6 +60,7 @@ struct NodeSettings {
   std::optional<sim::Duration> blacklist_ttl = sim::seconds(60);
   bool persist_keys = true;      // keys survive a restart (an append-only file)
   bool reads_when_down = false;  // cluster-allow-reads-when-down
+  bool reports_link = false;     // notice the crash of the master, for INFO replication
   bool uses_wait = false;        // track the replication offsets that WAIT needs
   bool data_links = false;       // MIGRATE can connect to other nodes
   // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables

@@ -1,5 +1,6 @@
 #include "models/node/event_identity.h"
 
+#include <array>
 #include <iterator>
 
 #include "models/node/step_codes.h"
@@ -85,7 +86,7 @@ EventArgs StepIdentifier::identify_step() const {
     case StepKind::validity_timeout:
       return {b == kProcessEnded ? "validity-timeout" : "validity-timeout-unresponsive"};
     case StepKind::detached:
-      return with_node(b == kProcessEnded ? "replica-crashed" : "replica-timeout");
+      return with_node(std::array{"replica-timeout", "replica-crashed", "master-crashed"}.at(b));
     case StepKind::key_expiry:
       return with_key(b == kKeyExpires ? "expire" : "delete-expired");
     case StepKind::suspect:

@@ -137,6 +137,7 @@ Packet build_packet(const Context& context, PacketType type, NodeId to) {
   if (context.rule(Rule::forget_gossiped)) {
     packet.forgotten.assign(context.state.memory.blacklist.begin(),
                             context.state.memory.blacklist.end());
+    packet.ban_ends = context.state.memory.ban_ends;
   }
   return packet;
 }

@@ -41,14 +41,18 @@ struct Job {
   std::uint8_t attempt = 0;  // Redis: connection number; wraps around
   bool retried = false;
   bool target_disconnected = false;  // source: the connection closed after the grant
+  bool was_stalled = false;          // source: the process has stood still in the write pause
   std::string last_error = {};       // recorded only with keep_finished_jobs
   bool has_snapshot = false;         // likewise; Redis target: this attempt has loaded the snapshot
   protocol::NodeId peer() const { return is_import ? source : target; }
   // True if the job is connected or connecting to its peer.
   bool active() const { return phase >= JobPhase::handshake && phase <= JobPhase::granted; }
+  bool pauses_writes() const {
+    return !is_import && (phase == JobPhase::paused || phase == JobPhase::granted);
+  }
   auto members() const {
     return std::tie(id, is_import, source, target, slots, phase, attempt, retried,
-                    target_disconnected, last_error, has_snapshot);
+                    target_disconnected, was_stalled, last_error, has_snapshot);
   }
   bool operator==(const Job&) const = default;
 };

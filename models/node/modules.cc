@@ -156,7 +156,8 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
   out.push_back(settings.replica_validity_factor);
   BitPacker bits(out);
   bits.flag(settings.allow_replica_migration).flag(settings.upgrade != nullptr);
-  bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old).end();
+  bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old);
+  bits.flag(memory.awaits_snapshot).flag(memory.is_link_reset).end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);
     bits.flag(peer.migrate_target).flag(peer.no_link);

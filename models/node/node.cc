@@ -23,8 +23,8 @@ namespace {
 
 // Whether the connections between nodes, other than the cluster bus, carry anything in this run.
 bool uses_node_connections(const NodeSettings& settings) {
-  return settings.data_links || settings.uses_wait || settings.mixed_versions ||
-         settings.dialect.has(Rule::setslot_replicated_first);
+  return settings.data_links || settings.reports_link || settings.uses_wait ||
+         settings.mixed_versions || settings.dialect.has(Rule::setslot_replicated_first);
 }
 
 // Reports a closed connection to clients whose commands a crash interrupted, to replicas, and to
@@ -138,6 +138,11 @@ void Node::restart(sim::Effects& effects) {
   before_sleep(ctx);
   if (settings_->heartbeats == Heartbeats::ping_pong) ping_all_peers(ctx);
   notify_disconnected(ctx);
+}
+
+void Node::resume() {
+  if (settings_->timed_guards) return;  // Its timers have kept running.
+  for (Job& job : state_.jobs.list) job.was_stalled = job.pauses_writes();
 }
 
 sim::EventLabel Node::describe_step(sim::StepCode code) const {

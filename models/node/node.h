@@ -38,6 +38,7 @@ class Node final : public sim::Actor {
   void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
   void crash(sim::CrashKind kind, sim::Effects& effects) override;
   void restart(sim::Effects& effects) override;
+  void resume() override;
   sim::EventLabel describe_step(sim::StepCode code) const override;
   std::vector<std::string> identify_message(const sim::Message& message) const override;
   std::string describe_message(const sim::Message& message) const override;

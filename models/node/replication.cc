@@ -53,6 +53,20 @@ void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSt
                  .peer = settings.directory[master].actor,
                  .delay_min = sim::milliseconds(is_prompt ? 2 : 100),
                  .delay_max = sim::milliseconds(is_prompt ? 20 : 1100)});
+  if (settings.clock && can_resume(state, settings) && state.memory.history.id.creator != master &&
+      settings.dialect.descends_from(Release::redis_7_0)) {
+    // SOURCE: in 12 failovers of Redis 8.8.0 and Valkey 9.1.0, the link was up in 1.6 to 4.5 ms.
+    out.back().delay_min = sim::microseconds(1300);
+    out.back().delay_max = sim::microseconds(4200);
+  }
+  if (state.memory.awaits_snapshot) {
+    // The master compares whole seconds, once per second. With the wait for the first request, the
+    // snapshot is thus due within a second of the delay.
+    // SOURCE: Redis 7.0.15, shouldStartChildReplication.
+    out.back().delay_max = {settings.sync_delay.us - sim::milliseconds(100).us};
+    out.back().delay_min = {std::max(settings.sync_delay.us, sim::milliseconds(1100).us) -
+                            sim::milliseconds(1100).us};
+  }
   // A master that is cut off keeps sending PINGs, so it and the replicas that it reaches can be
   // ahead of its successor without any write. That matters if they cannot load a full sync.
   // SOURCE: Redis 7.0.15, replicationCron.
@@ -71,6 +85,7 @@ void request_sync(Context& context, sim::StepCode code) {
     request->is_ahead = step_b(code) == kAheadByPings;
   }
   request->connection = context.memory().master_connection;
+  request->has_waited = std::exchange(context.memory().awaits_snapshot, false);
   request->rdb_version = context.settings.dialect.rdb_version;
   request->executes_setslot = context.rule(Rule::setslot_replicated_first);
   if (context.uses_handover()) request->handover = handover::make_gossip(context.state);
@@ -161,6 +176,13 @@ constexpr sim::Duration kResetDetectionDelay = sim::milliseconds(1);
 
 void enable_detach(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const bool setslot_waits = settings.dialect.has(Rule::setslot_replicated_first);
+  const NodeId master = state.memory.replicating_from;
+  if (settings.reports_link && master != kNoNode && !state.memory.is_link_reset) {
+    out.push_back({.code = make_step(StepKind::detached, master, kMasterEnded),
+                   .guard = sim::Guard::dead,
+                   .peer = settings.directory[master].actor,
+                   .delay_max = kResetDetectionDelay});
+  }
   if (!counts_replicas(settings)) return;
   for (const NodeId replica : state.memory.attached) {
     // A crash closes the connection and is detected immediately. A partition needs a timeout.
@@ -193,8 +215,12 @@ void detach(Context& context, NodeId replica) {
   context.record(Effect::end_stream);
 }
 
-// A replica that is still alive must learn that its link is closed, or it would never reconnect.
-void drop_replica(Context& context, sim::StepCode code) {
+void drop_link(Context& context, sim::StepCode code) {
+  if (step_b(code) == kMasterEnded) {
+    context.memory().is_link_reset = true;
+    return context.record(Effect::end_stream);
+  }
+  // A replica that is still alive must learn that its link is closed, or it would never reconnect.
   const NodeId replica = step_node(code);
   detach(context, replica);
   context.effects.reply(context.actor_of(replica), std::make_shared<protocol::Disconnected>());
@@ -202,6 +228,7 @@ void drop_replica(Context& context, sim::StepCode code) {
 
 std::string format_detach_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
+  if (step_b(code) == kMasterEnded) return fmt::format("detects that its master {} crashed", name);
   return step_b(code) == kProcessEnded ? fmt::format("detects that replica {} crashed", name)
                                        : fmt::format("times out waiting for replica {}", name);
 }
@@ -243,11 +270,15 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     return context.record(Effect::refuse_sync);
   }
   if (try_partial_resync(context, from, request)) return;
+  auto data = std::make_shared<protocol::SyncData>();
+  data->master = context.me();
+  // Before Redis 7.0, a sync is not diskless by default.
+  data->is_delayed = context.settings.sync_delay.us > 0 && !request.has_waited &&
+                     context.settings.dialect.descends_from(Release::redis_7_0);
+  if (data->is_delayed) return context.effects.reply(from.actor, std::move(data));
   attach(context, request);
   create_history(context.state);
-  auto data = std::make_shared<protocol::SyncData>();
   data->history = context.memory().history.id;
-  data->master = context.me();
   data->offset = context.memory().offset;
   data->rdb_version = select_snapshot_version(context.settings, request.rdb_version);
   data->keys = context.state.keys;
@@ -289,6 +320,8 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
     context.record(Effect::ignore, Trigger::sender_role);
     return;
   }
+  context.memory().awaits_snapshot = data.is_delayed;
+  if (data.is_delayed) return;
   if (!protocol::can_load_rdb(context.settings.dialect.rdb_version, data.rdb_version)) {
     return reject_snapshot(context, data);
   }
@@ -322,7 +355,8 @@ void resume_replication(Context& context, const protocol::SyncContinue& reply) {
 }
 
 void close_master_link(Context& context) {
-  context.memory().loading = false;
+  context.memory().loading = context.memory().awaits_snapshot = false;
+  context.memory().is_link_reset = false;
   context.memory().snapshot.reset();
   context.memory().unapplied.clear();
   context.memory().replicating_from = kNoNode;
@@ -384,7 +418,7 @@ std::size_t count_setslot_replicas(const NodeState& state) {
 std::vector<TimerHandler> replication_steps() {
   return {{StepKind::full_sync, enable_sync, request_sync, format_sync_step},
           {StepKind::load_snapshot, enable_loading, finish_loading, format_loading_step},
-          {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
+          {StepKind::detached, enable_detach, drop_link, format_detach_step}};
 }
 
 std::vector<MessageHandler> replication_messages() {

@@ -27,6 +27,7 @@
 #include "models/protocol/slot_map.h"
 #include "models/protocol/slots.h"
 #include "sim/base/flat_map.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::node {
 
@@ -169,7 +170,8 @@ struct VolatileState {
   bool has_flagged_master = false;
   ManualFailover manual;
   NodeId replicating_from = kNoNode;  // the master, while the link is up and in sync
-  bool loading = false;               // until it has acknowledged the master's snapshot
+  bool is_link_reset = false;  // That master has crashed, but what it has sent can still arrive.
+  bool loading = false;        // until it has acknowledged the master's snapshot
   // The SyncData that has been sent to this replica, and that it has yet to load.
   std::optional<protocol::StreamEntry> snapshot;
   NodeSet attached;                     // connected replicas
@@ -193,16 +195,18 @@ struct VolatileState {
   std::vector<protocol::StreamEntry> unapplied;  // received from the master during the pause
   std::uint64_t redirect_offset = 0;             // see handover::can_redirect()
   bool is_out_of_memory = false;                 // maxmemory is 1 byte
-  // These two are not encoded, since a search has no NodeSettings::random_seed.
-  std::vector<std::string> shuffled_keys;  // the next keys for GETKEYSINSLOT, last first
-  std::uint64_t gossip_count = 0;          // of the random choices so far
+  // These are not encoded, since a search has no clock and no random choices.
+  std::map<NodeId, sim::Instant> ban_ends;  // of `blacklist`; only with NodeSettings::clock
+  bool awaits_snapshot = false;             // The master is waiting for its `sync_delay`.
+  std::vector<std::string> shuffled_keys;   // the next keys for GETKEYSINSLOT, last first
+  std::uint64_t gossip_count = 0;           // of the random choices so far
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
-                    has_flagged_master, manual, replicating_from, loading, snapshot, attached,
-                    syncing, without_setslot, offset, pending, connections, migration, waiting,
-                    data_connection, acknowledged, waits, history, data_too_old, master_connection,
-                    replica_connections, client_pause, unapplied, redirect_offset,
-                    is_out_of_memory);
+                    has_flagged_master, manual, replicating_from, is_link_reset, loading, snapshot,
+                    attached, syncing, without_setslot, offset, pending, connections, migration,
+                    waiting, data_connection, acknowledged, waits, history, data_too_old,
+                    master_connection, replica_connections, client_pause, unapplied,
+                    redirect_offset, is_out_of_memory);
   }
   bool operator==(const VolatileState&) const = default;
 };

@@ -73,6 +73,7 @@ inline constexpr std::uint32_t kKeyExpires = 0;  // key_expiry
 inline constexpr std::uint32_t kKeyDeleted = 1;
 inline constexpr std::uint32_t kLinkTimeout = 0;  // detached
 inline constexpr std::uint32_t kProcessEnded = 1;
+inline constexpr std::uint32_t kMasterEnded = 2;  // `a` is then the master
 
 constexpr sim::StepCode make_step(StepKind kind, std::uint32_t a = 0, std::uint32_t b = 0) {
   return static_cast<std::uint32_t>(kind) << 16 | (a & 0xff) << 8 | (b & 0xff);

@@ -1,6 +1,9 @@
 #include "models/operator/condition.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "models/protocol/nodes_text.h"
@@ -50,22 +53,41 @@ bool has_number(const Condition& condition) {
 }
 
 // SOURCE: CLUSTER GETSLOTMIGRATIONS of Valkey 9.1.0, and CLUSTER MIGRATION STATUS of Redis 8.8.0.
+constexpr std::array kValkeyStates = {"success", "failed", "cancelled"};
+constexpr std::array kRedisStates = {"completed", "failed", "canceled"};
+
 bool is_final_state(std::string_view state) {
-  return state == "success" || state == "completed" || state == "failed" || state == "cancelled" ||
-         state == "canceled";
+  return contains(kValkeyStates, state) || contains(kRedisStates, state);
 }
 
-// Returns the state of the first, and so the newest, migration of the slot, or "" if there is none.
-std::string_view find_migration_state(std::string_view reply, std::uint64_t slot) {
+// Returns the reply from the state of the first, and so the newest, migration of the slot on.
+// Returns "" if there is none.
+std::string_view find_migration(std::string_view reply, std::uint64_t slot) {
   bool is_in_ranges = false, is_listed = false, is_state = false;
   for (const std::string_view word : split_whitespace(reply)) {
-    if (is_state) return is_final_state(word) ? word : "running";
+    if (is_state) return reply.substr(static_cast<std::size_t>(word.data() - reply.data()));
     const auto range = is_in_ranges ? protocol::parse_slot_range(word) : std::nullopt;
     is_listed = is_listed || (range && range->first <= slot && slot <= range->last);
     is_in_ranges = range || word == "slots" || word == "slot_ranges";
     is_state = is_listed && word == "state";
   }
   return "";
+}
+
+std::string_view find_migration_state(std::string_view reply, std::uint64_t slot) {
+  const std::string_view rest = find_migration(reply, slot), state = rest.substr(0, rest.find(' '));
+  return state.empty() || is_final_state(state) ? state : "running";
+}
+
+// Returns "state failed", and the error if there is one.
+std::string excerpt_migration(std::string_view reply, std::uint64_t slot) {
+  const std::vector<std::string_view> words = split_whitespace(find_migration(reply, slot));
+  if (words.empty()) return "no migration of slot " + std::to_string(slot);
+  std::string text = "state " + std::string(words[0]);
+  // The fields are "state S message M cow_size" on Valkey, and "state S last_error M retries".
+  for (std::size_t i = 2; i < words.size() && words[i] != "cow_size" && words[i] != "retries"; ++i)
+    text.append(i == 2 ? ": " : " ").append(words[i]);
+  return text;
 }
 
 // Removes the text up to and including `separator` from `rest`, and returns it without that.
@@ -152,6 +174,34 @@ bool matches_view(std::string_view reply, const Condition& condition,
   });
 }
 
+// Returns the lines of the nodes that the condition names, or of the slot's owner and the sender.
+std::string excerpt_view(std::string_view reply, const Condition& condition) {
+  const std::vector<ViewLine> view = parse_view(reply);
+  std::vector<std::string> lines;
+  for (const ViewLine& line : view) {
+    const bool is_tested = condition.test == Test::owner
+                               ? line.find_slot(condition.number, SlotKind::owned).has_value()
+                           : condition.tests_slot() ? &line == &view.front()
+                                                    : contains(condition.nodes, line.id);
+    if (!is_tested) continue;
+    lines.push_back(fmt::format("{} {}, config epoch {}{}{}", line.id, line.flags, line.epoch,
+                                line.slots.empty() ? "" : ", slots ", line.slots));
+  }
+  if (!lines.empty()) return join(lines, "; ");
+  return condition.tests_slot() ? "no owner of slot " + std::to_string(condition.number)
+                                : "no line for " + join(condition.nodes, " or ");
+}
+
+// Of a reply with lines such as "cluster_state:fail", returns that with the field of `wanted`.
+std::string excerpt_text(std::string_view reply, std::string_view wanted) {
+  const std::size_t colon = wanted.find(':');
+  const std::size_t at =
+      colon == wanted.npos ? reply.npos : reply.find(wanted.substr(0, colon + 1));
+  if (at != reply.npos) reply = reply.substr(at, reply.find_first_of("\r\n", at) - at);
+  const std::vector<std::string_view> words = split_whitespace(reply);
+  return join_with_spaces({words.begin(), words.end()});
+}
+
 std::optional<Condition> parse_operands(Test test, std::string_view rest) {
   if (has_text(test)) return Condition{.test = test, .text = std::string(rest)};
   Condition condition{.test = test};
@@ -216,6 +266,24 @@ bool matches(const StepResult& result, const Condition& condition, const Reporte
     default:
       return matches_view(result.text, condition, epochs);
   }
+}
+
+std::string excerpt_reply(std::string_view reply, const Condition& condition) {
+  constexpr std::size_t kMaxLength = 160;
+  const std::string text = condition.test == Test::migration
+                               ? excerpt_migration(reply, condition.number)
+                           : condition.tests_view() ? excerpt_view(reply, condition)
+                                                    : excerpt_text(reply, condition.text);
+  return text.size() > kMaxLength ? text.substr(0, kMaxLength) + "..." : text;
+}
+
+std::vector<std::string> list_final_states(std::string_view command) {
+  const std::string text = to_upper(command);
+  if (text.starts_with("CLUSTER GETSLOTMIGRATIONS"))
+    return {kValkeyStates.begin(), kValkeyStates.end()};
+  if (text.starts_with("CLUSTER MIGRATION STATUS"))
+    return {kRedisStates.begin(), kRedisStates.end()};
+  return {};
 }
 
 std::optional<Condition> parse_condition(std::string_view text) {

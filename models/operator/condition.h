@@ -70,6 +70,14 @@ void record_reported_epoch(std::string_view reply, ReportedEpochs& epochs);
 bool matches(const StepResult& result, const Condition& condition,
              const ReportedEpochs& epochs = {});
 
+// Returns the part of a reply that `condition` tests, as one short line: "state completed", or
+// "B master,fail? 5461-10922".
+std::string excerpt_reply(std::string_view reply, const Condition& condition);
+
+// Returns the final states that a command lists for atomic migrations, or none if it lists no
+// migrations. `command` is its text.
+std::vector<std::string> list_final_states(std::string_view command);
+
 // Parses a condition such as "is not 0", "failed" or "owner 7 A or none". Returns nullopt on
 // invalid syntax.
 std::optional<Condition> parse_condition(std::string_view text);

@@ -195,6 +195,7 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
     return;
   }
   if (step.until && !matches(result, *step.until, state_.epochs)) {
+    last_poll_ = std::make_shared<const std::string>(result.text);
     const std::string reason = "condition not met: " + format_condition(*step.until);
     effects.note(reason + "; " + retry_or_abort());
   } else {
@@ -328,6 +329,7 @@ void Operator::record_result(const StepResult& result) {
 
 void Operator::finish_step(const StepResult& result) {
   record_result(result);
+  last_poll_.reset();
   const bool may_ignore = !tool_ && current_step().error_policy.on_error == OnError::proceed;
   state_.succeeded_step.reset();
   if (may_ignore && result.status == StepResult::Status::ok)
@@ -396,6 +398,11 @@ std::string Operator::describe_message(const sim::Message& message) const {
 
 std::string Operator::format_error() const {
   return config_->binding.replace_ids_with_names(state_.error);
+}
+
+std::optional<std::string> Operator::excerpt_last_poll() const {
+  if (!last_poll_) return std::nullopt;
+  return excerpt_reply(*last_poll_, current_step().until.value());
 }
 
 sim::Fact Operator::make_progress_fact() const {

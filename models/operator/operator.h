@@ -95,6 +95,8 @@ class Operator final : public sim::Actor {
   std::string format_error() const;
   // Returns why a reshard or a rebalance has planned no move, as a clause, or an empty string.
   const std::string& idle_reason() const { return idle_reason_; }
+  // If the current step polls, returns excerpt_reply() of its last reply, if it has had one.
+  std::optional<std::string> excerpt_last_poll() const;
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -154,7 +156,9 @@ class Operator final : public sim::Actor {
   std::shared_ptr<const BoundPlan> plan_;
   std::shared_ptr<const Tool> tool_;  // that of `config_`, with the slot that it is working on
   OperatorState state_;
-  std::string idle_reason_;  // It affects no later event, and so is not a part of the state.
+  // These affect no later event, and so are not a part of the state.
+  std::string idle_reason_;
+  std::shared_ptr<const std::string> last_poll_;  // the reply that has not met `until`
 };
 
 }  // namespace slotlab::oper

@@ -19,6 +19,7 @@
 #include "models/operator/condition.h"
 #include "models/protocol/slots.h"
 #include "sim/base/sourced.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::oper {
 
@@ -78,6 +79,9 @@ struct Command {
   std::vector<protocol::SlotRange> slots;  // slots that the command refers to
   bool operator==(const Command&) const = default;
 };
+
+// The time between two polls of Step::until in a timed run.
+inline constexpr sim::Duration kPollInterval = sim::milliseconds(10);
 
 inline constexpr std::uint16_t kDefaultBatch = 10;  // that of redis-cli
 

@@ -483,6 +483,44 @@ bool DamageMonitor::is_left_out(protocol::SlotClass slot, const NodeHistory& for
   return (is_unassigned || former_owner.was_down_at_repair) && find_slot(roles_, has_moved);
 }
 
+// Finds a slot whose master stays down without a successor. Its data is lost if no replica of that
+// master runs, or if another shard has taken it without a migration. Of a slot that another master
+// has, the scenario's keys say more, if it lists any.
+std::optional<Violation> DamageMonitor::find_lost_data(protocol::SlotClass slot) const {
+  const auto is_gone = [](const NodeHistory& node) {
+    return node.status == sim::Status::permanently_down;
+  };
+  if (roles_.anchor_owner[slot] != sim::kNoActor) return std::nullopt;
+  for (const NodeHistory& master : nodes_) {
+    const node::DurableState& last = master.state->config;
+    if (!is_gone(master) || master.successor != nullptr || !claims(last, slot)) continue;
+    bool has_owner = false, has_replica = false, had_replica = false;
+    for (const NodeHistory& node : nodes_) {
+      if (is_gone(node)) continue;
+      const node::DurableState& config = node.state->config;
+      const node::NodeRecord* const record = find_or_null(last.nodes, config.me);
+      has_owner |= claims(config, slot);
+      has_replica |= config.nodes.at(config.me).master == last.me;
+      had_replica |= record != nullptr && record->master == last.me;
+    }
+    const bool has_keys =
+        contains(roles_.initial_keys, slot, [](const auto& key) { return key.first; });
+    const bool may_have_moved =
+        !master.was_down_at_repair &&
+        (roles_.has_atomic_migration || last.migrating_to[slot] != protocol::kNoNode);
+    if (has_owner ? has_keys || may_have_moved : has_replica) continue;
+    LossFacts facts = describe_holder(master, /*key=*/"");
+    facts.is_only_copy = !has_replica && !had_replica;
+    Violation loss{.property = kNoLostWrites,
+                   .kind = Violation::Kind::lost_shard,
+                   .nodes = {name(master)},
+                   .key_outcome = OutcomeKind::data_loss};
+    loss.set_rating(classify(facts));
+    return at_slot(roles_, slot, loss);
+  }
+  return std::nullopt;
+}
+
 // Rates a slot that only permanently down nodes claim, if any.
 Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
@@ -505,6 +543,15 @@ Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
 // and the destination as the earlier steps have left them.
 Rating DamageMonitor::rate_unserved_slot(const Violation& violation,
                                          const sim::SystemView& view) const {
+  if (violation.kind == Violation::Kind::full_node) {
+    const std::string& node = violation.nodes.front();
+    const auto fills_node = [&](const sim::FaultRule& rule) {
+      return rule.kind == sim::FaultKind::out_of_memory &&
+             contains(rule.actors, roles_.directory[roles_.directory.by_name(node)].actor);
+    };
+    return classify({.holder = node,
+                     .was_filled = std::ranges::any_of(view.system().spec().faults, fills_node)});
+  }
   const auto ends = filter_to_vector(
       map_to_vector(nodes_, [](auto& node) { return &node; }),
       [&](const NodeHistory* node) { return contains(violation.nodes, name(*node)); });
@@ -620,11 +667,14 @@ void DamageMonitor::measure_keys(const sim::SystemView& view, Outcome& outcome) 
                                           : settings.reads_when_down);
     };
     if (!key.problem && !contains_slot(outcome.unowned_slots, slot)) {
-      if (is_initial && check_service(roles_, view, key.slot) &&
+      const std::optional<Violation> unserved = check_service(roles_, view, key.slot);
+      if (is_initial && unserved && unserved->kind != Violation::Kind::full_node &&
           std::ranges::none_of(nodes_, returns_key))
         ++counts.refused;
     } else if (!is_lost(key)) {
       ++(is_initial ? counts.unreadable : counts.unreadable_writes);
+      if (!is_initial && key.problem && !key.problem->nodes.empty())
+        outcome.holder = key.problem->nodes.front();
     } else {
       ++(is_initial && list_kept_values(key).empty() ? counts.lost : counts.lost_writes);
       if (is_lost_without_excuse(key)) outcome.permanent = OutcomeKind::data_loss;
@@ -644,8 +694,18 @@ Outcome DamageMonitor::measure_outcome(const sim::SystemView& view) const {
       if (claims(node.state->config, slot)) claimed[name(node)].push_back(range);
     }
     outcome.has_open_slot |= is_open_on_any(slot);
+    if (const std::optional<Violation> loss = find_lost_data(slot)) {
+      outcome.lost_slots.push_back(range);
+      append_if_absent(outcome.lost_masters, loss->nodes.front());
+      if (loss->excuse.empty()) outcome.permanent = OutcomeKind::data_loss;
+    }
     const std::optional<Violation> unserved = check_service(roles_, view, slot);
     if (!unserved) continue;
+    if (unserved->kind == Violation::Kind::full_node) {
+      outcome.full_slots.push_back(range);
+      append_if_absent(outcome.full_masters, unserved->nodes.front());
+      continue;
+    }
     const bool is_refused = unserved->kind == Violation::Kind::refusing_owner;
     (is_refused ? outcome.refused_slots : outcome.unwritable_slots).push_back(range);
     if (is_refused) append_if_absent(outcome.refusing_masters, unserved->nodes.front());
@@ -682,6 +742,8 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
           classify({.is_unfinished = is_open_on_any(slot),
                     .was_interrupted = is_interrupted(roles_, view)}));
     }
+    if (const auto loss = find_lost_data(slot))
+      add(Damage::Kind::lost_shard, *loss, {loss->severity, loss->excuse});
     if (const auto unserved = check_service(roles_, view, slot))
       add(Damage::Kind::unserved_slot, *unserved, rate_unserved_slot(*unserved, view));
   }

@@ -30,7 +30,14 @@ struct Milestone {
 
 struct Damage {
   // Of equally severe damage, an earlier kind tends to cause the later ones, and is explained.
-  enum class Kind : std::uint8_t { undone_failover, data, unowned_slot, views, unserved_slot };
+  enum class Kind : std::uint8_t {
+    undone_failover,
+    data,
+    unowned_slot,
+    lost_shard,
+    views,
+    unserved_slot
+  };
   Kind kind = Kind::data;
   Violation violation = {};  // with its severity
   std::size_t event = 0;     // the number of events after which it is visible
@@ -104,6 +111,7 @@ class DamageMonitor {
   bool is_lost_without_excuse(KeyStatus key) const;
   void measure_keys(const sim::SystemView& view, Outcome& outcome) const;
   Rating rate_unserved_slot(const Violation& violation, const sim::SystemView& view) const;
+  std::optional<Violation> find_lost_data(protocol::SlotClass slot) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
   bool is_in_gone_shard(protocol::NodeId id, const NodeHistory& member) const;
   bool is_reassigned(protocol::SlotClass slot, const NodeHistory& former_owner) const;

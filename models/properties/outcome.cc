@@ -70,6 +70,11 @@ std::vector<std::string> describe_slots_and_keys(const Outcome& outcome, bool fe
   return clauses;
 }
 
+std::string name_masters(std::vector<std::string> masters) {
+  if (masters.size() > 3) masters = {masters[0], masters[1], "other masters"};
+  return join_with_and(masters);
+}
+
 }  // namespace
 
 const char* outcome_name(OutcomeKind kind) {
@@ -78,7 +83,8 @@ const char* outcome_name(OutcomeKind kind) {
 }
 
 OutcomeKind Outcome::kind() const {
-  if (count(&SlotKeys::lost) + count(&SlotKeys::lost_writes) > 0) return OutcomeKind::data_loss;
+  if (!lost_slots.empty() || count(&SlotKeys::lost) + count(&SlotKeys::lost_writes) > 0)
+    return OutcomeKind::data_loss;
   if (extent() != Outcome().extent()) return OutcomeKind::outage;
   return is_unfinished ? OutcomeKind::unfinished : OutcomeKind::done;
 }
@@ -97,7 +103,7 @@ protocol::SlotRanges Outcome::list_down_slots() const {
   protocol::SlotRanges slots = list_slots_with(*this, [](const SlotKeys& each) {
     return each.unreadable + each.refused + each.unreadable_writes;
   });
-  for (const auto* more : {&unowned_slots, &refused_slots, &unwritable_slots})
+  for (const auto* more : {&unowned_slots, &refused_slots, &unwritable_slots, &full_slots})
     append_range(slots, *more);
   return intersect_ranges(protocol::kEverySlot, slots);
 }
@@ -119,7 +125,9 @@ void Outcome::add_keys(const SlotKeys& in_slot) {
 
 std::string describe_extent(const Outcome& outcome, bool fewer_keys) {
   std::vector<std::string> clauses = describe_slots_and_keys(outcome, fewer_keys);
-  const auto add_writes = [&](std::uint64_t SlotKeys::* member, const char* state) {
+  if (!outcome.lost_slots.empty())
+    clauses.push_back("the data on " + name_masters(outcome.lost_masters) + " is lost");
+  const auto add_writes = [&](std::uint64_t SlotKeys::* member, const std::string& state) {
     const std::uint64_t count = outcome.count(member);
     if (count == 0) return;
     clauses.push_back(fmt::format(
@@ -128,14 +136,18 @@ std::string describe_extent(const Outcome& outcome, bool fewer_keys) {
         describe_slots(list_slots_with(outcome, member)), count == 1 ? "is" : "are", state));
   };
   add_writes(&SlotKeys::lost_writes, "lost");
-  if (clauses.empty()) add_writes(&SlotKeys::unreadable_writes, "unreadable");
+  if (clauses.empty())
+    add_writes(&SlotKeys::unreadable_writes,
+               outcome.holder.empty() ? "unreadable"
+                                      : "only on " + outcome.holder + ", and unreadable there");
   if (!outcome.unwritable_slots.empty())
     clauses.push_back("commands for new keys of " + describe_slots(outcome.unwritable_slots) +
                       " fail");
-  std::vector<std::string> masters = outcome.refusing_masters;
-  if (masters.size() > 3) masters = {masters[0], masters[1], "other masters"};
-  if (!masters.empty())
-    clauses.push_back("all clients of " + join_with_and(masters) + " get CLUSTERDOWN");
+  if (!outcome.full_masters.empty())
+    clauses.push_back("writes to " + name_masters(outcome.full_masters) + " fail with OOM");
+  if (!outcome.refusing_masters.empty())
+    clauses.push_back("all clients of " + name_masters(outcome.refusing_masters) +
+                      " get CLUSTERDOWN");
   if (clauses.size() > 1) clauses.back().insert(0, "and ");
   return join(clauses, ", ");
 }

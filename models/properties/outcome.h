@@ -15,7 +15,7 @@ enum class OutcomeKind : std::uint8_t {  // from the best to the worst
   done,
   unfinished,  // Everything is served, but work remains, or a property was violated.
   outage,      // The data exists, but a command with one key fails or reads a wrong value.
-  data_loss,   // No running master stores a key, or its latest acknowledged write.
+  data_loss,   // No running master stores a key or its latest write, or a shard is gone.
 };
 inline constexpr std::array kOutcomesWorstFirst = {OutcomeKind::data_loss, OutcomeKind::outage,
                                                    OutcomeKind::unfinished, OutcomeKind::done};
@@ -39,6 +39,12 @@ struct Outcome {
   protocol::SlotRanges refused_slots = {};         // Their owners reply CLUSTERDOWN.
   std::vector<std::string> refusing_masters = {};  // those owners
   protocol::SlotRanges unwritable_slots = {};      // For a new key, ASK leads nowhere.
+  protocol::SlotRanges full_slots = {};        // The node that stores new keys is out of memory.
+  std::vector<std::string> full_masters = {};  // those nodes
+  // These have lost their data with a master that stays down, whether or not they have listed keys.
+  protocol::SlotRanges lost_slots = {};
+  std::vector<std::string> lost_masters = {};
+  std::string holder = {};          // a running node that stores an unreadable write, if known
   std::vector<SlotKeys> keys = {};  // ascending; only the slots with damaged or refused keys
   bool is_unfinished = false;
   bool has_open_slot = false;  // on a running node
@@ -55,14 +61,18 @@ struct Outcome {
   // Appends the keys of a slot, unless all are served. REQUIRES: the slots ascend.
   void add_keys(const SlotKeys& in_slot);
 
-  auto extent() const { return std::tie(unowned_slots, refused_slots, unwritable_slots, keys); }
+  auto extent() const {
+    return std::tie(unowned_slots, refused_slots, unwritable_slots, full_slots, lost_slots, keys);
+  }
   auto rank() const {  // The greater is worse.
-    return std::tuple(permanent, kind(), count(&SlotKeys::lost), count(&SlotKeys::lost_writes),
-                      protocol::count_slots(unowned_slots), count(&SlotKeys::unreadable));
+    return std::tuple(permanent, kind(), protocol::count_slots(lost_slots), count(&SlotKeys::lost),
+                      count(&SlotKeys::lost_writes), protocol::count_slots(unowned_slots),
+                      count(&SlotKeys::unreadable));
   }
   auto members() {  // for serialization
     return std::tie(unowned_slots, down_master, refused_slots, refusing_masters, unwritable_slots,
-                    keys, is_unfinished, has_open_slot, permanent);
+                    full_slots, full_masters, lost_slots, lost_masters, holder, keys, is_unfinished,
+                    has_open_slot, permanent);
   }
 };
 

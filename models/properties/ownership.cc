@@ -167,7 +167,8 @@ void encode_service(const sim::Actor& actor, sim::Encoder& out) {
   const auto* const server = dynamic_cast<const node::Node*>(&actor);
   if (server == nullptr) return;
   encode_slots_and_keys(actor, out);
-  sim::encode(out, server->state().memory.state_ok);
+  const node::VolatileState& memory = server->state().memory;
+  sim::encode(out, std::tie(memory.state_ok, memory.is_out_of_memory));
   for (SlotClass slot = 0; slot < server->settings().slots.count(); ++slot) {
     if (server->state().config.migrating_to[slot] != kNoNode)
       sim::encode(out, sends_ask(*server, slot));
@@ -232,7 +233,14 @@ std::optional<Violation> check_service(const ActorRoles& roles, const sim::Syste
       if (!found) found = {.property = kSlotsServed, .kind = refusing_owner, .nodes = {name}};
     } else if (to == kNoNode || to == config.me ||
                (sends_ask(owner, slot) && accepts_asking(view, roles.directory[to].actor, slot))) {
-      return std::nullopt;
+      const auto is_full = [&](NodeId node) {
+        return node != kNoNode &&
+               node_state(view, roles.directory[node].actor).memory.is_out_of_memory;
+      };
+      if (!is_full(config.me) && !is_full(to)) return std::nullopt;
+      found = {.property = kSlotsServed,
+               .kind = full_node,
+               .nodes = {is_full(config.me) ? name : node_name(roles, to)}};
     } else {
       found = {
           .property = kSlotsServed, .kind = unwritable_slot, .nodes = {name, node_name(roles, to)}};

@@ -44,6 +44,7 @@ struct ActorRoles {
   std::vector<sim::ActorId> unjoined;
   // Whether FORGET or RESET is ever sent. If not, the properties skip a costly test of membership.
   bool can_lose_members = false;
+  bool has_atomic_migration = false;
   std::vector<RequestedMove> moves;
 };
 using ActorRolesPtr = std::shared_ptr<const ActorRoles>;

@@ -25,6 +25,7 @@ Excuse::Kind find_excuse(const LossFacts& facts) {
   if (facts.was_served_later) return none;
   if (facts.holder_was_master) return find_master_excuse(facts);
   if (facts.is_stale_read && facts.replica_is_behind) return stale_replica;
+  if (facts.was_filled) return full_node;
   if (facts.has_new_address) return new_address;
   if (facts.is_partitioned) return partition;
   if (facts.is_unfinished && facts.was_interrupted) return interruption;

@@ -41,6 +41,7 @@ struct LossFacts {
   bool is_stale_read = false;      // `holder` returned an old value, and the current one exists
   bool replica_is_behind = false;  // `holder` is a replica, and its master has the current value
 
+  bool was_filled = false;       // the fault out-of-memory has hit `holder`
   bool has_new_address = false;  // a node has moved, and still names its old address
   bool is_partitioned = false;   // a partition never heals, and no slot or key is lost
   bool is_unfinished = false;    // completing the operator's task would repair the damage
@@ -52,7 +53,7 @@ struct LossFacts {
     return std::tie(key, slots, holder, successor, has_recovered, was_served_later,
                     holder_was_master, holder_failed, failover_was_forced, was_unreplicated,
                     was_volatile, holder_is_gone, holder_was_empty, is_only_copy, is_stale_read,
-                    replica_is_behind, has_new_address, is_partitioned, is_unfinished,
+                    replica_is_behind, was_filled, has_new_address, is_partitioned, is_unfinished,
                     was_interrupted, predates_task);
   }
 };
@@ -67,6 +68,7 @@ struct Excuse {
     volatile_write,
     only_copy,
     empty_master,
+    full_node,
     new_address,
     partition,
     interruption,

@@ -24,6 +24,8 @@
     "was promoted without it") \
   X(refusing_owner, "all clients of {node} get CLUSTERDOWN") \
   X(unwritable_slot, "commands for new keys of {slots} fail: {node} still migrates it to {peer}") \
+  X(full_node, "{node} stays out of memory, and refuses writes to {slots}") \
+  X(lost_shard, "the data on {node} is lost") \
   X(migrating_slot, "{slots} is still open on {node}: migrating to {peer}") \
   X(importing_slot, "{slots} is still open on {node}: importing from {peer}") \
   X(migrating_to_replica, "{slots} is open on {node}: migrating to {peer}, which is not a master") \

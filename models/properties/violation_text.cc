@@ -63,6 +63,7 @@ constexpr const char* kExcuseMessages[] = {
     "{holder} crashed and does not persist {subject}",
     "{holder} crashed permanently, and no replica has {subject}",
     "a master without slots has no failover",
+    "{holder} stays above maxmemory until someone frees memory",
     "only MEET or cluster-announce-ip changes a node's own address",
     "a partition never heals",
     "the operation was interrupted",

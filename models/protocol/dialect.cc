@@ -343,8 +343,9 @@ struct ParsedName {
   const VersionRow* row = nullptr;  // null if the version is unknown
 };
 
-// Accepts the name of a row; a minor version of a row that is named after a major one ("8.8"); and
-// any full version, as a server reports it, that is not older than the product's first row.
+// Accepts the name of a row; a major version; a minor version of a row that is named after a major
+// one ("8.8"); and any full version, as a server reports it, that is not older than the product's
+// first row.
 ParsedName parse_name(std::string_view name) {
   if (name.starts_with(kHandover.name)) {
     return {"valkey-", kHandover.modelled, name.substr(kHandover.name.size()), &kHandover};
@@ -357,7 +358,13 @@ ParsedName parse_name(std::string_view name) {
 
   const auto parts = split(parsed.number, '.');
   Version version{};
-  if (number_at == 0 || parts.size() < 2 || parts.size() > version.size()) return {};
+  if (number_at == 0 || parts.size() > version.size()) return {};
+  if (parts.size() == 1) {  // the last row of a major version
+    parsed.row = find_last_if(kVersions, [&](const VersionRow& each) {
+      return each.name.starts_with(std::string(base) + ".");
+    });
+    return parsed.row ? parsed : ParsedName{};
+  }
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto part = read_digits<std::uint32_t>(parts[i]);
     if (!part) return {};

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "models/protocol/directory.h"
 #include "models/protocol/handover.h"
 #include "models/protocol/slots.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::protocol {
 
@@ -89,6 +91,8 @@ struct Packet final : sim::Message {
   SlotSet subject_slots;            // update
   NodeId shard = kNoNode;           // 7.2+: the sender's shard, named by its first master
   std::vector<NodeId> forgotten;    // 7.2+: nodes on the sender's blacklist, ascending
+  // When those entries expire. It is not encoded, since only a timed run has a clock.
+  std::map<NodeId, sim::Instant> ban_ends;
   std::optional<HandoverGossip> handover;
   auto members() const {
     return std::tie(header, gossip, subject, subject_epoch, subject_slots, shard, forgotten,

@@ -256,6 +256,8 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(lack_demotion, replica, ", but {peer} does not follow"),
   ROW(lack_reply, unknown, ", so that neither can answer the other"),
   ROW(lack_votes, unknown, ", by counting two votes of {peer}, one from an earlier election"),
+  ROW(lack_votes, forget, ", and so cannot vote for its replica {peer}"),
+  ROW(lack_votes, replica, ", and so cannot vote for it"),
   ROW(lack_close, unknown, ", and nothing clears that state"),
 
   ROW(ignore, unknown, "ignores a message that it does not expect"),

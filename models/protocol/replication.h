@@ -52,10 +52,11 @@ struct SyncRequest final : sim::Message {
   // The master derives these from the replica's REPLCONF VERSION.
   std::uint8_t rdb_version = 0;
   bool executes_setslot = false;
+  bool has_waited = false;  // for repl-diskless-sync-delay
   std::optional<HandoverGossip> handover;
   auto members() const {
     return std::tie(replica, master, history, offset, is_ahead, connection, rdb_version,
-                    executes_setslot, handover);
+                    executes_setslot, has_waited, handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
@@ -79,11 +80,12 @@ struct SyncData final : sim::Message {
   SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
   bool awaits_ack = false;  // Valkey 8.0: the replica is online once it has loaded the snapshot
+  bool is_delayed = false;  // It has no snapshot yet. The replica asks again when that is due.
   std::uint8_t rdb_version = 0;
   std::optional<ShardUpdate> handover;
   auto members() const {
     return std::tie(master, history, offset, keys, ttl_ms, migrating_to, importing_from, awaits_ack,
-                    rdb_version, handover);
+                    is_delayed, rdb_version, handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

@@ -10,7 +10,10 @@
 #include "models/properties/names.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/requests.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -107,7 +110,16 @@ bool can_promote_unsynchronized_replica(const Scenario& scenario,
           sends_command(scenario, {"CLUSTER", "REPLICATE"}));
 }
 
-// docs/reference/limits.md describes these.
+// Whether an election can be due long after a replica has last heard from its master: that master
+// is forgotten, or a second fault holds the election up.
+bool can_delay_election(const Scenario& scenario) {
+  std::size_t faults = 0;
+  for (const FaultSpec& fault : scenario.faults) faults += fault.max_count;
+  return scenario.has_replicas() &&
+         (faults > 1 || (faults > 0 && sends_command(scenario, {"CLUSTER", "FORGET"})));
+}
+
+// docs/internals/conformance.md describes these.
 std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;
@@ -115,15 +127,14 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
   const bool elects = settings.failure_detection ||
                       scenario.has_check(properties::kFailoverPossible) ||
                       scenario.has_check(properties::kFailoverImpossible);
-  if (elects && settings.replica_validity_factor != 0 && can_reconnect_replica(scenario)) {
-    rules.emplace_back("replica validity timeout");
+  if (elects && settings.replica_validity_factor != 0 && can_delay_election(scenario)) {
+    rules.emplace_back("a replica that is too stale for an election");
   }
   if (can_promote_unsynchronized_replica(scenario, settings)) {
-    rules.emplace_back("equal offsets without a sync");
+    rules.emplace_back("a manual failover with equal offsets but no sync");
   }
   if (settings.migrations != node::AtomicMigration::none) {
-    rules.emplace_back("atomic migration timeout on a live link");
-    rules.emplace_back("failed server assertions");
+    rules.emplace_back("a write pause that expires only because messages are late");
   }
   return rules;
 }
@@ -143,6 +154,60 @@ void add_versions(const SystemLayout& layout, const node::NodeSettings& settings
   }
 }
 
+// Whether two operators that can run at the same time send keys in opposite directions.
+bool has_opposite_moves(const Scenario& scenario) {
+  std::map<std::pair<std::string, std::string>, const OperatorSpec*> senders;
+  for (const OperatorSpec& op : scenario.operators) {
+    if (op.wait_for) continue;
+    for (const oper::Step& step : op.steps) {
+      if (!step.move) continue;
+      const auto opposite = senders.find({step.move->to.value, step.move->from.value});
+      if (opposite != senders.end() && opposite->second != &op) return true;
+      senders.try_emplace({step.move->from.value, step.move->to.value}, &op);
+    }
+  }
+  return false;
+}
+
+// Adds what the search does not know about the tools and the lengths of commands.
+void add_limits_of_operators(const Scenario& scenario, std::vector<Assumption>& list) {
+  if (std::ranges::any_of(scenario.operators, &OperatorSpec::selects_slots) &&
+      std::ranges::count_if(scenario.operators, [](const auto& op) { return !op.wait_for; }) > 1) {
+    list.push_back({"predicted-moves", "keys only in the slots that each tool would move alone"});
+  }
+  std::size_t assigned = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) assigned += range.value.size();
+    assigned += count_slots(node.omitted_slots);
+  }
+  const auto rebalances = [](const OperatorSpec& op) {
+    return op.tool && op.tool->kind == oper::ToolKind::rebalance;
+  };
+  if (assigned > 0 && assigned < protocol::kSlots &&
+      std::ranges::any_of(scenario.operators, rebalances)) {
+    list.push_back(
+        {"unassigned-slots", "a rebalance with unassigned slots, which redis-cli refuses"});
+  }
+  const auto fixes = [](const OperatorSpec& op) {
+    return op.tool && op.tool->kind == oper::ToolKind::fix;
+  };
+  if (std::ranges::any_of(scenario.operators, fixes))
+    list.push_back({"fix-model", "fix stops at an error, after which redis-cli can delete keys"});
+  if (has_opposite_moves(scenario) && scenario.servers.max_migrate_timeouts == 0) {
+    list.push_back({"opposite-moves",
+                    "two nodes that wait for each other in MIGRATE never time out in the search"});
+  }
+  if (contains(scenario.faults, sim::FaultKind::failover, &FaultSpec::kind) &&
+      sends_command(scenario, {"CLUSTER", "REPLICATE"})) {
+    list.push_back({"initial-replicas", "the fault 'failover' promotes only an initial replica"});
+  }
+  if (sends_migrate(scenario) && scenario.servers.max_false_suspicions == 0 &&
+      (scenario.timing.get(Delay::key).max >= sim::milliseconds(10) ||
+       contains(scenario.faults, sim::FaultKind::partition, &FaultSpec::kind))) {
+    list.push_back({"busy-node", "the search never replaces a master that is blocked in MIGRATE"});
+  }
+}
+
 // Adds what the scenario's properties cannot see.
 void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& list) {
   const bool checks_keys = scenario.has_check(properties::kNoKeyLoss);
@@ -156,6 +221,11 @@ void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& lis
       !uses_keys(scenario)) {
     list.push_back({"no-keys", "no initial keys"});
   }
+  if (const auto masters = list_masters_at_risk(scenario);
+      (checks_keys || checks_writes) && !masters.empty()) {
+    list.push_back({"empty-masters", "no keys on " + join_with_and(masters) +
+                                         ", where a restart or an empty replica would lose them"});
+  }
   const bool checks_clients = scenario.has_check(properties::kLinearizable) ||
                               scenario.has_check(properties::kBoundedRedirects) ||
                               scenario.has_check(properties::kClientsTerminate) ||
@@ -166,6 +236,27 @@ void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& lis
 }
 
 }  // namespace
+
+std::vector<std::string> list_masters_at_risk(const Scenario& scenario) {
+  std::set<std::string> targets, followed;
+  for (const FaultSpec& fault : scenario.faults) {
+    if (fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause &&
+        fault.kind != sim::FaultKind::partition)
+      continue;
+    for (const std::string& name : list_fault_targets(scenario, fault)) targets.insert(name);
+  }
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.send && find_command_action(*step.send) == "REPLICATE")
+        followed.insert(step.send->args.back().text);
+    }
+  }
+  return filter_to_vector(scenario.node_names(), [&](const std::string& name) {
+    const NodeSpec& node = *scenario.node(name);
+    return targets.contains(name) && !node.slots.empty() && node.keys.empty() &&
+           node.key_ranges.empty() && (followed.contains(name) || !scenario.servers.persist_keys);
+  });
+}
 
 std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
   const SystemLayout layout =
@@ -198,6 +289,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.data_links && moves_slots_in_one_batch(scenario)) {
     list.push_back({"one-batch", "one MIGRATE moves all initial keys of a slot"});
   }
+  add_limits_of_operators(scenario, list);
   add_limits_of_checks(scenario, list);
   if (!scenario.list_outside_nodes().empty()) {
     list.push_back({"other-cluster", "slots that a node owns before it joins are not checked"});

@@ -16,6 +16,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/node_versions.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/script.h"
 #include "sim/base/ranges.h"
@@ -268,6 +269,7 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
     if (!node.joined) roles.unjoined.push_back(roles.nodes.back());
   }
   if (roles.unjoined == roles.nodes) roles.unjoined.clear();
+  roles.has_atomic_migration = starts_atomic_migration(*layout.scenario);
   roles.can_lose_members = sends_command(*layout.scenario, {"CLUSTER", "FORGET"}) ||
                            sends_command(*layout.scenario, {"CLUSTER", "RESET"});
   for (const OperatorSpec& op : layout.scenario->operators) {
@@ -492,8 +494,10 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   const SystemLayout layout = make_layout(scenario, compiled.dialect, live);
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
-  if (live != nullptr) settings.served = live->served;
-  if (live != nullptr) settings.random_seed = live->random_seed;
+  if (live != nullptr) {
+    std::tie(settings.served, settings.random_seed, settings.clock) =
+        std::tie(live->served, live->random_seed, live->clock);
+  }
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));

@@ -3,6 +3,7 @@
 // scenario.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,6 +35,7 @@ struct LiveOptions {
   // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
   bool retransmits = false;
   std::optional<std::uint64_t> random_seed = {};  // see node::NodeSettings
+  std::function<sim::Instant()> clock = {};       // likewise
   // Only the scenario can then send WAIT, without which replicas need not acknowledge each write.
   // ActorRoles::initial_keys stays empty, since the monitor has a list of its own.
   bool is_timed_run = false;

@@ -67,6 +67,11 @@ class CommandParser {
   oper::Command parse() {
     if (tokens_.empty()) value_.expected("a command");
     if (tokens_.size() > 1000) value_.fail("the command has more than 1000 arguments");
+    if (!allows_unknown_ && equals_ignore_case(tokens_[0].text, "SHUTDOWN")) {
+      value_.fail(
+          "SHUTDOWN is no step of an operator; stop the node with a fault such as "
+          "'faults: [{crash: NODE, restart: never, after-step: STEP}]'");
+    }
     const node::CommandSpec* spec = find_command(0, "", "command");
     if (spec != nullptr && spec->name == "cluster") {
       if (tokens_.size() < 2) value_.fail("CLUSTER needs a subcommand, such as CLUSTER NODES");

@@ -77,6 +77,12 @@ KeyWrite classify_arguments(const protocol::Args& args) {
 
 }  // namespace
 
+bool deletes_keys(const protocol::Args& args) {
+  return has_word("DEL FLUSHALL FLUSHDB TRIMSLOTS UNLINK", to_upper(args[0])) ||
+         (args.size() > 1 && equals_ignore_case(args[0], "CLUSTER") &&
+          has_word("DELKEYSINSLOT FLUSHSLOT", to_upper(args[1])));
+}
+
 void ConnectionState::record_reply(const protocol::Args& args, bool is_error) {
   const std::string name = to_upper(args[0]);
   if (name == "EXEC") is_in_transaction = false;  // even if it is refused

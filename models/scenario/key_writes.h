@@ -27,6 +27,9 @@ struct KeyWrite {
   bool may_write() const { return kind != read && kind != control; }
 };
 
+// Whether the command does nothing but delete keys, as DEL and FLUSHALL do.
+bool deletes_keys(const protocol::Args& args);
+
 // The state of a connection that decides whether a write is plain.
 struct ConnectionState {
   bool is_in_transaction = false;

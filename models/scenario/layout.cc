@@ -16,6 +16,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/server_options.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -344,7 +345,11 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.uses_wait = (layout.is_live && !layout.is_timed_run) ||
                        sends_command(scenario, {"WAIT"}) ||
                        layout.dialect.has(protocol::Rule::slot_records);
+  settings.reports_link =
+      (layout.is_live && !layout.is_timed_run) || sends_command(scenario, {"INFO"});
   settings.data_links = layout.is_live || uses_keys(scenario);
+  settings.connects_in_cron = layout.is_timed_run;
+  if (layout.is_timed_run) settings.sync_delay = select_sync_delay(scenario.servers);
   settings.migrations = select_migration_mode(layout);
   settings.write_pause_timeout = sim::milliseconds(scenario.servers.write_pause_timeout_ms);
   settings.replication_timeout = sim::milliseconds(scenario.servers.replication_timeout_ms);

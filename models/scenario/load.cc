@@ -48,9 +48,8 @@ void check_size(const MapReader& top, const Scenario& scenario) {
   top.require(scenario.timing.keys ? "timed-runs" : "cluster").fail(excess);
 }
 
-Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,
+Scenario read_scenario(const Tree& tree, const std::string& name, SchemaNode* schema,
                        bool needs_checks) {
-  const Tree tree = parse_tree(text, name);
   if (tree.kind == Tree::Kind::null) {
     throw InputError(name, {}, "empty file; a scenario begins with 'title: ...'");
   }
@@ -78,6 +77,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   check_size(top, scenario);
   scenario.clients = read_clients(top, scenario);
   scenario.faults = read_faults(top, scenario);
+  if (needs_checks && !top.find("script")) add_keys_at_risk(top, scenario);
   top.read_number("max-delays", 0, sim::kMaxDelays, scenario.max_delays);
   if (top.find("script") || !needs_checks) scenario = expand_ranges(scenario);  // Nothing searches.
   scenario.script = read_script(top, scenario);
@@ -95,11 +95,20 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
 }  // namespace
 
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {
-  return read_scenario(text, name, schema, /*needs_checks=*/true);
+  return read_scenario(parse_tree(text, name), name, schema, /*needs_checks=*/true);
+}
+
+std::optional<Scenario> load_resized(std::string_view text, const std::string& name,
+                                     std::optional<std::uint32_t> masters,
+                                     std::optional<std::uint32_t> replicas) {
+  Tree tree = parse_tree(text, name);
+  const auto cluster = find_index(tree.keys, "cluster", &Key::text);
+  if (!cluster || !resize_cluster(tree.items[*cluster], masters, replicas)) return std::nullopt;
+  return read_scenario(tree, name, nullptr, /*needs_checks=*/true);
 }
 
 Scenario load_for_serving(std::string_view text, const std::string& name) {
-  return read_scenario(text, name, nullptr, /*needs_checks=*/false);
+  return read_scenario(parse_tree(text, name), name, nullptr, /*needs_checks=*/false);
 }
 
 Scenario load_file(const std::string& path) { return load_text(read_file(path), path); }

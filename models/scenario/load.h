@@ -3,6 +3,8 @@
 // than the author intended.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +19,12 @@ Scenario load_file(const std::string& path);
 // Loads a scenario from memory. `name` is the file name used in errors. If `schema` is not null, it
 // records the types that the loader requests.
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema = nullptr);
+
+// Like load_text(), but as if the file's 'cluster' had these values for 'masters' and 'replicas'.
+// Returns nullopt if it lists its nodes instead.
+std::optional<Scenario> load_resized(std::string_view text, const std::string& name,
+                                     std::optional<std::uint32_t> masters,
+                                     std::optional<std::uint32_t> replicas);
 
 // Like load_text(), but 'check' and 'expect' are optional, because `serve` and `test` ignore them.
 // The result has no ranges, and neither has any scenario with a script; see ranges.h.

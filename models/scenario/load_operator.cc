@@ -11,6 +11,7 @@
 #include "models/scenario/load_parts.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/short_forms.h"
+#include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -66,7 +67,27 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
 }
 
 const char* const kConditions =
-    "'is', 'is not', 'contains', 'lacks' or 'begins with' and a string, or 'failed' or 'succeeded'";
+    "a condition such as 'is 0', 'contains TEXT', 'succeeded', 'failing A', 'master B', 'owner 7 "
+    "B' or 'migration 7 running'; see \"Conditions\" in docs/reference/scenario-format.md";
+
+// Refuses a state of an atomic migration that the reply to `step` never has.
+void check_migration_states(const Value& value, const oper::Condition& condition,
+                            const oper::Step& step) {
+  if (condition.test != oper::Condition::Test::migration) return;
+  const std::string command = step.send ? oper::format_args(step.send->args) : "";
+  std::vector<std::string> states = oper::list_final_states(command);
+  if (states.empty()) {
+    value.fail(
+        "this condition requires the reply to CLUSTER MIGRATION STATUS or CLUSTER "
+        "GETSLOTMIGRATIONS");
+  }
+  states.emplace_back("running");
+  for (const std::string_view state : split_whitespace(condition.text)) {
+    if (state == "or" || contains(states, state)) continue;
+    value.fail(fmt::format("{} never reports the state '{}'; expected {}", printable(command),
+                           state, format_alternatives(states)));
+  }
+}
 
 // Reads the label of an earlier step and a condition, such as "count is not 0". Labels may contain
 // spaces, so the longest match wins.
@@ -88,6 +109,7 @@ oper::OnlyIf read_if(const Value& value, const oper::Plan& earlier) {
     value.fail(
         fmt::format("'if': after {} expected {}", quote_input(match->label.value), kConditions));
   }
+  check_migration_states(value, *condition, *match);
   return {.step = {.value = match->label.value, .at = value.at()}, .condition = *condition};
 }
 
@@ -105,6 +127,7 @@ oper::Condition read_reply_condition(const Value& value, const char* key, const 
       !equals_ignore_case(oper::format_args(step.send->args), "CLUSTER NODES")) {
     value.fail(fmt::format("'{}': this condition requires 'send: CLUSTER NODES'", key));
   }
+  check_migration_states(value, *condition, step);
   return *condition;
 }
 

@@ -8,6 +8,7 @@
 
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
+#include "models/scenario/server_options.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -16,9 +17,11 @@ namespace {
 // Each feature that a scenario needs, with the name of what needs it.
 using FeatureRequests = std::multimap<Feature, std::string>;
 
+std::string name_option(const std::string& name) { return "option " + name; }
+
 void add_requests(const std::vector<ServerOption>& options, FeatureRequests& out) {
   for (const auto& each : options)
-    out.emplace(Feature::server_options, "option " + each.name.value);
+    out.emplace(Feature::server_options, name_option(each.name.value));
 }
 
 void add_requests(const NodeSpec& node, FeatureRequests& out) {
@@ -84,10 +87,19 @@ std::vector<std::string> list_unhonoured(const Scenario& scenario,
 std::vector<std::string> list_unmodelled(const Scenario& scenario) {
   const Feature honoured[] = {Feature::clients, Feature::power_loss, Feature::fault_groups,
                               Feature::full_sync};
-  auto kinds = map_to_vector(scenario.faults, &FaultSpec::kind);
-  // The model's atomic migration does not look at the memory limit.
-  if (starts_atomic_migration(scenario)) std::erase(kinds, sim::FaultKind::out_of_memory);
-  return list_unhonoured(scenario, honoured, filter_to_vector(kinds, sim::is_modelled));
+  const auto kinds = map_to_vector(scenario.faults, &FaultSpec::kind);
+  auto names = list_unhonoured(scenario, honoured, filter_to_vector(kinds, sim::is_modelled));
+  for (const FaultSpec& fault : scenario.faults) {
+    // Of the model's writes, only an atomic import does not look at the memory limit.
+    if (fault.kind == sim::FaultKind::out_of_memory && starts_atomic_migration(scenario))
+      append_if_absent(names, format_fault_name(fault) + " in the atomic migration");
+  }
+  const auto has_own_delay = [](const NodeSpec& node) {
+    return contains(node.options, Sourced<std::string>{kSyncDelayOption}, &ServerOption::name);
+  };
+  if (std::ranges::none_of(scenario.nodes, has_own_delay))
+    std::erase(names, name_option(kSyncDelayOption));
+  return names;
 }
 
 }  // namespace slotlab::scenario

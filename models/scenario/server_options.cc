@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/scenario/script.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -67,6 +68,13 @@ std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario) {
   return names;
 }
 
+sim::Duration select_sync_delay(const ServerSpec& servers) {
+  const ServerOption* const option =
+      find_by(servers.options, &ServerOption::name, Sourced<std::string>{kSyncDelayOption});
+  // SOURCE: Redis 8.8.0 and Valkey 9.1.0, src/config.c.
+  return sim::seconds(option ? read_digits<std::uint16_t>(option->value).value() : 5);
+}
+
 void check_server_option(const std::string& file, const ServerOption& option) {
   const std::string& name = option.name.value;
   const auto fail = [&](const std::string& problem) {
@@ -76,6 +84,8 @@ void check_server_option(const std::string& file, const ServerOption& option) {
     fail(": expected the name of a redis.conf directive, in lower case");
   }
   if (std::ranges::any_of(option.value, is_control)) fail(": the value must be one line of text");
+  if (name == kSyncDelayOption && !read_digits<std::uint16_t>(option.value))
+    fail(": expected a number of seconds from 0 to 65535");
   for (const auto& [names, reason] : kUnsupportedOptions) {
     for (const std::string_view each : split_whitespace(names)) {
       if (each.ends_with('-') ? name.starts_with(each) : name == each) {

@@ -19,6 +19,11 @@ Scenario replace_dialects_with_binaries(Scenario scenario);
 // Returns every use of a binary's name by a node or a fault.
 std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario);
 
+// The one option that model nodes honour, in 'servers'. It is in seconds.
+inline constexpr const char* kSyncDelayOption = "repl-diskless-sync-delay";
+// Returns its value for timed runs: the stated one, or else the default of the servers.
+sim::Duration select_sync_delay(const ServerSpec& servers);
+
 // ERRORS: throws InputError if the option is malformed, loads code, or cannot be simulated.
 void check_server_option(const std::string& file, const ServerOption& option);
 std::vector<ServerOption> read_server_options(const Value& value);

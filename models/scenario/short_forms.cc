@@ -6,6 +6,7 @@
 
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
+#include "models/scenario/assumptions.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/ranges.h"
@@ -135,6 +136,22 @@ std::optional<Tree> expand_sized_cluster(const Value& cluster) {
   return nodes;
 }
 
+bool resize_cluster(Tree& cluster, std::optional<std::uint32_t> masters,
+                    std::optional<std::uint32_t> replicas) {
+  if (!is_sized_cluster(cluster)) return false;
+  for (const auto& [key, count] :
+       {std::pair("masters", masters), std::pair("replicas", replicas)}) {
+    if (!count) continue;
+    Tree value = make_scalar(std::to_string(*count), cluster.at);
+    if (const auto entry = find_index(cluster.keys, std::string(key), &Key::text)) {
+      cluster.items[*entry] = std::move(value);
+    } else {
+      add_entry(cluster, key, std::move(value));
+    }
+  }
+  return true;
+}
+
 void add_default_keys(const MapReader& top, Scenario& scenario) {
   if (!has_default_keys(top)) return;
   const std::vector<SlotRange> moved = list_moved_slots(scenario);
@@ -142,6 +159,14 @@ void add_default_keys(const MapReader& top, Scenario& scenario) {
   for (const SlotRange range : moved) {
     const auto is_larger = [&](SlotRange other) { return other != range && other.contains(range); };
     if (std::ranges::none_of(moved, is_larger)) add_keys(scenario, {{range, at}, kFewestKeys});
+  }
+}
+
+void add_keys_at_risk(const MapReader& top, Scenario& scenario) {
+  if (!has_default_keys(top)) return;
+  for (const std::string& master : list_masters_at_risk(scenario)) {
+    const Slot slot = scenario.node(master)->slots.front().value.first;
+    add_keys(scenario, {{{slot, slot}, top.require("cluster").at()}, kFewestKeys});
   }
 }
 

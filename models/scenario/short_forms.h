@@ -17,10 +17,16 @@ namespace slotlab::scenario {
 // lists its nodes itself.
 std::optional<Tree> expand_sized_cluster(const Value& cluster);
 
+// Replaces the given sizes in 'cluster: {masters: N}'. Returns false if it lists its nodes.
+bool resize_cluster(Tree& cluster, std::optional<std::uint32_t> masters,
+                    std::optional<std::uint32_t> replicas);
+
 // If the file has no 'keys', adds a few to each slot that moves. A file that lists both its nodes
 // and its properties gets none.
 // REQUIRES: `scenario` has its nodes and operators.
 void add_default_keys(const MapReader& top, Scenario& scenario);
+// Likewise, adds a few to the first slot of each of list_masters_at_risk(), once there are faults.
+void add_keys_at_risk(const MapReader& top, Scenario& scenario);
 
 // Returns the keys per MIGRATE of an operator without 'batch'. Those default keys
 // take two batches.

@@ -32,7 +32,8 @@ struct Activity {
   bool is_blocked = false, is_silent = false;  // as last seen
   std::optional<Instant> paused_since = {};
   Instant busy_until = {};
-  Instant next_input = {};  // just after that, so that the expired timers come first
+  Instant next_input = {};   // just after that, so that the expired timers come first
+  Duration later_work = {};  // WorkTime::after of the message that it has started
   std::deque<QueuedCall> calls = {};
   TimerHandle first_call = {};
   std::vector<LinkId> inputs = {};
@@ -216,15 +217,23 @@ class TimedDriver::Impl {
     const ActorId from = world_.system().spec().links[link].from;  // The same holds for its sender.
     if (activities_[index(from)].paused_since && count_sent(link) == 0) return std::nullopt;
     const ActorId to = world_.system().spec().links[link].to;
-    const Activity& activity = activities_[index(to)];
+    Activity& activity = activities_[index(to)];
     if (options_.work_time && !links_.is_started(link) && activity.next_input <= now_) {
       links_.mark_started(link);
-      start_work(to, options_.work_time(world_.process(to), *world_.link(link).front()));
+      const WorkTime work = options_.work_time(world_.process(to), *world_.link(link).front());
+      start_work(to, work.before);
+      activity.later_work = work.after;
     }
     const Instant ready = activity.get_ready_time(links_.is_started(link));
-    if (ready <= now_) return deliver;
-    links_.schedule_head(link, ready);
-    return std::nullopt;
+    if (ready > now_) {
+      links_.schedule_head(link, ready);
+      return std::nullopt;
+    }
+    if (activity.later_work.us > 0) {
+      start_work(to, std::exchange(activity.later_work, {}));
+      links_.delay_writes(to, activity.busy_until);
+    }
+    return deliver;
   }
 
   void schedule_call(ActorId to) {

@@ -9,7 +9,7 @@
 //             delay range changes, and when it expires while the link is full. Timers keep running
 //             while an actor is paused, blocked or busy; expired ones fire afterwards.
 //   work      An actor can be busy with a message for some time, and does nothing else meanwhile.
-//             Its handler runs at the end, so a crash before then leaves no trace of the message.
+//             A crash before its handler has run leaves no trace of the message.
 //             As in an event loop, the expired timers then precede the next message.
 //   fault     See TimedOptions::random_faults and TimedOptions::plan.
 //   recovery  Occurs after a random delay, unless the fault rule or the options disable it.
@@ -51,13 +51,19 @@ struct SendTime {
   Duration wait = {};   // It follows the write, and delays no message on another link.
 };
 
+// The time for which a message keeps its receiver busy.
+struct WorkTime {
+  Duration before = {};  // its handler runs
+  Duration after = {};   // The handler's messages that need a write wait for it.
+};
+
 struct TimedOptions {
   std::uint64_t seed = 1;
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
   std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.
   // Optional. Returns the work that a message on a link is for its receiver.
-  std::function<Duration(const Process& receiver, const Message&)> work_time = {};
+  std::function<WorkTime(const Process& receiver, const Message&)> work_time = {};
   // A periodic step that becomes enabled is already at a random point of its period. Otherwise all
   // such steps occur in bursts.
   bool random_phases = false;

@@ -289,6 +289,7 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
     for (const ActorId crashed : item.effect.crashed)
       set_input(crashed, Input::Kind::crash, static_cast<std::uint32_t>(item.effect.crash));
     set_input(item.effect.restarted, Input::Kind::restart, 0);
+    set_input(item.effect.resumed, Input::Kind::resume, 0);
     set_input(item.effect.aborted, Input::Kind::abort, 0);
     if (item.effect.called != kNoActor) {
       set_input(item.effect.called, Input::Kind::call, static_cast<std::uint32_t>(kNoActor),

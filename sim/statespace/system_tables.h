@@ -83,7 +83,7 @@ struct EnabledFault {
   Action action;
   Id env = 0;
   System::FaultEffect effect;
-  std::vector<std::pair<ActorId, Id>> inputs = {};  // the crash, restart or abort of each actor
+  std::vector<std::pair<ActorId, Id>> inputs = {};  // what the fault does to each actor
   std::uint16_t fairness = kUnfair;
 };
 

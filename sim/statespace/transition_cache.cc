@@ -87,6 +87,9 @@ void TransitionCache::run_handler(ActorId actor, Actor& state, Id input_id,
     case Input::Kind::restart:
       state.restart(effects);
       break;
+    case Input::Kind::resume:
+      state.resume();
+      break;
     case Input::Kind::abort:
       state.abort();
       break;

@@ -2,7 +2,7 @@
 // and the input, so SystemTables (system_tables.h) asks for each pair once and keeps the result.
 //
 //   LocalState       a state of one actor, with its enabled steps
-//   Input            a delivery, call, reply, failed call, internal step, crash, restart or abort
+//   Input            a delivery, call, reply, failed call, internal step, fault or recovery
 //   LocalTransition  the next state and the outputs for one (local state, input)
 //
 // States, inputs and messages are interned and referred to by Id. Const member functions may run
@@ -30,6 +30,7 @@ struct Input {
     step,
     crash,
     restart,
+    resume,
     abort
   };
   Kind kind = Kind::delivery;

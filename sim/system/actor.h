@@ -169,6 +169,8 @@ class Process {
   virtual void crash(CrashKind, Effects&) {}
   // Restarts the process from the state that crash() kept.
   virtual void restart(Effects&) {}
+  // Ends a pause of the process, during which any amount of time may have passed.
+  virtual void resume() {}
   // Permanently abandons the actor's work, such as an operator's procedure. REQUIRES: can_abort().
   virtual void abort() { SIM_ASSERT(false, "this actor cannot abort"); }
   virtual bool can_abort() const { return false; }

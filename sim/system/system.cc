@@ -190,7 +190,8 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
   } else if (!handler.changes_status()) {
     handler.recover({*this, spec_.faults[action.rule()], action.b()}, env, effect);
   } else {
-    if (env.status[action.b()] == Status::down) effect.restarted = static_cast<ActorId>(action.b());
+    (env.status[action.b()] == Status::down ? effect.restarted : effect.resumed) =
+        static_cast<ActorId>(action.b());
     env.status[action.b()] = Status::up;
   }
   return effect;

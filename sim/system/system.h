@@ -125,6 +125,7 @@ class System {
     std::vector<ActorId> crashed;
     CrashKind crash = CrashKind::process_kill;
     ActorId restarted = kNoActor;
+    ActorId resumed = kNoActor;
     ActorId aborted = kNoActor;
     ActorId called = kNoActor;  // receives FaultRule::request
     std::vector<LinkId> cleared_links;

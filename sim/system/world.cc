@@ -295,6 +295,7 @@ void World::execute_fault(Action action, Event& event, Host& host) {
     mutable_process(effect.aborted).abort();
     event.touched.push_back(effect.aborted);
   }
+  if (effect.resumed != kNoActor) mutable_process(effect.resumed).resume();
   if (effect.called != kNoActor) {
     Effects effects = host.effects();
     Host::Loss no_loss;

@@ -497,7 +497,7 @@ def find_masters(node):
     return {name: link for name, link in node.items() if link("ROLE")[0] == "master"}
 
 
-def judge_outcome(cell, node, writes, stop):
+def judge_outcome(cell, node, writes):
     """Returns a record with the outcome as docs/reference/results.md defines it.
 
     `node` has the running nodes. A recovery is done if nothing is open, down or lost.
@@ -532,7 +532,7 @@ def judge_outcome(cell, node, writes, stop):
     is_moved = any(name[0] == target and each >= set(slots) for name, each in owned.items())
     is_agreed = all(view == views[0] for view in views)  # An open slot is in only one view.
     is_flat = all(master == "-" or views[0][master][0] == "-" for master, _ in views[0].values())
-    is_done = not is_open if cell.recovery else is_moved and is_agreed and is_flat and not stop
+    is_done = not is_open if cell.recovery else is_moved and is_agreed and is_flat
     outcome = "data loss" if lost else "outage" if is_down else "done" if is_done else "unfinished"
     return {"outcome": outcome, "replaced": "+".join(replaced) or "none",
             "all_keys_readable": not unreadable, "is_interrupted": is_down or is_open}
@@ -561,7 +561,7 @@ def judge_recovery(cell, server, node, writes):
     if cell.fault == "crash":
         del node[cell.victim]
         require(wait(lambda: f"{cell.victim}1" in find_masters(node)), "no failover")
-    before = judge_outcome(cell, node, writes, None)
+    before = judge_outcome(cell, node, writes)
     require(before["replaced"] in (cell.victim, "none"), "unplanned failover")
     require(before["is_interrupted"], f"not interrupted: {before['outcome']}")
     end = FORK.RawValue("d", math.inf)
@@ -572,7 +572,7 @@ def judge_recovery(cell, server, node, writes):
     finally:
         end.value = now()
     try:
-        return record | judge_outcome(cell, node, traffic()[2], None)
+        return record | judge_outcome(cell, node, traffic()[2])
     except (Discard, OSError):  # The recovery may be the cause, so the trial counts.
         return record | {"outcome": "no outcome", "all_keys_readable": False}
 
@@ -593,7 +593,7 @@ def trial(cell, server, port, delay):
                 record, writes = run_procedure(cell, ids, processes[cell.victim or "A"].pid, delay)
                 record.update(load=os.getloadavg()[0], delay=delay)
             if cell in OUTCOME_CELLS.values():
-                record |= judge_outcome(cell, node, writes, record["stop"])
+                record |= judge_outcome(cell, node, writes)
             elif delay and cell.recovery:
                 record |= judge_recovery(cell, server, node, writes)
             elif delay or not cell.victim:
@@ -720,7 +720,8 @@ def scenario(cell, table):
         "dialect": cell.dialect,
         "cluster": {"masters": 3, "replicas": 1},
         "servers": {"node-timeout-ms": cell.timeout, "persist-keys": False,
-                    "require-full-coverage": bool(cell.recovery)},
+                    "require-full-coverage": bool(cell.recovery),
+                    "options": {"repl-diskless-sync-delay": 0}},
         "timed-runs": {"keys": cell.keys, "batch": BATCH, "traffic": cell.traffic, **table},
     }
     if cell.fault == "failover":
@@ -761,6 +762,7 @@ def run_model(program, cell, table, part="timed_runs"):
         path.write_text(json.dumps(scenario(cell, table), indent=2))
         runs = "60" if cell.slots >= 1000 else "100"
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
+        command += ["--max-states", "3M"] * (part == "recovery")  # the budget for 30 recoveries
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     return json.loads(output)[part]
 

@@ -117,7 +117,7 @@ def test_all_faults_in_a_reshard(expect, live_options):
     ],
 )
 def test_all_faults_in_a_membership_change(expect, backend, scenario, command, goal):
-    # A limit of the model; see `test` in docs/reference/limits.md.
+    # See the known differences in docs/internals/conformance.md.
     is_inconclusive = command.startswith("del-node") and backend[1].startswith("valkey")
     status = 3 if is_inconclusive else 0
     expect(status, " 0 permanent", scenario, command, "--goal", goal, "--seeds", 1)

@@ -41,6 +41,8 @@ def test_report(slotlab, name, release, status, answer, evidence):
         (VALKEY, "tests/data/field/source-dies-among-five.yaml"),
         (VALKEY, "--masters 20 --crash A --atomic --delays 1"),
         (REDIS, "--masters 5 --crash A --atomic --delays 1"),  # replicates a snapshot and a trim
+        (REDIS, "--pause A --atomic --masters 3 --replicas 0 --no-frequency"),
+        (VALKEY, "--pause A --atomic --masters 3 --replicas 0 --no-frequency"),
         (REDIS, "--failover A"),
         (REDIS, "--restart A+A1 --delays 0 --runs 1"),
         (REDIS, "--pause A+B1 --delays 0 --runs 1"),

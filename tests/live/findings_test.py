@@ -185,7 +185,7 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     args = ("check", write_file(for_model), "--dialect", release)
     report = run_to_verdict(slotlab, *args, statuses=(0, 1, 3))
     # A node can restart between a poll and the failover. The model cannot judge the offsets then
-    # (docs/reference/limits.md), so that is left to the binary.
+    # (docs/internals/conformance.md), so that is left to the binary.
     is_omitted = any("offsets happen to be equal" in each for each in report["unchecked"])
     assert report["status"] != "inconclusive" or is_omitted
     verdicts = ["holds", "bounded"] + ["inconclusive"] * is_omitted

@@ -119,5 +119,6 @@ def test_run_waits_for_a_migration_that_a_tool_has_requested(run):
 
 def test_failed_atomic_migration_is_reported(run):
     start = "{to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}"
-    report = run("{to: B, send: CONFIG SET maxmemory 1}", start, status=3)
+    limit = "{to: B, send: CONFIG SET maxmemory %d, after: 1s}"
+    report = run(limit % 1, start, limit % 0, status=3)
     assert "step 2: the migration was accepted, but did not complete" in str(report["unchecked"])

@@ -325,7 +325,8 @@ void expect_rating(const History& history, const std::string& property, Excuse::
   for (std::vector<Violation> violations : {run.search, run.monitor}) {
     std::erase_if(violations, [&](const Violation& each) {
       const auto scope = properties::find_property(each.detected_by())->scope;
-      return (scope == properties::Scope::data ? kData : each.detected_by()) != property;
+      return each.kind == Violation::Kind::lost_shard ||  // It has its own excuse.
+             (scope == properties::Scope::data ? kData : each.detected_by()) != property;
     });
     const Severity severity = excuse == none ? Severity::permanent : Severity::documented;
     EXPECT_EQ(find_worst_severity(violations), severity);
@@ -368,8 +369,8 @@ TEST(Excuses, OfTheVerdictOfATimedRun) {
       {{kNoFailover + kDropSlotsOfC + "crash A"}, outage, outage},
       {{"start", kFinished}, unfinished, unfinished},
       // A key cannot be read, because a documented loss has stopped the cluster.
-      {{"crash C"}, outage, done},
-      {{"start; crash C", kAborted}, outage, done},
+      {{"crash C"}, data_loss, done},
+      {{"start; crash C", kAborted}, data_loss, done},
       {{"start; A: SET b other; crash C", kWriter}, data_loss, data_loss},
       {{"A: CLUSTER DELSLOTS 3300", make_check("no-lost-writes")}, outage, outage},
       // A forced failover does not excuse that the old master takes its slots back.
@@ -395,7 +396,7 @@ TEST(Excuses, OfTheVerdictOfATimedRun) {
        outage,
        outage},
       // An operator has stopped the master, which is no fault.
-      {{"stop C"}, outage, outage},
+      {{"stop C"}, data_loss, data_loss},
       {{"stop A", make_check("no-key-loss"), ""}, data_loss, data_loss},
       {{"crash A", make_check("no-key-loss"), ""}, data_loss, done},
   };

@@ -86,7 +86,9 @@ std::pair<Outcome, std::vector<Violation>> judge_states(const scenario::Scenario
   using properties::Damage;
   std::vector<Damage> damage = monitor.list_damage(end);
   if (!contains(scenario.checks, "slots-served", &scenario::CheckSpec::name))
-    std::erase_if(damage, [](auto& each) { return each.kind == Damage::Kind::unserved_slot; });
+    std::erase_if(damage, [](auto& each) {
+      return each.kind == Damage::Kind::unserved_slot || each.kind == Damage::Kind::lost_shard;
+    });
   std::vector<Violation> violations = map_to_vector(damage, &Damage::violation);
   for (const scenario::CheckSpec& check : scenario.checks) {
     const properties::PropertyInfo* property = properties::find_property(check.property.value);

@@ -11,6 +11,7 @@
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/confirm/server_check.h"
 #include "tools/analysis/judge/classifier.h"
+#include "tools/analysis/judge/recovery.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/report/estimate_report.h"
 
@@ -36,12 +37,18 @@ class Observer {
     for (const auto& [address, node] : nodes_) read_view(node);
   }
 
-  // `has_stopped` says that the run has a defect which its end need not show.
-  Json observe(const scenario::Scenario& scenario, bool has_stopped) {
+  // The end of a run need not show a defect. Whether the operator has stopped does not matter.
+  Json observe(const scenario::Scenario& scenario, bool has_defect) {
     std::set<int> down;
     int lost = 0, unreadable = 0, unowned = 0;
+    bool has_arrived = true, has_lost_shard = false;
     for (const scenario::NodeSpec& spec : scenario.nodes) {
+      const auto is_in_shard = [&](const RunningNode& node) {
+        return node.name[0] == spec.name.value[0];
+      };
+      has_lost_shard |= std::ranges::none_of(std::views::values(nodes_), is_in_shard);
       for (const std::string& key : spec.key_names()) {
+        has_arrived &= owners_[protocol::key_slot(key)].starts_with("B");
         if (key.starts_with("t:") || succeeds({"GET", key}, "v0")) continue;
         ++(is_stored(key) ? unreadable : lost);
         if (is_stored(key)) down.insert(protocol::key_slot(key));
@@ -57,12 +64,11 @@ class Observer {
         }
       }
     }
-    const bool is_done =
-        !has_stopped && !has_open_slot_ && views_.size() == 1 && owners_[7].starts_with("B");
-    return {{"outcome", lost > 0        ? "data loss"
-                        : !down.empty() ? "outage"
-                        : is_done       ? "done"
-                                        : "unfinished"},
+    const bool is_done = !has_defect && !has_open_slot_ && views_.size() == 1 && has_arrived;
+    return {{"outcome", lost > 0 || has_lost_shard ? "data loss"
+                        : !down.empty()            ? "outage"
+                        : is_done                  ? "done"
+                                                   : "unfinished"},
             {"slots_without_owner", unowned},
             {"slots_down", down.size()},
             {"keys_lost", lost},
@@ -150,7 +156,23 @@ CheckTarget generate_target(const std::string& dialect, bool is_timed) {
   }
   add_fault(variation);
   if (is_timed && pick<int>({0, 0, 0, 1})) add_fault(variation);
-  CheckTarget target = load_varied_target({}, variation, dialect, {});
+  const auto extra = pick<std::string>({"", "", "", "", "", "shard", "full", "recovery"});
+  if (extra == "shard" && variation.replicas == 1u)
+    variation.crash = {pick<std::string>({"A+A1", "B+B1", "C+C1"})};
+  scenario::Scenario scenario = load_varied_target({}, variation, dialect, {}).whole();
+  if (extra == "full" && !variation.atomic) {
+    scenario::FaultSpec& fault = scenario.faults.emplace_back();
+    fault.kind = sim::FaultKind::out_of_memory;
+    fault.actors = {{"B"}};
+  }
+  if (extra == "recovery" && is_timed && method.empty()) {
+    scenario::OperatorSpec recovery = make_recovery(oper::ToolKind::resume, dialect);
+    recovery.wait_for = scenario.operators.front().name;
+    for (oper::Step& step : scenario.operators.front().steps)
+      step.error_policy = oper::kStopOnFailure;
+    scenario.operators.push_back(recovery);
+  }
+  CheckTarget target = make_target(scenario, dialect);
   RC_LOG() << "\n" << target.scenario_text;
   return target;
 }
@@ -183,8 +205,7 @@ std::pair<Json, Json> make_timed_run(const frequency::Backend& backend,
           return cluster->read_stored_keys(node.name, {key}).value()[0].has_value();
         }};
   }
-  Json seen =
-      Observer(nodes).observe(timed.shuffle(sim::Random(0)), !run.stop.empty() || run.violation);
+  Json seen = Observer(nodes).observe(timed.shuffle(sim::Random(0)), run.violation.has_value());
   // Only the traffic knows what it has written.
   if (run.outcome.count(&properties::SlotKeys::unreadable_writes) > 0)
     seen.erase("slots_down"), seen.erase("outcome");
@@ -231,7 +252,7 @@ std::pair<Json, Json> make_searched_run(const std::string& dialect) {
     nodes[node.address()] = {node.name, send, stores};
   }
   return {cli::outcomes_to_json(result)["extent"],
-          Observer(nodes).observe(*target.scenario, /*has_stopped=*/true)};
+          Observer(nodes).observe(*target.scenario, /*has_defect=*/true)};
 }
 
 TEST(Outcomes, AreWhatAClientFinds) {

@@ -148,11 +148,13 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
     unused = fmt::format("run-{}.yaml", number);
   std::string show = "show " + shell_quote(is_file ? file : options.out.value_or(unused));
   if (options.dialect) show += " --dialect " + shell_quote(*options.dialect);
+  std::string check = "check " + shell_quote(file);
+  if (options.dialect) check += " --dialect " + shell_quote(*options.dialect);
+  if (options.search.max_delays) check += fmt::format(" --delays {}", *options.search.max_delays);
   return {.trace = options.trace.value_or(""),
           .verbose = options.verbose,
           .quiet = options.quiet,
-          .check_command = is_file ? format_server_command("check " + shell_quote(file), servers,
-                                                           options.search.fail_on)
+          .check_command = is_file ? format_server_command(check, servers, options.search.fail_on)
                                    : "the same command with",
           .show_command = (is_file || options.out ? "To see it: "
                                                   : "To see it, add --out " + unused + ", then: ") +

@@ -130,6 +130,11 @@ class Cluster {
   // Returns a count that grows with the time spent on simulating the nodes, and is the same on
   // every machine. For binaries, it is that of the calls and of the ticks of serverCron.
   virtual std::uint64_t count_events();
+  // Returns a count that differs from the last one if a node may now reply differently: to any
+  // query, or with `is_of_view` to CLUSTER NODES and in its list of atomic migrations.
+  virtual std::uint64_t count_changes(const std::string& /*node*/, bool /*is_of_view*/) {
+    return now().us;
+  }
   // Closes a connection, if it is open. A pending call completes without a reply.
   virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
 

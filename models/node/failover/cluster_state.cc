@@ -42,8 +42,11 @@ void update_state(Context& context) {
     if (memory.state_ok) {
       context.record(Effect::stop_serving, status.majority ? Trigger::unknown : Trigger::minority);
     }
-    if (!status.majority)
+    if (!master && status.size == 0) {
+      context.record(Effect::skip_election, {}, {.message = "it knows the owner of no slot"});
+    } else if (!status.majority) {
       context.record(Effect::miss_quorum, {}, {.count = status.reachable, .total = status.size});
+    }
     memory.state_ok = false;
     return;
   }

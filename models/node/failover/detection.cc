@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
+#include "models/node/failover/election.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/rules.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::node {
 
@@ -32,6 +34,13 @@ void set_failed(Context& context, NodeId node) {
   context.todo.save = true;
 }
 
+// A replica says why it will not replace its master, when it learns that this has failed.
+void record_missing_election(Context& context, NodeId failed) {
+  if (context.my_record().master != failed) return;
+  const std::string_view reason = check_election_preconditions(context.state, context.settings);
+  if (!reason.empty()) context.record(Effect::skip_election, {}, {.message = reason});
+}
+
 void clear_failed(Context& context, NodeId node) {
   context.config().nodes.at(node).fail = false;
   update_peer_state(context, node, [](PeerState& memory) { memory.fail_undo_elapsed = false; });
@@ -49,6 +58,7 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   if (reports < quorum(context.state)) return context.record(Effect::wait, Trigger::quorum);
   set_failed(context, node);
   context.record(Effect::mark_failed, Trigger::quorum, {.peer = node});
+  record_missing_election(context, node);
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
     broadcast_fail(context, node);
   }
@@ -130,6 +140,7 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   if (context.find(failed)->fail) return context.record(Effect::keep_state);
   set_failed(context, failed);
   context.record(Effect::mark_failed, Trigger::gossip, {.peer = failed, .former = sender});
+  record_missing_election(context, failed);
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {
@@ -159,6 +170,8 @@ void process_gossip(Context& context, NodeId sender, const protocol::Packet& pac
     } else if (subject != nullptr && std::ranges::count(packet.forgotten, entry.node) > 0) {
       // The server adds the node and forgets it again. Its handshake has another ID, and remains.
       context.memory().blacklist.insert(entry.node);
+      if (const sim::Instant* const end = find_or_null(packet.ban_ends, entry.node))
+        context.memory().ban_ends[entry.node] = *end;
     } else {
       process_unknown_node_gossip(context, entry);
     }

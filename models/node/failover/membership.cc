@@ -29,8 +29,13 @@ void start_handshake(Context& context, NodeId node, PacketType type) {
   if (context.find(node) != nullptr) return context.record(Effect::keep_state);
   SIM_ASSERT(type == PacketType::ping || type == PacketType::meet);
   context.config().nodes[node].handshake = true;
-  if (type == PacketType::ping) type = select_heartbeat(context, type);
-  send_packet(context, node, build_packet(context, type, node));
+  if (context.settings.connects_in_cron) {
+    // SOURCE: Redis 7.0.15, clusterNodeCronHandleReconnect, which also sends the first packet.
+    update_peer_state(context, node, [](PeerState& memory) { memory.no_link = true; });
+  } else {
+    if (type == PacketType::ping) type = select_heartbeat(context, type);
+    send_packet(context, node, build_packet(context, type, node));
+  }
   context.record(Effect::handshake, {}, {.peer = node});
 }
 
@@ -86,6 +91,8 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
 
 void forget_node(Context& context, NodeId node) {
   context.memory().blacklist.insert(node);
+  if (context.settings.clock && context.settings.blacklist_ttl)
+    context.memory().ban_ends[node] = context.settings.clock() + *context.settings.blacklist_ttl;
   remove_node(context, node);
   context.todo.update_state = true;
   context.todo.save = true;
@@ -100,6 +107,10 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
       context.record(Effect::ignore_gossip, Trigger::replica, {.peer = node});
     } else {
       forget_node(context, node);
+      // The gossip has the remaining time, so that all copies of a ban end together.
+      // SOURCE: Redis 7.2, clusterProcessPingExtensions.
+      if (packet.ban_ends.contains(node))
+        context.memory().ban_ends[node] = packet.ban_ends.at(node);
     }
   }
 }

@@ -228,8 +228,11 @@ void enable_membership_timeouts(const NodeState& state, const NodeSettings& sett
                                 EnabledSteps& out) {
   for (const NodeId node : state.memory.blacklist) {
     if (!settings.blacklist_ttl) break;
-    out.push_back(
+    EnabledStep& expiry = out.emplace_back(
         timer(make_step(StepKind::membership_timeout, node, kBlacklist), *settings.blacklist_ttl));
+    if (!state.memory.ban_ends.contains(node)) continue;
+    const sim::Instant now = settings.clock();
+    expiry.delay_min = expiry.delay_max = std::max(state.memory.ban_ends.at(node), now) - now;
   }
   for (const auto& [node, record] : state.config.nodes) {
     if (!record.handshake) continue;
@@ -360,6 +363,7 @@ std::vector<TimerHandler> failover_steps() {
              if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
              if (step_b(code) == kUnknownNode) return repeat_meet(context, step_node(code));
              context.memory().blacklist.erase(step_node(code));
+             context.memory().ban_ends.erase(step_node(code));
            },
            [](StateRef, SettingsRef settings, Code code) {
              const char* const text =

@@ -51,6 +51,7 @@ void grant(Context& context, Job& job) {
   if (job.phase != JobPhase::paused)
     context.record(Effect::pause_writes, {}, {.peer = job.target, .slots = &job.slots});
   job.phase = JobPhase::granted;
+  job.was_stalled = false;  // Valkey extends the pause with the grant.
   context.schedule_job_reconciliation();
   send_job_message(context, job, Kind::grant);
   context.record(Effect::grant_slots);
@@ -302,20 +303,22 @@ bool configure_job_resume(const NodeState& state, const NodeSettings&, const Job
                        : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
 }
 
-// Without clocks, the pause times out only if the target is unreachable or has disconnected.
-// The dialect `handover` does not rely on that.
+// Without clocks, the pause times out only if the target is unreachable or has disconnected, or if
+// the source has stood still. The dialect `handover` does not rely on that.
+// SOURCE: Redis 8.6.2, asmBeforeSleep; Valkey 9.1.0, proceedWithSlotMigration.
 bool configure_pause_timeout(const NodeState& state, const NodeSettings& settings, const Job& job,
                              sim::EnabledStep& step) {
   const bool granted = job.phase == JobPhase::granted;
   step.delay_min = granted ? std::max(settings.write_pause_timeout, sim::seconds(2))
                            : settings.write_pause_timeout;
   step.delay_max = step.delay_min + kJobCronPeriod;
-  if (settings.timed_guards || job.target_disconnected || state.config.handover) {
+  if (settings.timed_guards || job.target_disconnected || job.was_stalled ||
+      state.config.handover) {
     step.peer = sim::kNoActor;
   } else {
     step.guard = sim::Guard::unreachable;
   }
-  return !job.is_import && (granted || job.phase == JobPhase::paused);
+  return job.pauses_writes();
 }
 
 bool needs_connection(const Job& job) {

@@ -33,11 +33,11 @@ void record_error(const Context& context, Job& job, std::string reason) {
 }
 
 void stop_job(Context& context, Job& job, JobPhase phase, bool peer_notified) {
-  if (!job.is_import && (job.phase == JobPhase::paused || job.phase == JobPhase::granted))
+  if (job.pauses_writes())
     context.record(Effect::resume_writes, {}, {.peer = job.target, .slots = &job.slots});
   if (job.active() && !peer_notified) send_job_message(context, job, JobMessage::Kind::close);
   job.phase = phase;
-  job.target_disconnected = false;
+  job.target_disconnected = job.was_stalled = false;
   context.todo.reconcile_jobs = true;
   if (!job.is_import || context.my_record().replica) return;
   // Redis replicates the end of the import before the deletions, and Valkey after them.

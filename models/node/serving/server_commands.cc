@@ -21,7 +21,7 @@ Reply dbsize(Context& context, const Args&) {
 Reply list_keys(Context& context, const Args& args) {
   std::vector<Reply> names;
   for (std::string& name : listed_keys(context)) {
-    if (fnmatch(args[1].c_str(), name.c_str(), 0) == 0) {
+    if (fnmatch(args[1].c_str(), name.c_str(), 0) == 0 && key_exists(context, name)) {
       names.push_back(Reply::bulk(std::move(name)));
     }
   }
@@ -100,12 +100,13 @@ const protocol::Identity* find_my_master(const Context& context) {
 std::string format_replication_info(const Context& context) {
   const VolatileState& memory = context.state.memory;
   if (const protocol::Identity* master = find_my_master(context)) {
+    const bool is_down = needs_full_sync(context.state) || memory.snapshot || memory.is_link_reset;
     return fmt::format(
         "role:slave\r\nmaster_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\n"
         "master_sync_in_progress:{:d}\r\nslave_repl_offset:{}\r\nslave_priority:100\r\n"
         "slave_read_only:1\r\nconnected_slaves:0\r\nmaster_repl_offset:{}\r\n",
-        master->ip, master->port, needs_full_sync(context.state) || memory.snapshot ? "down" : "up",
-        memory.loading, memory.offset, memory.offset);
+        master->ip, master->port, is_down ? "down" : "up", memory.loading, memory.offset,
+        memory.offset);
   }
   std::string text = fmt::format("role:master\r\nconnected_slaves:{}\r\n", memory.attached.size());
   std::size_t number = 0;

@@ -41,6 +41,7 @@ TEST(EventIdentity, DistinguishesVariantsOfStep) {
       {make_step(StepKind::validity_timeout, B, kProcessEnded), "validity-timeout"},
       {make_step(StepKind::validity_timeout, B, kLinkTimeout), "validity-timeout-unresponsive"},
       {make_step(StepKind::detached, A1, kProcessEnded), "replica-crashed A1"},
+      {make_step(StepKind::detached, B, kMasterEnded), "master-crashed B"},
       {make_step(StepKind::detached, A1, kLinkTimeout), "replica-timeout A1"},
       {make_step(StepKind::key_expiry, 0, kKeyExpires), "expire j"},
       {make_step(StepKind::key_expiry, 1, kKeyDeleted), "delete-expired k"},

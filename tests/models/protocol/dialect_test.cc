@@ -90,7 +90,7 @@ TEST(Dialects, AreFoundByServerVersion) {
   EXPECT_TRUE(is_same_dialect("redis-8-shard-ids", "redis-8.8.0-shard-ids"));
   EXPECT_FALSE(is_same_dialect("redis-8", "redis-8.8.0-shard-ids"));
   for (const char* unknown :
-       {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "redis-7", "redis-6.2.x",
+       {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "valkey-6", "redis-6.2.x",
         "redis-7.4.", "redis-7.4.7.1", "other-7.4.7"}) {
     EXPECT_FALSE(find_dialect(unknown).has_value()) << unknown;
   }

@@ -42,6 +42,7 @@ slotlab_pytest(list_test LABELS sanitize)
 slotlab_pytest(output_files_test)
 slotlab_pytest(operations_test SPLIT ARGS -k "not on_a_binary")
 slotlab_pytest(program_test LABELS sanitize)
+slotlab_pytest(reactions_test SPLIT LABELS slow sanitize)
 slotlab_pytest(recovery_test SPLIT LABELS slow sanitize)
 slotlab_pytest(questions_test LABELS slow long ARGS -k "rare_failure or bystander")
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS slow huge

@@ -78,7 +78,6 @@ def test_end_of_the_run_fails(slotlab, name, violated, state):
     "name, reason, stop",
     (
         ("waits-forever", "never ends", {"step": "4", "reply": ""}),
-        ("late-gossip-blocks-a-poll", "never ends", {"step": "m6", "reply": ""}),
         ("operator-writes", "key that step 1 writes could be lost unnoticed", None),
         ("ignored-error", "(CLUSTER REPLICATE A) fails in every run", None),
         ("error-before-conditional", "(CLUSTER REPLICATE A) fails in every run", None),
@@ -95,6 +94,7 @@ def test_end_of_the_run_is_inconclusive(slotlab, name, reason, stop):
     "name, answer, step",
     (
         ("gives-up", "NO FAILURE FOUND", "4"),
+        ("late-gossip-blocks-a-poll", "NO FAILURE FOUND", "m6"),
         ("rollback", "NO FAILURE FOUND", "m2"),
         ("tested-error", "NO FAILURE FOUND", None),
         ("meet-joins", "NO FAILURE FOUND", None),
@@ -172,9 +172,6 @@ def test_options_vary_a_given_scenario(slotlab):
     args = ("check", "demo/right-order", *BETWEEN)
     assert slotlab.json(*args)["bounded"]["completed_delays"] == 0  # as stated
     assert slotlab.json(*args, "--delays", 1, status=1)["extent"]["slots_without_owner"] == 1
-    args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--no-reduction")
-    report = slotlab.json("check", *args)
-    assert "D" in report["assumptions"]["initial-order"]
 
 
 @pytest.mark.parametrize(

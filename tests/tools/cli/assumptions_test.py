@@ -28,11 +28,11 @@ def test_only_applicable_assumptions_are_listed(slotlab):
     for args, name, text in [
         ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial-order", "epochs B < A"),
         ([DATA / "pruning-keeps-the-stale-observer.yaml"], "suppressed-heartbeats", "(A->C)"),
-        ([DATA / "restarted-replica.yaml"], "missing-rules", "replica validity timeout"),
+        ([DATA / "restarted-replica.yaml"], "missing-rules", "too stale for an election"),
         (["upgrade/old-to-new"], "initial-sync", ""),
-        (["atomic/replica-takes-over-unaware"], "missing-rules", "failed server assertions"),
+        (["atomic/replica-takes-over-unaware"], "missing-rules", "a write pause that expires"),
         ([DATA / "suppression-hides-a-lost-slot.yaml"], "partial-resync", ""),
-        (["findings/failover-before-first-sync"], "missing-rules", "equal offsets without a sync"),
+        (["findings/failover-before-first-sync"], "missing-rules", "equal offsets but no sync"),
         (["upgrade/rolling-upgrade", "--delays", 0], "node-versions", "A1 on redis-7.2.11 until"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "version", "redis-6.2"),
     ]:

@@ -78,6 +78,7 @@ CHECK_KEYS = [
     "unsearched",
     "recovery",
     "searched",
+    "client_error",
     "jobs",
 ]
 PROPERTY_KEYS = [

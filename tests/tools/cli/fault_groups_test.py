@@ -48,7 +48,7 @@ def test_saved_scenario_and_trace_have_one_fault(slotlab, tmp_path, option):
 def test_loss_of_a_whole_shard_is_documented(slotlab, write_fault):
     path = write_fault("crash: [G+H1, H+H1], restart: never", masters=8)
     report = slotlab.json("check", path, "--delays", 0, "--no-frequency")
-    assert report["answer"] == "DOCUMENTED OUTAGE"
+    assert report["answer"] == "DOCUMENTED LOSS"
 
 
 def test_cause_names_all_nodes(slotlab, write_fault):

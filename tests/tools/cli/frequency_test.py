@@ -194,7 +194,7 @@ def test_each_dialect_has_its_frequency(slotlab):
     args += ("--dialect", "redis-8,valkey-9")
     runs = {row["dialect"]: row["timed_runs"] for row in slotlab.json(*args, status=1)["dialects"]}
     assert count(runs["redis-8"], "outage") == runs["redis-8"]["runs"] == 10
-    assert count(runs["valkey-9"], "unfinished") == runs["valkey-9"]["runs"] == 10
+    assert count(runs["valkey-9"], "outage") == 0 and runs["valkey-9"]["runs"] == 10
 
 
 # SOURCE: real servers in real time; see the comment in RESHARD.

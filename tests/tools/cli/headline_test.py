@@ -26,7 +26,7 @@ def test_first_example(timed):
         ("--abort --between 2,3", "NO FAILURE FOUND", "unfinished"),
         ("--crash B --between 1,2", "FAIL", "outage"),
         ("--crash B --between 2,3 --dialect valkey-9", "NO FAILURE FOUND", "unfinished"),
-        ("--crash C --replicas 0", "DOCUMENTED OUTAGE", "outage"),
+        ("--crash C --replicas 0", "DOCUMENTED LOSS", "data loss"),
         ("--crash A --replicas 0 --between start,1", "DOCUMENTED LOSS", "data loss"),
         ("--order 1,2,4,5 --crash none", "FAIL", "data loss"),
         ("--atomic --crash none --dialect handover", "NO FAILURE FOUND", "done"),

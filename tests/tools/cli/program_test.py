@@ -79,7 +79,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, "--max-states", "0"], "from 1"),
         (["check", RIGHT_ORDER, "--max-depth", "x"], "an integer"),
         (["check", RIGHT_ORDER, "--search", "ful"], "full}"),
-        (["check", RIGHT_ORDER, "--dialect", "redis-7"], "redis-7.0"),
+        (["check", RIGHT_ORDER, "--dialect", "redis7.0"], "redis-7.0"),
         (["show", RIGHT_ORDER, WRONG_ORDER], "unexpected argument"),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario"),
         (["check", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),

@@ -122,7 +122,8 @@ def test_the_model_sends_what_the_script_sends(slotlab, write_file, pytestconfig
 
 def test_giving_up_a_shard_is_no_repair(slotlab):
     found = check(slotlab, "--crash", "C+C1", "--masters", 3)["recovery"]
-    assert found["fix"]["loses_data"] == found["resume"]["outcomes"]["outage"] == 10
+    assert found["fix"]["outcomes"]["data loss"] == found["resume"]["outcomes"]["data loss"] == 10
+    assert found["lost_before"] == 10 and found["fix"]["loses_data"] == 0
 
 
 def test_resuming_stops_with_an_old_replica(slotlab, write_file):

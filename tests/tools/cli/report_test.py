@@ -549,7 +549,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
 def test_the_report_lists_the_commands(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(timed.output(*args, status=1).split())
-    assert "Of 3 interrupted runs, resuming repairs 3 (docs" in text
+    assert "Of 3 affected runs, resuming repairs 3 (docs" in text
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
@@ -614,7 +614,7 @@ def test_failing_timed_run_replaces_an_inconclusive_search(timed):
 def test_answer_has_the_count_of_its_outcome(timed):
     args = ("check", "--crash", "B", "--delays", 0, "--between")
     timed.expect(0, "NO FAILURE FOUND Unfinished in 3 of only 3 runs", *args, "start,1", "--runs=3")
-    args += ("3,4", "--runs", 10, "--dialect", "redis-8,valkey-9")
+    args += ("2,3", "--runs", 10, "--dialect", "redis-8,valkey-9")
     text = timed.expect(1, "Outage in 10 of 10 runs", *args)
     assert "Unfinished in 10 of 10 runs" in flatten(text)
 
@@ -653,9 +653,13 @@ def test_omitted_builtin_scenario_is_named(slotlab, tmp_path):
     assert "NOT CHECKED" in slotlab.run("check", "--quiet", tmp_path).stdout
 
 
-def test_report_has_the_size_that_ran(slotlab, tmp_path):
-    slotlab.output("check", "--crash", "none", "--delays", 0, "--out", tmp_path / "a.yaml")
-    args = ("check", tmp_path / "a.yaml", "--masters", 9, "--replicas", 2, "--verbose")
+def test_report_has_the_size_that_ran(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 3, replicas: 1}
+operator: {migrate: 7, from: A, to: B}
+max-delays: 0
+""")
+    args = ("check", path, "--masters", 9, "--replicas", 2, "--verbose")
     text = slotlab.expect(0, "on 9 masters and 18 replicas", *args)
     assert "3 replicas" not in text and " of 9 masters" in text.splitlines()[0]
 
@@ -673,7 +677,7 @@ def test_bounded_verdict_is_explained(slotlab, write_file):
 def test_incomplete_level_is_explained(slotlab):
     args = ["check", find_ladder(2), "--delays", 1, "--max-states", 5000]
     slotlab.expect(3, "INCONCLUSIVE No violation with 0 delays, but level 1 is incomplete", *args)
-    slotlab.expect(3, "use --delays 0 to accept", *args)
+    slotlab.expect(3, "--delays 0 asks for no more", *args)
 
 
 @pytest.mark.parametrize(

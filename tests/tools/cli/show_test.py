@@ -160,5 +160,5 @@ def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file):
 def test_documented_damage_is_no_failure(slotlab, write_file):
     """The cluster specification permits the loss of a master that has no replica."""
     path = write_file("title: t\ncluster: {masters: 3}\nfaults: [{crash: C, restart: never}]\n")
-    assert slotlab.json("check", path)["answer"] == "DOCUMENTED OUTAGE"
+    assert slotlab.json("check", path)["answer"] == "DOCUMENTED LOSS"
     assert slotlab.json("show", path)["verdict"] != "violated"

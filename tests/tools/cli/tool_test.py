@@ -270,6 +270,18 @@ def expect_script(slotlab, status, message, script, *options, scenario=THREE_NOD
     return slotlab.expect(status, message, "test", *args)
 
 
+def test_migrate_is_replicated_before_the_next_command(slotlab, write_file):
+    """As on Redis 8.8.0, the promoted replica of the source does not keep the moved key."""
+    path = write_file("title: t\ncluster: {masters: 3, replicas: 1, keys: {3300: [b]}}\n")
+    commands = ["{B} CLUSTER SETSLOT 3300 IMPORTING {A.id}",
+                "{A} CLUSTER SETSLOT 3300 MIGRATING {B.id}",
+                "{A} MIGRATE {B.host} {B.port} b 0 5000",
+                "{B} CLUSTER SETSLOT 3300 NODE {B.id}",
+                "{A} CLUSTER SETSLOT 3300 NODE {B.id}"]
+    script = " && ".join("redis-cli -e -u redis://" + command for command in commands)
+    expect_script(slotlab, 0, "NO FAILURE FOUND", script, "--inject", "4 crash A", scenario=path)
+
+
 def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
     assert_verdict(
         slotlab,

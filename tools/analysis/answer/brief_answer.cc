@@ -105,7 +105,8 @@ std::string describe_share(const BriefAnswer& brief, OutcomeKind kind) {
     return fmt::format("{} in {}", name, format_share_of_runs(counts.at(kind), brief.count_runs()));
   if (kind != brief.kind()) return name + " is possible";
   if (brief.runs.empty() || !brief.is_measurable) return name;
-  return fmt::format("{} in the search, but in no timed run", name);
+  return name + (brief.seed ? " in a timed run in which a fault could not occur"
+                            : " in the search, but in no timed run");
 }
 
 }  // namespace
@@ -142,6 +143,21 @@ std::vector<std::string> list_other_outcomes(const BriefAnswer& brief) {
   if (brief.answer != Answer::fail && find_most_frequent(brief.runs) == OutcomeKind::unfinished)
     clauses.push_back(describe_share(brief, OutcomeKind::unfinished));
   if (!brief.names_outcome) clauses.clear();
+  if (brief.answer != Answer::fail) append_range(clauses, list_unjudged_damage(brief));
+  return clauses;
+}
+
+std::vector<std::string> list_unjudged_damage(const BriefAnswer& brief) {
+  std::vector<std::string> clauses;
+  for (const OutcomeKind kind : {OutcomeKind::data_loss, OutcomeKind::outage}) {
+    if (brief.names_outcome || !brief.runs.contains(kind)) continue;
+    clauses.push_back(fmt::format("the checked properties permit {}, which occurs in {}",
+                                  kind == OutcomeKind::outage ? "an outage" : "data loss",
+                                  format_share_of_runs(brief.runs.at(kind), brief.count_runs())));
+  }
+  if (brief.dropped_writes > 0)
+    clauses.push_back(fmt::format("a failover drops up to {}, since replication is asynchronous",
+                                  format_count(brief.dropped_writes, "acknowledged write")));
   return clauses;
 }
 
@@ -155,7 +171,8 @@ std::string describe_answer(const BriefAnswer& brief) {
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {
     const std::string& kept = brief.scope.kept_slots;
-    const std::string usual = brief.runs.empty() ? "" : describe_share(brief, brief.kind()) + "; ";
+    std::string usual = brief.runs.empty() ? "" : describe_share(brief, brief.kind()) + "; ";
+    for (const std::string& damage : list_unjudged_damage(brief)) usual += damage + "; ";
     if (!brief.delays) return "a sample of the runs was searched";
     return usual + "all runs with up to " + delays + " from the default schedule were searched" +
            sizes + (kept.empty() ? "" : ", with " + kept) +

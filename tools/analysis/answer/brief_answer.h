@@ -31,6 +31,8 @@ struct BriefAnswer {
   OutcomeKind worst_failure = OutcomeKind::done;  // That any stage has found.
   // All timed runs by their outcome, and the failing ones by that of their failing damage.
   OutcomeCounts runs = {}, failed_runs = {};
+  std::uint64_t stopped_runs = 0;    // The timed runs in which an operator has not finished.
+  std::uint64_t dropped_writes = 0;  // The most that asynchronous replication has lost in one.
   bool is_measurable = true;  // False if the failure needs something that the timed runs lack.
 
   // The outcome that the headline names. Without a violation, that is the most frequent one.
@@ -60,6 +62,9 @@ std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs);
 std::string describe_headline(const BriefAnswer& brief);
 // Returns a clause for each other outcome that the reader of the headline must know of.
 std::vector<std::string> list_other_outcomes(const BriefAnswer& brief);
+// Returns a clause for each loss or outage of the timed runs that does not fail the check, and that
+// the answer would otherwise leave out.
+std::vector<std::string> list_unjudged_damage(const BriefAnswer& brief);
 // Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
 std::string describe_answer(const BriefAnswer& brief);
 

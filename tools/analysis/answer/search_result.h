@@ -28,9 +28,11 @@ struct RunOrigin {
 // A run in which an operator gets no further, because of an error or a condition that stays false.
 struct ProcedureStop {
   std::string step, reply;  // The label of the step, and the error; either can be empty.
+  std::optional<std::string> last_poll = {};            // See Operator::excerpt_last_poll().
   std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
   bool needs_fault = false, needs_delay = false;
   bool is_endless = false;       // The operator waits forever, in a run without faults.
+  bool awaits_fault = false;     // It waits in every run without one, and is meant to.
   bool is_in_every_run = false;  // No run was found in which the procedure finishes.
 };
 
@@ -60,6 +62,7 @@ struct SearchResult : SearchFindings {
 
   AnswerScope scope;
   std::optional<ProcedureStop> stop;
+  std::string client_error;  // How a command of the scenario's clients can fail, as a clause.
   std::optional<std::uint32_t> max_delays;         // The bound that the user has requested.
   bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
   // A property with a permanent violation that there was no time to replay, or "".

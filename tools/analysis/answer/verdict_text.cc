@@ -125,6 +125,8 @@ bool is_shortest_run(const sim::PropertyResult& property) {
 }
 
 std::string format_procedure_stop(const ProcedureStop& stop) {
+  if (stop.awaits_fault)
+    return "the procedure waits for a fault" + (stop.step.empty() ? "" : " at step " + stop.step);
   std::string text = stop.needs_fault ? "after a fault, " : "";
   if (stop.needs_delay && !stop.needs_fault) text = "when a message is late, ";
   const char* const may_stop = stop.is_endless ? "can stay forever" : "can stop";
@@ -132,6 +134,7 @@ std::string format_procedure_stop(const ProcedureStop& stop) {
   if (!stop.step.empty()) text += " at step " + stop.step;
   text += stop.reply.empty() ? " without the reply that it waits for"
                              : fmt::format(" with \"{}\"", stop.reply);
+  if (stop.reply.empty() && stop.last_poll) text += " (last reply: " + *stop.last_poll + ")";
   if (stop.open_slot) text += fmt::format(", which leaves {} open", format_slots(*stop.open_slot));
   return text;
 }

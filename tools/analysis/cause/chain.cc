@@ -148,6 +148,39 @@ class ChainSearch {
     }
   }
 
+  // Adds why no replica has replaced a master that stays down, for each such master.
+  void explain_missing_failovers() {
+    for (const Entry fault : index_.list({crash})) {
+      const std::string& master = fault->node;
+      if (index_.find_last(master, {crash, restart}, end()) != fault) continue;
+      if (has_role(master, follow) || find_replacement(master, end())) continue;
+      for (const std::string& node : index_.nodes()) {
+        const Entry role = index_.find_last(node, {follow, promote, detach}, end());
+        if (role && role->effect == follow && role->peer == master && !index_.is_down(node, end()))
+          explain_missing_failover(node);
+      }
+    }
+  }
+
+  // The slot's data was on a master that stays down. Adds what has become of its replicas.
+  void explain_lost_shard() {
+    for (const Entry fault : index_.list({crash})) {
+      if (!index_.claims(fault->node, end()) || !index_.is_down(fault->node, end())) continue;
+      add(fault, Weight::essential);
+      bool has_replica = false;
+      for (const std::string& node : index_.nodes()) {
+        const Entry role = index_.find_last(node, {follow, promote, detach}, fault->event);
+        if (!role || role->effect != follow || role->peer != fault->node) continue;
+        has_replica = true;
+        add_forgetting_voters(fault->node, node);
+        const Entry change = index_.find_last(node, {follow, detach, crash}, end());
+        if (change > role) links_[change].weight = Weight::essential;  // without its own facts
+      }
+      if (!has_replica) compare(fault, crash, Trigger::no_replica);
+      add(keep_if_change(index_.find_owner(find_claimant(), end())), Weight::essential);
+    }
+  }
+
   void explain_missing_failover(const std::string& replica) {
     const Entry role = index_.find_last(replica, {follow}, end());
     if (role == nullptr) return;
@@ -163,7 +196,11 @@ class ChainSearch {
     const Entry attempt = index_.find_last(
         replica, {suspect, miss_quorum, mark_failed, lose_address, skip_election, request_votes},
         end());
+    const bool is_forgotten = add_forgetting_voters(role->peer, replica);
+    if (is_forgotten && (attempt == nullptr || attempt->effect != miss_quorum)) return;
     add(denial ? denial : attempt, Weight::essential);
+    const Entry timeout = index_.find_last(replica, {abort_failover}, end());
+    if (change && timeout && timeout > change) add(timeout, Weight::essential);
     if (attempt == nullptr || attempt->effect != miss_quorum) return;
     for (const Entry each : index_.list({follow, stay_master})) {  // A drained master has no vote.
       if (!index_.find_last(each->node, {follow}, 0)) add(each, Weight::useful);
@@ -255,6 +292,22 @@ class ChainSearch {
     const std::vector<Entry> gains = index_.list({take_slot});
     const Entry* const last = find_last_if(gains, [&](Entry e) { return serves(e->node, end()); });
     return last ? (*last)->node : "";
+  }
+
+  // Adds the first masters that have forgotten `master` or its replica, and returns whether there
+  // is one.
+  bool add_forgetting_voters(const std::string& master, const std::string& replica) {
+    constexpr std::size_t kMaxVoters = 2;
+    std::set<std::string> voters;
+    for (const Entry each : index_.list({forget})) {
+      const Entry role = index_.find_last(each->node, {follow, promote, detach}, each->event);
+      if ((each->peer != master && each->peer != replica) || (role && role->effect == follow))
+        continue;
+      if (voters.size() == kMaxVoters || !voters.insert(each->node).second) continue;
+      add(each, Weight::essential);
+      compare(each, lack_votes, each->peer == master ? Trigger::forget : Trigger::replica, replica);
+    }
+    return !voters.empty();
   }
 
   // Adds a reason, and those for the facts that it has used. Ignores null.
@@ -811,7 +864,8 @@ void explain_damage(ChainSearch& search, const properties::Violation& violation,
     if (search.has_essential()) return;
   }
   if (!violation.key.empty()) return search.explain_key(wrong_read);
-  if (violation.slots) search.explain_slot();
+  if (check == properties::kNoLostWrites) search.explain_lost_shard();
+  if (violation.slots && !search.has_essential()) search.explain_slot();
   if (search.has_essential()) return;
   if (check == properties::kSlotsServed && nodes.size() == 2)
     search.explain_failed_ask(nodes[0], nodes[1]);
@@ -852,6 +906,23 @@ std::vector<std::string> describe_chain(const Chain& chain) {
   for (const Chain::Sentence& sentence : chain.sentences)
     append_if_absent(sentences, describe_reasons(sentence.reasons));
   return sentences;
+}
+
+std::vector<Chain::Sentence> explain_missing_failovers(const History& history,
+                                                       protocol::Slot slot) {
+  chain_search::ChainSearch search(history, slot, /*key=*/{});
+  search.explain_missing_failovers();
+  return search.make_chain().sentences;
+}
+
+std::vector<std::string> list_minority_replicas(const Chain& chain) {
+  std::vector<std::string> replicas;
+  for (const Chain::Sentence& sentence : chain.sentences) {
+    if (contains(sentence.reasons, Effect::miss_quorum, &protocol::Reason::effect))
+      append_if_absent(replicas, sentence.reasons.front().node);
+  }
+  std::ranges::sort(replicas);
+  return replicas;
 }
 
 Chain find_chain(const History& history, const properties::Violation& violation,

@@ -37,6 +37,13 @@ struct Chain {
 Chain find_chain(const History& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read = {});
 
+// Returns why no replica has replaced each master that stays down, whether or not that master has
+// the damaged slot. `history` is that of a whole run.
+std::vector<Chain::Sentence> explain_missing_failovers(const History& history, protocol::Slot slot);
+
+// Returns the replicas that, according to the chain, are not elected for lack of a majority.
+std::vector<std::string> list_minority_replicas(const Chain& chain);
+
 // Returns the slot whose history find_chain() needs.
 protocol::Slot select_slot(const properties::Violation& violation);
 

@@ -103,6 +103,9 @@ std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
       is_shown_by(outcome, unowned) && outcome.keys_of(protocol::key_slot(run.key())).lost == 0;
   if (explained.key.empty() && !follows_from_slot)
     explain({.property = properties::kNoLostWrites, .key = run.key()});
+  if (outcome.kind() >= OutcomeKind::outage)
+    append_range(sentences,
+                 explain_missing_failovers(collect_reasons(run, run.size()), unowned.slots->first));
   for (std::size_t position = 1; position <= run.size(); ++position) {
     if (sim::is_fault(run.event(position).action.kind()))
       sentences.push_back({position, {}, Weight::fault});

@@ -110,8 +110,15 @@ class MigrationComparer {
     return fmt::format("{} on {}", kCommands[number - 1], make_step(number).to.value);
   }
 
+  // Uses the plan's own label. A missing step has a number only if the others have theirs.
   std::string format_step(std::size_t number) const {
-    return fmt::format("step {} ({})", number, format_command(number));
+    const auto get_label = [&](std::size_t each) {
+      return indices_[each] ? plan_[*indices_[each]].base_label() : std::to_string(each);
+    };
+    for (std::size_t other = 1; !indices_[number] && other <= kSteps; ++other) {
+      if (get_label(other) != std::to_string(other)) return format_command(number);
+    }
+    return fmt::format("step {} ({})", get_label(number), format_command(number));
   }
 
   PlanChange reorder(std::size_t early, std::size_t late) const {

@@ -78,7 +78,8 @@ class RunDescriber {
         .chain =
             map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history))),
         .mechanism = name_chain(chain),
-        .finding = identify_finding(chain, target_.dialect)};
+        .finding = identify_finding(chain, target_.dialect),
+        .minority_replicas = list_minority_replicas(chain)};
     if (result_.severity == sim::Severity::transient && result_.recovery) {
       summary.reason = fmt::format("the violation ends when {}, and nothing is lost",
                                    describe_event(history, *result_.recovery));

@@ -90,8 +90,11 @@ sim::Trace make_timed_trace(const CheckTarget& target, const frequency::Recorded
             (answer.names_outcome ? ""
                                   : fmt::format(" ({})", severity_name(run.violation->severity))));
   } else if (run.unchecked.empty()) {
-    add("outcome", outcome_name(run.outcome.kind()) +
-                       (run.stop.empty() ? "" : ": the procedure stops " + run.stop));
+    const std::string extent = describe_extent(run.outcome, /*fewer_keys=*/false);
+    const std::string stop = run.stop.empty() ? "" : ": the procedure stops " + run.stop;
+    add("outcome",
+        fmt::format("{}{}", outcome_name(run.outcome.kind()),
+                    extent.empty() ? stop : ", which the checked properties permit: " + extent));
   }
   add("cause", join_with_spaces(run.causes));
   std::string unchecked = server.empty() ? describe_unhonoured(target) : "";

@@ -273,7 +273,9 @@ class Planner {
   std::optional<Job> check_termination() const {
     constexpr std::uint64_t kWorkWithoutWaits = 200'000;
     const Evidence evidence = gather({});
-    if (!failures_.empty() || evidence.goals.empty() || !evidence.has_level(0)) return std::nullopt;
+    if (!failures_.empty() || evidence.goals.empty() || target_.scenario->operators.empty() ||
+        !evidence.has_level(0))
+      return std::nullopt;
     const bool can_wait = can_wait_forever(*target_.scenario);
     return find_next_level({.variant = {.check = Variant::Check::termination},
                             .max_work = can_wait ? unit_ / 3 : kWorkWithoutWaits,

@@ -1,7 +1,10 @@
 #include "tools/analysis/check/procedure_stop.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "models/client/client.h"
 #include "models/properties/names.h"
 #include "models/properties/view.h"
 #include "sim/base/printable.h"
@@ -12,8 +15,9 @@ namespace slotlab {
 namespace {
 
 // Describes how the run that a search has kept for a property ends, if there is one.
-// REQUIRES: an operator is then not done.
-std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept) {
+// REQUIRES: an operator is then not done. `with_faults` is given if no run without a fault ends.
+std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept,
+                                           const sim::SearchCoverage* with_faults = nullptr) {
   if (!kept) return std::nullopt;
   const sim::Run& run = kept->run();
   const CheckTarget& target = *kept->found->target;
@@ -21,12 +25,12 @@ std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept) {
   sim::execute_actions(world, run.actions);
   // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps
   // instead of those of a tool such as redis-cli.
-  const auto rank = [&](sim::ActorId id) {
-    const oper::Operator& each = properties::get_operator(world, id);
+  const auto rank = [&](sim::ActorId actor) {
+    const oper::Operator& each = properties::get_operator(world, actor);
     return std::tuple(!each.is_done(), each.is_refused(), !each.config().tool);
   };
-  const auto& op =
-      properties::get_operator(world, std::ranges::max(target.roles->operators, {}, rank));
+  const sim::ActorId id = std::ranges::max(target.roles->operators, {}, rank);
+  const auto& op = properties::get_operator(world, id);
   const std::size_t finished_steps = op.phase();
   const sim::Property no_open_slots =
       properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles);
@@ -38,11 +42,17 @@ std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept) {
   rest.visit([&](const sim::SystemView& end) {
     open_slot = properties::find_violation(no_open_slots, end);
   });
+  std::optional<std::string> last_poll = op.excerpt_last_poll();
+  if (last_poll) last_poll = printable(*last_poll);
+  const bool is_passed = with_faults && index(id) < with_faults->max_phase.size() &&
+                         with_faults->max_phase[index(id)] > finished_steps;
   return ProcedureStop{.step = op.config().tool ? "" : op.plan().at(finished_steps).label.value,
                        .reply = printable(op.format_error()),
+                       .last_poll = last_poll,
                        .open_slot = open_slot,
                        .needs_fault = count_faults(run) > 0,
-                       .needs_delay = kept->min_delays > 0};
+                       .needs_delay = kept->min_delays > 0,
+                       .awaits_fault = is_passed && last_poll && op.format_error().empty()};
 }
 
 // Returns a run without faults in which an operator never terminates, not even with an error.
@@ -56,32 +66,52 @@ std::optional<ProcedureStop> find_endless_wait(const Evidence& termination) {
 }
 
 // An endless wait comes first, since it changes the answer. The others go by how likely they are.
-std::optional<ProcedureStop> select_stop(const Evidence& main, const Evidence& termination) {
+std::optional<ProcedureStop> select_stop(const Evidence& main, const Evidence& termination,
+                                         const sim::SearchCoverage& coverage) {
   const auto refusal = describe_stop(main.goals[kRefusedGoal].kept);
   if (termination.properties.empty()) return refusal;
   if (const auto endless = find_endless_wait(termination)) return endless;
   if (refusal && !refusal->needs_fault && !refusal->needs_delay) return refusal;
-  const auto unfinished = describe_stop(termination.properties[kAlwaysDone].kept);
+  const auto unfinished =
+      describe_stop(termination.properties[kAlwaysDone].kept,
+                    termination.properties[kSometimesDone].kept ? nullptr : &coverage);
+  // If it does not finish after the fault either, a later step is the reason.
+  if (unfinished && unfinished->awaits_fault && !main.goals[kDoneGoal].kept) return refusal;
   return unfinished ? unfinished : refusal;
 }
 
 }  // namespace
 
-std::optional<ProcedureStop> find_procedure_stop(const Evidence& main,
-                                                 const Evidence& termination) {
-  if (main.goals.empty()) return std::nullopt;  // no operator, or other properties
-  std::optional<ProcedureStop> stop = select_stop(main, termination);
+std::optional<ProcedureStop> find_procedure_stop(const Evidence& main, const Evidence& termination,
+                                                 const sim::SearchCoverage& coverage) {
+  if (main.goals.empty()) return std::nullopt;  // no operator or client, or other properties
+  std::optional<ProcedureStop> stop = select_stop(main, termination, coverage);
   if (stop && !stop->is_endless) stop->is_in_every_run = is_never_done(main);
   return stop;
 }
 
+std::string describe_client_error(const Evidence& main) {
+  if (main.goals.empty() || !main.goals[kClientErrorGoal].kept) return {};
+  const KeptRun& kept = *main.goals[kClientErrorGoal].kept;
+  const CheckTarget& target = *kept.found->target;
+  sim::World world(target.system);
+  sim::execute_actions(world, kept.run().actions);
+  const auto& clients = dynamic_cast<const client::Clients&>(world.actor(target.roles->clients));
+  const auto& [session, error] = clients.last_failure().value();
+  return fmt::format("{}a command of the client {} can fail with \"{}\"",
+                     count_faults(kept.run()) > 0 ? "after a fault, " : "", session,
+                     printable(error));
+}
+
 bool is_never_done(const Evidence& main) {
-  return !main.goals.empty() && main.has_level(0) && !main.goals[kDoneGoal].kept;
+  return !main.goals.empty() && !main.results.front()->target->scenario->operators.empty() &&
+         main.has_level(0) && !main.goals[kDoneGoal].kept;
 }
 
 std::string describe_procedure_gap(const Evidence& main, const std::optional<ProcedureStop>& stop) {
   if (main.goals.empty()) return {};
-  if (stop && stop->is_endless)
+  // If that needs a late message, it is only one more way in which the procedure can stop.
+  if (stop && stop->is_endless && !stop->needs_delay)
     return "a run that never ends cannot be judged; limit the step's 'retries'";
   const JobResult& first = *main.results.front();
   if (main.goals[kDoneGoal].kept) {

@@ -129,7 +129,9 @@ class ClusterSummarizer {
     SearchResult& result = summary.result;
     add_totals(result);
     for (std::size_t p = 0; p < main_.properties.size(); ++p) add_property(p, summary);
-    result.stop = find_procedure_stop(main_, gather_check(Variant::Check::termination));
+    result.stop =
+        find_procedure_stop(main_, gather_check(Variant::Check::termination), result.coverage);
+    if (variant_.added_command.empty()) result.client_error = describe_client_error(main_);
     require_coverage(*target_, result, is_never_done(main_));
     // The default properties ask one question, whose answer needs the samples too.
     const std::string gap =
@@ -435,6 +437,8 @@ SearchSummary add_open_case(const Question& question, JobResults results, Search
   AnswerScope& scope = own.result.scope;
   const std::size_t masters = other.result.scope.masters;
   Answer known = own.result.answer;
+  // The refusal itself is an outage, so only what follows from it counts.
+  if (variant.has_refusal) known = std::max(known, Answer::documented_outage);
   if (const auto timed = find_estimate(results, /*has_more_masters=*/false);
       timed && timed->count_damaged() > 0)
     known = std::max(known, make_documented_answer(timed->count_outcomes().rbegin()->first));

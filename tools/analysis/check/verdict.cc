@@ -132,11 +132,15 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
   const bool can_yield =
       !result.counterexamples.empty() && !(result.server && result.server->shows_runs);
   const std::string stop = estimate.scenario.expects.empty() ? estimate.describe_usual_stop() : "";
+  // The search's run is no example of the timed runs if it has slots down, and they have none.
+  const bool is_atypical = run && run->outcome.kind() == verdict.outcome.kind() &&
+                           !verdict.outcome.list_down_slots().empty() &&
+                           estimate.max(frequency::Measure::down_slots) == 0;
   if (run && run->failure != OutcomeKind::done &&
       (!has_failed || (can_yield && run->failure != verdict.kind()))) {
     verdict = make_timed_answer(*run, /*has_failed=*/true);
   } else if (run && run->violation && verdict.answer != Answer::fail &&
-             run->outcome.kind() > verdict.outcome.kind() &&
+             (run->outcome.kind() > verdict.outcome.kind() || is_atypical) &&
              (!is_documented(verdict.answer) ||
               make_documented_answer(run->outcome.kind()) >= verdict.answer)) {
     verdict = add_unchecked(make_timed_answer(*run, /*has_failed=*/false), verdict.unchecked);
@@ -144,6 +148,8 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
   }
   verdict.names_outcome = checks_outcome(result.target());
   verdict.runs = estimate.count_outcomes();
+  verdict.stopped_runs = estimate.count([](const auto& each) { return !each.stop.empty(); });
+  verdict.dropped_writes = estimate.max(frequency::Measure::unreplicated_writes);
   verdict.failed_runs = count_failures(&estimate);
   if (has_failed && !result.counterexamples.empty())
     verdict.worst_failure = result.counterexamples.rbegin()->first;

@@ -6,6 +6,7 @@
 
 #include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
+#include "models/scenario/server_options.h"
 #include "models/scenario/slot_reduction.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
@@ -384,6 +385,9 @@ class SimulatedServers final : public Servers {
                                                     std::uint64_t seed) {
       const scenario::TimeRange range = scenario.timing.get(scenario::Delay::latency);
       scenario.faults.clear();
+      const sim::Duration sync_delay = scenario::select_sync_delay(scenario.servers);
+      scenario.servers.options.push_back(
+          {{scenario::kSyncDelayOption}, std::to_string(sync_delay.us / sim::seconds(1).us)});
       const auto servers = std::make_shared<cluster::ProcessCluster>(
           scenario,
           cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});

@@ -51,12 +51,16 @@ std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t most,
   return count < 20 ? count : count / 10 * 10;
 }
 
-// Each thread holds a cluster.
-unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
+// Returns the bytes that the keys of one run take.
+std::uint64_t predict_memory(const TimedScenario& timed) {
   constexpr std::uint64_t kBytesPerKey = 450, kBytesPerSnapshotKey = 800;  // measured
   const bool is_atomic = scenario::starts_atomic_migration(timed.with_ranges());
-  const std::uint64_t needed =
-      (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
+  return (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
+}
+
+// Each thread holds a cluster.
+unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
+  const std::uint64_t needed = predict_memory(timed);
   const std::uint64_t limit = search.budget.max_memory_bytes;
   const std::uint64_t available = std::min(os::available_bytes(), limit == 0 ? UINT64_MAX : limit);
   return static_cast<unsigned>(std::clamp<std::uint64_t>(available / needed, 1, search.threads));
@@ -171,6 +175,7 @@ const OrdinaryRun* Estimate::find_worst(OutcomeKind failure) const {
 }
 
 std::string Estimate::describe_usual_stop() const {
+  if (std::ranges::any_of(runs, &OrdinaryRun::has_awaited_fault)) return {};
   std::vector<std::string> stops = map_to_vector(runs, &OrdinaryRun::stop_without_faults);
   append_range(stops, map_to_vector(other_runs, &OrdinaryRun::stop_without_faults));
   const std::size_t total = stops.size();
@@ -202,6 +207,13 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
   Estimate estimate{timed.with_ranges(), options.backend.server, timed.size()};
   std::uint64_t runs = options.runs.value_or(kMinDefaultRuns);
   SIM_ASSERT(runs <= kMaxRuns);
+  constexpr std::uint64_t kSmallRun = 10'000'000;  // The limit stops such a run in time.
+  if (const std::uint64_t limit = search.budget.max_memory_bytes;
+      limit != 0 && predict_memory(timed) > std::max(limit, kSmallRun)) {
+    throw InputError(fmt::format(
+        "--max-memory: a timed run with {} takes about {}; raise the limit, or add --no-frequency",
+        format_count(timed.size().keys, "key"), format_bytes(predict_memory(timed))));
+  }
   context.on_progress("preparing the timed runs");
   const std::optional<sim::StopCause> pilot_stop =
       sim::run_within(search.budget, [&] { estimate.pilot = make_pilot(timed, options.backend); });

@@ -33,6 +33,12 @@ using OpenWindow = PlannedFault;
 // A window closes when the command that completes its last step takes effect.
 sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_faults,
                              sim::Duration end) {
+  if (open.rule.kind == sim::FaultKind::abort && open.rule.actors.size() == 1) {
+    // It cannot stop an operator that has ended while another goes on.
+    const auto& ends = without_faults.last_steps;
+    const sim::Duration* const own = find_or_null(ends, open.rule.actors.front().value);
+    if (own && *own < std::ranges::max(std::views::values(ends))) end = std::min(end, *own);
+  }
   if (!open.rule.window) return end;
   const auto& times = without_faults.step_times.at(open.rule.window->operator_name);
   if (open.window.first >= times.size() || open.window.first > open.window.last) return {};
@@ -69,20 +75,22 @@ std::string describe_planned_fault(const scenario::Scenario& scenario, PlannedFa
                      sim::to_text(fault.offset), origin);
 }
 
-// Selects the instants of the faults, and records their windows in `run`.
-std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& without_faults,
-                                      sim::Random random, OrdinaryRun& run) {
+// Selects the instants of those `faults` whose windows open in `known`, a run without them, and
+// removes them from that list. Records their windows in `run`.
+std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& known,
+                                      std::vector<std::vector<OpenWindow>>& faults,
+                                      sim::Random& random, OrdinaryRun& run) {
   const scenario::TimeRange tail = timed.scenario().timing.get(scenario::Delay::after_last_step);
-  const sim::Duration end = without_faults.duration + run::sample_uniformly(random, tail);
+  const sim::Duration end = known.duration + run::sample_uniformly(random, tail);
   std::vector<PlannedFault> plan;
-  for (std::vector<OpenWindow>& windows : list_windows(timed)) {
+  for (std::vector<OpenWindow>& windows : std::exchange(faults, {})) {
     sim::Duration total;
     for (OpenWindow& open : windows) {
-      open.offset = measure_window(open, without_faults, end);
+      open.offset = measure_window(open, known, end);
       total = total + open.offset;
     }
     run.window = std::max(run.window, total);
-    if (total.us == 0) run.lacks_fault = true;
+    if (total.us == 0) faults.push_back(windows);
     for (auto n = random.between(1, windows[0].rule.max_count); n > 0 && total.us > 0; --n) {
       std::uint64_t instant = random.below(total.us);
       auto open = windows.begin();
@@ -115,6 +123,12 @@ scenario::CompiledScenario compile_actors(scenario::Scenario scenario) {
   return scenario::build(scenario::replace_dialects_with_binaries(std::move(scenario)));
 }
 
+// A step whose `until` has not been met by the end of a run.
+struct EndlessPoll {
+  std::size_t operator_index = 0;
+  std::uint32_t phase = 0;
+};
+
 // All that the runs of one seed share.
 struct SeedSetup {
   SeedSetup(const TimedScenario& timed, const Backend& backend, std::uint64_t seed)
@@ -135,6 +149,7 @@ struct SeedSetup {
   const scenario::CompiledScenario compiled;
   const ClusterSource restore;
   run::RunRequest request;
+  std::optional<EndlessPoll> poll_without_faults = {};
 };
 
 // A run from the initial cluster. It invalidates the previous one of `setup`.
@@ -148,6 +163,24 @@ struct StartedRun {
   const oper::Operator& get_operator(std::size_t index) const {
     const sim::ActorId id = context.compiled.roles->operators[index];
     return dynamic_cast<const oper::Operator&>(execution.actors().actor(id));
+  }
+
+  std::optional<EndlessPoll> find_endless_poll() const {
+    for (std::size_t i = 0; i < context.scenario.operators.size(); ++i) {
+      const oper::Operator& op = get_operator(i);
+      if (op.is_running() && op.excerpt_last_poll()) return EndlessPoll{i, op.phase()};
+    }
+    return std::nullopt;
+  }
+
+  // Returns the times in which faults can be placed. A wait that never ends is not one of them.
+  RunOutcome measure_times() const {
+    RunOutcome outcome = execution.summarize();
+    if (!find_endless_poll()) return outcome;
+    outcome.duration.us -= (context.cluster.now() - execution.actors().last_new_command()).us;
+    for (const auto& [name, time] : outcome.last_steps)
+      outcome.duration = std::max(outcome.duration, time);
+    return outcome;
   }
 
   // An event takes longer in a larger cluster, and each key has to be loaded and checked.
@@ -207,12 +240,15 @@ auto measure_extent(const StartedRun& run, const RunOutcome& outcome,
   at(Measure::longest_wait) = clients.longest_wait.us;
   at(Measure::error_time) = clients.error_time.us;
   at(Measure::error_time_commands) = clients.error_time_commands;
+  at(Measure::final_commands) = clients.final_commands;
+  at(Measure::final_errors) = clients.final_errors;
   at(Measure::commands) = clients.commands;
   at(Measure::redirected_commands) = clients.redirected;
   std::ranges::copy(clients.errors, &at(Measure::failed_commands));
   if (!end) return extent;
   at(Measure::unowned_slots) = count_slots(end->outcome.unowned_slots);
   at(Measure::down_slots) = count_slots(end->outcome.list_down_slots());
+  at(Measure::lost_slots) = count_slots(end->outcome.lost_slots);
   at(Measure::lost_keys) = end->outcome.count(&properties::SlotKeys::lost);
   at(Measure::unreadable_keys) = end->outcome.count_unreadable_keys();
   at(Measure::lost_writes) = end->outcome.count(&properties::SlotKeys::lost_writes);
@@ -231,6 +267,10 @@ bool is_one_procedure(const scenario::Scenario& scenario) {
   return list_independent_operators(scenario).size() <= 1;
 }
 
+bool is_done(const std::optional<cluster::Evidence>& end) {
+  return end && end->outcome.kind() == properties::OutcomeKind::done;
+}
+
 // Adds the instants of the starts and the faults to `setup`. Returns what is then known of the run.
 OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& setup) {
   const std::uint64_t seed = setup.request.seed;
@@ -243,14 +283,32 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
   if (pilot.shared_runs.empty()) {
     StartedRun first(setup);
     first.execution.finish_work();
-    own_run = first.execution.summarize();
-    run.work = first.measure_work();
+    own_run = first.measure_times();
+    setup.poll_without_faults = first.find_endless_poll();
     if (is_one_procedure(setup.scenario)) run.stop_without_faults = describe_stop(first);
+    if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
+        is_done(first.execution.observe_end()))
+      run.stop_without_faults.clear();
+    run.work = first.measure_work();
   }
   const RunOutcome& without_faults =
       own_run ? *own_run
               : pilot.shared_runs[static_cast<std::size_t>(seed % pilot.shared_runs.size())];
-  timing.faults = plan_faults(timed, without_faults, sim::Random(seed).stream("instants"), run);
+  sim::Random random = sim::Random(seed).stream("instants");
+  std::vector<std::vector<OpenWindow>> unplanned = list_windows(timed);
+  std::vector<PlannedFault> added = plan_faults(timed, without_faults, unplanned, random, run);
+  timing.faults = added;
+  // The steps after a wait for one fault can open the window of another.
+  for (bool waits = setup.poll_without_faults.has_value();
+       waits && !added.empty() && !unplanned.empty();) {
+    StartedRun next(setup);
+    next.execution.finish_work();
+    run.work += next.measure_work();
+    waits = next.find_endless_poll().has_value();
+    added = plan_faults(timed, next.measure_times(), unplanned, random, run);
+    append_range(timing.faults, added);
+  }
+  run.lacks_fault = !unplanned.empty();
   if (operators.empty()) return run;
   const std::vector<run::StepTimes>& times = without_faults.step_times.at(operators[0].name.value);
   run.step_lengths = timed.sum_step_lengths(times);
@@ -278,7 +336,10 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   run.work += started.measure_work();
   run.fault_count = outcome.fault_count;
   run.stop = describe_stop(started);
-  if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario))
+  if (const std::optional<EndlessPoll>& poll = setup.poll_without_faults)
+    run.has_awaited_fault = started.get_operator(poll->operator_index).phase() > poll->phase;
+  if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario) &&
+      !is_done(end))
     run.stop_without_faults = run.stop;
   run.extent = measure_extent(started, outcome, end);
   RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
@@ -470,7 +531,7 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
   }
   const std::optional<cluster::Evidence> end = execution.observe_end();
   if (end && !execution.traffic().has_exceeded_limit())
-    result.set_end(end->outcome, started.get_operator(0), timed.with_ranges());
+    result.set_end(end->outcome, started.get_operator(0));
   return result;
 }
 
@@ -526,8 +587,12 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
   if (!run.violation) return run;
   append_range(history, changes);
-  const cause::Chain chain = cause::find_chain(history, *run.violation);
+  cause::Chain chain = cause::find_chain(history, *run.violation);
   if (chain.kinds.empty()) return run;
+  append_range(chain.sentences,
+               cause::explain_missing_failovers(history, cause::select_slot(*run.violation)));
+  chain.sentences = cause::select_sentences(chain.sentences);
+  run.minority_replicas = list_minority_replicas(chain);
   run.causes = describe_chain(chain);
   for (const auto& [event, reasons, weight] : chain.sentences) {
     const sim::Instant time = find_by(history, &cause::RecordedReason::event, event)->time;

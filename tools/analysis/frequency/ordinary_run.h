@@ -35,8 +35,9 @@ enum class Measure : std::uint8_t {
   moved_slots,      // see count_moved_slots()
   longest_command,  // see run::CommandTime
   failovers,
-  unowned_slots,  // These five are the extent of the outcome.
+  unowned_slots,  // These six are the extent of the outcome.
   down_slots,
+  lost_slots,
   lost_keys,
   unreadable_keys,
   lost_writes,
@@ -44,6 +45,8 @@ enum class Measure : std::uint8_t {
   longest_wait,         // see run::ClientReport; kForever after an outage
   error_time,           // likewise
   error_time_commands,
+  final_commands,  // see run::ClientReport
+  final_errors,
   commands,
   redirected_commands,
   failed_commands,  // the first of one for each run::ClientError
@@ -64,8 +67,10 @@ struct OrdinaryRun {
   std::string unchecked = {};               // why the run has no verdict, if so
   sim::Duration window = {};                // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
-  // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway.
+  // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway,
+  // with work left.
   std::string stop = {}, stop_without_faults = {};
+  bool has_awaited_fault = false;  // A fault has ended a poll that is endless without one.
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
   std::uint64_t work = 0;  // of simulating it, in the events of Cluster::count_events()
 
@@ -73,7 +78,7 @@ struct OrdinaryRun {
 
   auto members() {  // for serialization
     return std::tie(seed, outcome, violation, faults, fault_count, lacks_fault, unchecked, window,
-                    step_lengths, stop, stop_without_faults, extent, work);
+                    step_lengths, stop, stop_without_faults, has_awaited_fault, extent, work);
   }
 };
 
@@ -107,7 +112,8 @@ struct RecordedRun : OrdinaryRun {
   // Its commands, replies and faults, and last its violation. On the model, also what each node has
   // changed, except for the keys that the violation does not name.
   std::vector<sim::TraceEvent> events = {};
-  std::vector<std::string> causes = {};  // empty on a binary, and if no reason is known
+  std::vector<std::string> causes = {};             // empty on a binary, and if no reason is known
+  std::vector<std::string> minority_replicas = {};  // see cause::list_minority_replicas()
   RunPlot plot = {};
 };
 // Repeats and records a run. On a binary, `known` needs only its seed.

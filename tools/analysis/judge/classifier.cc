@@ -163,7 +163,10 @@ std::vector<Damage> Classifier::select_damage(const sim::Property& property,
     if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
     if (checks_property(target_, properties::kViewsAgree)) ignore(Damage::Kind::views);
   }
-  if (!checks_outcome(target_)) ignore(Damage::Kind::unserved_slot);
+  if (!checks_outcome(target_)) {
+    ignore(Damage::Kind::lost_shard);
+    ignore(Damage::Kind::unserved_slot);
+  }
   // Views need heartbeats to converge.
   if (!target_.scenario->network.suppressed_heartbeats.empty()) ignore(Damage::Kind::views);
   std::erase_if(list, [&](const Damage& damage) {

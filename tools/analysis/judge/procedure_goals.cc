@@ -125,7 +125,8 @@ ProcedureGoals::ProcedureGoals(const CheckTarget& original)
 
 void ProcedureGoals::add_to(CheckTarget& variant) const {
   std::vector<sim::Property> checked = variant.properties;
-  for (const char* name : {properties::kCommandRefused, properties::kProcedureDone})
+  for (const char* name :
+       {properties::kCommandRefused, properties::kProcedureDone, properties::kClientError})
     checked.push_back(properties::make_property(name, sim::Modality::sometimes, variant.roles));
   for (const StepEffect& effect : effects_) {
     checked.push_back({.name = describe_missing_effect(effect),

@@ -18,14 +18,15 @@ struct StepEffect {
   oper::Step step;
 };
 
-// The goals are "a command is refused", "the procedure is done", and then one for each effect that
-// is in doubt. The name of such a goal is the text to report if no run reaches it: "step 2 (CLUSTER
-// MEET D) joins the nodes in no run".
-inline constexpr std::size_t kRefusedGoal = 0, kDoneGoal = 1, kFirstEffectGoal = 2;
+// The goals are "a command is refused", "the procedure is done", "a client's command fails", and
+// then one for each effect that is in doubt. The name of such a goal is the text to report if no
+// run reaches it: "step 2 (CLUSTER MEET D) joins the nodes in no run".
+inline constexpr std::size_t kRefusedGoal = 0, kDoneGoal = 1, kClientErrorGoal = 2,
+                             kFirstEffectGoal = 3;
 
 class ProcedureGoals {
  public:
-  // REQUIRES: `original` has operators and the default properties.
+  // REQUIRES: `original` has operators or clients, and the default properties.
   explicit ProcedureGoals(const CheckTarget& original);
   // Appends the goals to the properties of a copy of `original` with other epochs and IDs.
   void add_to(CheckTarget& variant) const;

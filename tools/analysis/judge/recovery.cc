@@ -20,20 +20,16 @@ scenario::OperatorSpec make_recovery(oper::ToolKind kind, const std::string& dia
   return recovery;
 }
 
-void RecoveredRun::set_end(properties::Outcome end, const oper::Operator& recovery,
-                           const scenario::Scenario& scenario) {
+void RecoveredRun::set_end(properties::Outcome end, const oper::Operator& recovery) {
   after = std::move(end);
   after.is_unfinished = after.has_open_slot;
   has_outcome = !recovery.state().is_error_unmodelled;
   lacks_master = recovery.state().has_missed_master;
-  const protocol::SlotRanges assigned = subtract_ranges(before.unowned_slots, after.unowned_slots);
-  has_abandoned_shard =
-      lacks_master && !subtract_ranges(assigned, list_moved_slots(scenario)).empty();
   stop = describe_stop(recovery);
 }
 
 bool RecoveredRun::loses_data() const {
-  return has_abandoned_shard ||
+  return !subtract_ranges(after.lost_slots, before.lost_slots).empty() ||
          std::ranges::any_of(after.keys, [&](const properties::SlotKeys& now) {
            const properties::SlotKeys earlier = before.keys_of(now.slot);
            return now.lost > earlier.lost || now.lost_writes > earlier.lost_writes;
@@ -53,7 +49,9 @@ std::string describe_stop(const oper::Operator& op) {
   }
   if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
   if (op.is_refused()) return place + ", after an unexpected reply";
-  return place + (op.is_running() ? ", where it waits forever" : ", where it gives up");
+  place += op.is_running() ? ", where it waits forever" : ", where it gives up";
+  const std::optional<std::string> reply = op.excerpt_last_poll();
+  return reply ? place + " (last reply: " + printable(*reply) + ")" : place;
 }
 
 CheckTarget add_recovery_actor(const CheckTarget& target, const scenario::OperatorSpec& recovery) {
@@ -93,9 +91,8 @@ RecoveredRun recover_counterexample(const CheckTarget& target, const sim::Run& r
   rest.visit([&](const sim::SystemView& end) { result.before = monitor->measure_outcome(end); });
   rest.keep_only(id);
   if (!rest.finish(/*is_fair_only=*/false, observe)) return result;
-  rest.visit([&](const sim::SystemView& end) {
-    result.set_end(monitor->measure_outcome(end), *op, *target.scenario);
-  });
+  rest.visit(
+      [&](const sim::SystemView& end) { result.set_end(monitor->measure_outcome(end), *op); });
   return result;
 }
 

@@ -17,21 +17,15 @@ struct RecoveredRun {
   properties::Outcome before = {}, after = {};  // `after` is unfinished only if a slot is open.
   bool has_outcome = false;   // The cluster has become stable, and the model knows each command.
   bool lacks_master = false;  // A fix has found a master unreachable.
-  // A failed shard has lost its slots to another. That counts as a loss of data, even if the
-  // scenario has keys only in the slots that move.
-  bool has_abandoned_shard = false;
-  std::string stop = {};                   // see describe_stop()
+  std::string stop = {};      // see describe_stop()
   std::vector<std::string> commands = {};  // such as "B1> CLUSTER SETSLOT 7 STABLE", if recorded
 
-  void set_end(properties::Outcome end, const oper::Operator& recovery,
-               const scenario::Scenario& scenario);
+  void set_end(properties::Outcome end, const oper::Operator& recovery);
   properties::OutcomeKind kind() const {
     return loses_data() ? properties::OutcomeKind::data_loss : after.kind();
   }
   bool loses_data() const;  // beyond what was lost before
-  auto members() {
-    return std::tie(before, after, has_outcome, lacks_master, has_abandoned_shard, stop, commands);
-  }
+  auto members() { return std::tie(before, after, has_outcome, lacks_master, stop, commands); }
 };
 
 // Returns where the operator has stopped, as in "at step 5: ERR ...", or "" if it is done.

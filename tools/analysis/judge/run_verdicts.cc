@@ -29,6 +29,15 @@ void observe_run_state(const sim::Run& run, std::size_t events, bool holds,
 
 }  // namespace
 
+std::string describe_inexact(const sim::Property& property, const sim::World& world) {
+  for (std::uint8_t i = 0; property.describe_approximation && i < world.system().actor_count();
+       ++i) {
+    std::string reason = property.describe_approximation(world.actor(sim::ActorId{i}));
+    if (!reason.empty()) return reason;
+  }
+  return {};
+}
+
 std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
   const auto states = sim::states_along(space, run);
   std::vector<RunVerdict> verdicts;
@@ -50,7 +59,9 @@ RunVerdict evaluate_property(const CheckTarget& target, std::size_t index, const
   for (std::size_t events = 0; events <= run.actions.size(); ++events) {
     if (events > 0) world.take(run.actions[events - 1], sim::TraceLevel::none);
     observe_run_state(run, events, property.holds(world), explain, verdict);
+    if (verdict.unknown.empty()) verdict.unknown = describe_inexact(property, world);
   }
+  if (verdict.event) verdict.unknown.clear();
   return verdict;
 }
 

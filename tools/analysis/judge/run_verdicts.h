@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/system/world.h"
 #include "tools/analysis/target/target.h"
 
 namespace slotlab {
@@ -21,7 +22,11 @@ struct RunVerdict {
   bool holds_at_end = true;      // Value of P in the last observed state.
   bool violated = false;         // True if this run is a counterexample.
   std::optional<sim::Severity> severity = {};  // Of a violation, if the caller has classified it.
+  std::string unknown = {};                    // Why a violation may have been missed, if so.
 };
+
+// Returns why `property` can wrongly appear to hold in this state, or "".
+std::string describe_inexact(const sim::Property& property, const sim::World& world);
 
 // Returns one verdict per property. A run violates `eventually-always P` if it ends in a cycle, and
 // P is false in any state of that cycle. REQUIRES: `run` is a path in `space`.

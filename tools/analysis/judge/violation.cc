@@ -283,6 +283,8 @@ std::string describe_end(const Outcome& outcome, const properties::Violation& vi
     return format_headline(violation) + kExcused + extent;
   if (outcome.permanent == OutcomeKind::outage && outcome.kind() > outcome.permanent) {
     Outcome outage = outcome, loss{.keys = outcome.keys};
+    std::swap(outage.lost_slots, loss.lost_slots);
+    std::swap(outage.lost_masters, loss.lost_masters);
     for (properties::SlotKeys& each : outage.keys) each.lost = each.lost_writes = 0;
     for (properties::SlotKeys& each : loss.keys) each.unreadable = 0;
     return describe_end(outage, violation, fewer_keys) + kExcused +

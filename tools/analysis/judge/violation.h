@@ -30,6 +30,7 @@ struct ViolationSummary {
   std::vector<Link> chain = {};          // Why it happens, in the order of time.
   std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
   std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
+  std::vector<std::string> minority_replicas = {};  // See cause::list_minority_replicas().
 
   std::vector<std::string> list_causes() const { return map_to_vector(chain, &Link::text); }
 };

@@ -32,6 +32,7 @@ class ModelExecutor::RecordingNode final : public sim::Process {
   void on_call_failed(ActorId to, const sim::Message& request, sim::Effects& effects) override {
     node_.on_call_failed(to, request, effects);  // only adds a note, so it is not recorded
   }
+  void resume() override { node_.resume(); }  // A server has no counterpart of this either.
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
     node_.enabled_steps(out);
   }

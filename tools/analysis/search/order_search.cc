@@ -89,7 +89,8 @@ class OrderSearch {
  private:
   // Returns why the job is incomplete, if it is. Each search can append further orders.
   std::optional<sim::StopCause> search_orders() {
-    if (has_default_checks(target_) && !target_.scenario->operators.empty()) {
+    if (has_default_checks(target_) &&
+        (!target_.scenario->operators.empty() || !target_.scenario->clients.sessions.empty())) {
       record_.has_unchecked_effects = goals_.emplace(target_).is_truncated();
     }
     for (std::size_t order = 0; order < record_.orders.list.size(); ++order) {

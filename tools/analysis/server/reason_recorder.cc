@@ -13,16 +13,12 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/reason_text.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/key_writes.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::run {
 namespace {
-
-bool deletes_keys(const protocol::Args& args) {
-  const std::string command = to_upper(args[0]);
-  return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
-}
 
 // Returns the number that follows `prefix` in a line of a log, or 0.
 std::uint64_t read_logged_number(std::string_view line, std::string_view prefix) {
@@ -310,7 +306,8 @@ void ReasonRecorder::record_other_databases(const std::string& key) {
 void ReasonRecorder::record_request(const std::string& name, const protocol::Args& args) {
   Node& node = get_node(name);
   ++event_;
-  if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);  // These are not its effect.
+  if (scenario::deletes_keys(args))
+    observe_keys(node, protocol::kEverySlot);  // These are not its effect.
   if (is_call_of(args, "CLUSTER")) get_server(node).pending.push_back(args);
   if (const cluster::Endpoint* peer = find_meet_peer(cluster_, args))
     merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
@@ -321,7 +318,7 @@ void ReasonRecorder::record_reply(const std::string& name, const protocol::Args&
   Node& node = get_node(name);
   ++event_;
   if (is_call_of(args, "MIGRATE", /*min_operands=*/3)) record_moved_keys(node, args);
-  if (deletes_keys(args))
+  if (scenario::deletes_keys(args))
     observe_keys(node, protocol::kEverySlot,
                  {.trigger = Trigger::command, .command = to_upper(args[0])});
   std::vector<protocol::Args>& pending = get_server(node).pending;

@@ -208,6 +208,9 @@ EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun&
           ? contains(result.properties, sim::Severity::permanent, &RunVerdict::severity)
           : any_violated(result.properties);
   if (has_failed) result.verdict = sim::Verdict::violated;
+  const auto is_unknown = [](const RunVerdict& each) { return !each.unknown.empty(); };
+  result.has_unknown_property = std::ranges::any_of(result.properties, is_unknown);
+  if (!has_failed && result.has_unknown_property) result.verdict = sim::Verdict::inconclusive;
   if (!result.membership_change.empty()) result.verdict = sim::Verdict::inconclusive;
   return result;
 }

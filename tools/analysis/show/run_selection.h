@@ -53,6 +53,7 @@ struct EvaluatedRun {
   // `holds` only if the run came from a complete search, since one run cannot prove a property.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   std::string membership_change = {};  // the first; see describe_membership_change()
+  bool has_unknown_property = false;   // See RunVerdict::unknown.
 };
 
 // Replays the run to compute the effects of its events and the values of the properties.

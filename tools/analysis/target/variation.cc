@@ -152,9 +152,6 @@ protocol::SlotRange* find_spare_range(scenario::Scenario& scenario,
 // there is none, it gets an anchor: a slot that the scenario does not mention.
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
   auto count = static_cast<std::uint32_t>(scenario.master_names().size());
-  if (wanted < count)
-    reject_option("--masters",
-                  fmt::format("the scenario has {}; edit the file to remove one", count));
   scenario::Scenario without_slots = scenario;
   for (scenario::NodeSpec& node : without_slots.nodes) node.slots.clear();
   const protocol::SlotRanges used = scenario::named_slots(without_slots);  // as by keys or steps
@@ -183,10 +180,6 @@ void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
     if (master.replica_of || !master.joined) continue;  // not joined: outside the cluster
     auto count = static_cast<std::uint32_t>(std::ranges::count(
         scenario.nodes, std::optional(master.name), &scenario::NodeSpec::replica_of));
-    if (wanted < count) {
-      reject_option("--replicas", fmt::format("{} has {}; edit the file to remove one",
-                                              master.name.value, count));
-    }
     for (; count < wanted; ++count) {
       scenario::NodeSpec replica;
       replica.name.value = find_unused_name(scenario, master.name.value);
@@ -194,6 +187,16 @@ void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
       scenario.nodes.push_back(std::move(replica));
     }
   }
+}
+
+// Loads the file as if it had the sizes of the options. One that lists its nodes has no such keys.
+scenario::Scenario resize_cluster(const CheckTarget& target, const Variation& variation) {
+  if (auto resized = scenario::load_resized(target.scenario_text, target.name, variation.masters,
+                                            variation.replicas))
+    return *std::move(resized);
+  reject_option(variation.masters ? "--masters" : "--replicas",
+                "the file lists its nodes; add nodes there, or write 'cluster: {masters: 3, "
+                "replicas: 1}'");
 }
 
 scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& scenario) {
@@ -476,13 +479,9 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
     require_slots_for_load(variation, scenario);
     return make_target(scenario, dialect, search);
   }
+  if (variation.masters || variation.replicas) scenario = resize_cluster(target, variation);
   if (variation.slots) repeat_steps_for_slots(*variation.slots, scenario);
   drop_expectations(scenario);
-  if (variation.masters) add_masters(*variation.masters, scenario);
-  if (variation.replicas) add_replicas(*variation.replicas, scenario);
-  if (scenario.nodes.size() > scenario::kMaxNodes) {
-    throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
-  }
   if (variation != Variation{.slots = variation.slots}) scenario.title += ", varied";
   if (dialect) scenario.dialects = {{*dialect, {}}};
   return make_varied_target(std::move(scenario), variation, search);

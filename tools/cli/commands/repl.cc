@@ -14,6 +14,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/judge/run_verdicts.h"
 #include "tools/analysis/judge/timeline.h"
 #include "tools/analysis/learn/narration.h"
 #include "tools/cli/commands/report/node_table.h"
@@ -197,6 +198,8 @@ std::string Repl::format_properties() const {
     const bool explains = !holds && property.modality != sim::Modality::sometimes;
     rows.push_back({property.name, holds ? "true" : "false"});
     if (explains) rows.back().back() += ": " + property.explain(world);
+    if (const std::string reason = describe_inexact(property, world); holds && !reason.empty())
+      rows.back().back() = "unknown: " + reason;
   }
   const bool can_restart = contains(world.environment().status, sim::Status::down);
   const char* note = "  A crashed node still counts with its slots and keys: it can restart.\n";

@@ -118,9 +118,10 @@ ExitStatus show_model_run(const CheckTarget& target, show::SelectedRun run,
   const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
   name_violation(replayed, run);
   if (options.trace) sim::write_trace(run.trace, *options.trace);
-  const ExitStatus status = run.verdict == sim::Verdict::inconclusive
-                                ? ExitStatus::inconclusive
-                                : warn_if_unmodelled(target, replayed);
+  const ExitStatus status =
+      run.verdict == sim::Verdict::inconclusive || replayed.has_unknown_property
+          ? ExitStatus::inconclusive
+          : warn_if_unmodelled(target, replayed);
   if (options.format != "text") {  // An export succeeds even if its run has a violation.
     write_result(options, options.format == "html"
                               ? render_page(target, run)

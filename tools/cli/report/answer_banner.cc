@@ -78,7 +78,7 @@ std::string describe_early_stop(const SearchResult& result) {
     return fmt::format("{}. It had found a run that violates {}, but not yet confirmed it", text,
                        result.unconfirmed_property);
   if (!result.completed_delays() || result.completed_delays() == result.max_delays) return text;
-  return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
+  return fmt::format("{}. It has covered all runs {}; --delays {} asks for no more", text,
                      sim::format_delay_bound(*result.bounded), *result.completed_delays());
 }
 
@@ -175,8 +175,11 @@ std::string format_no_run(const SearchResult& result) {
 // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
 std::string format_procedure_notes(const SearchResult& result, const AnswerParts& parts) {
   std::vector<std::string> notes;
+  const std::string effects =
+      join_answer_parts({parts.comparison.effect,
+                         result.client_error.empty() ? "" : make_sentence(result.client_error)});
   if (parts.verdict.runs.contains(OutcomeKind::unfinished) && !parts.verbose)
-    return parts.comparison.effect;  // The line "Outcomes" says how often it stops, and where.
+    return effects;  // The line "Outcomes" says how often it stops, and where.
   if (result.stop && result.stop->needs_fault &&
       !parts.verbose) {  // The error is no surprise then.
     const auto& slot = result.stop->open_slot;
@@ -191,9 +194,11 @@ std::string format_procedure_notes(const SearchResult& result, const AnswerParts
         fmt::format("After a fault, the procedure can end with {} unmoved, but no error.",
                     format_slots(unmoved)));
   }
-  if (!notes.empty() && parts.verdict.runs.size() == 1 && parts.verdict.kind() == OutcomeKind::done)
+  if (!notes.empty() && parts.verdict.runs.size() == 1 &&
+      parts.verdict.kind() == OutcomeKind::done && parts.verdict.stopped_runs == 0 &&
+      !(result.stop && result.stop->awaits_fault))
     notes.back() += " No timed run does.";
-  notes.push_back(parts.comparison.effect);
+  notes.push_back(effects);
   return join_answer_parts(notes);
 }
 
@@ -221,7 +226,8 @@ std::string describe_default_pass(const CheckTarget& target, const SearchResult&
   else if (contains(run::list_fault_rules(*target.scenario), sim::FaultKind::abort,
                     &scenario::FaultSpec::kind))
     text += "\nAn operator that stops can leave the slot open, which is no failure.";
-  return join_answer_parts({text, format_procedure_notes(result, parts)});
+  return join_answer_parts(
+      {text, describe_unjudged_damage(verdict), format_procedure_notes(result, parts)});
 }
 
 std::string describe_passed_properties(const CheckTarget& target, const SearchResult& result) {
@@ -266,10 +272,11 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
         text += format_shown_run_table(target, result);
         break;
       case Banner::pass:
-        text +=
-            format_banner(green(answer_name(result.answer)),
-                          has_default_checks(target) ? describe_default_pass(target, result, parts)
-                                                     : describe_passed_properties(target, result));
+        text += format_banner(green(answer_name(result.answer)),
+                              has_default_checks(target)
+                                  ? describe_default_pass(target, result, parts)
+                                  : join_answer_parts({describe_passed_properties(target, result),
+                                                       describe_unjudged_damage(parts.verdict)}));
         break;
     }
   }
@@ -287,6 +294,10 @@ std::string describe_violation(const CheckTarget& target, const BriefAnswer& bri
   if (is_documented(brief.answer)) text += " " + make_sentence(format_excuse(violation.excuse));
   for (const std::string& other : list_other_outcomes(brief)) text += " " + make_sentence(other);
   return text;
+}
+
+std::string describe_unjudged_damage(const BriefAnswer& brief) {
+  return join_with_spaces(map_to_vector(list_unjudged_damage(brief), make_sentence));
 }
 
 bool shows_violation(const SearchResult& result) {

@@ -12,6 +12,8 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
 
 // Returns the headline as a sentence with the server, and then the other outcomes.
 std::string describe_violation(const CheckTarget& target, const BriefAnswer& brief);
+// Returns list_unjudged_damage() as sentences.
+std::string describe_unjudged_damage(const BriefAnswer& brief);
 
 bool shows_violation(const SearchResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.

@@ -67,9 +67,10 @@ std::string format_search_bounds(const sim::ExploreResult& result) {
 std::string format_search_cost(const sim::ExploreResult& result) {
   const double rate =
       result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
-  return fmt::format(
-      "Resources:  {}, {} transitions/s, peak memory {}\n", format_seconds(result.seconds),
-      format_number(static_cast<std::uint64_t>(rate)), format_bytes(result.peak_memory_bytes));
+  return fmt::format("Resources:  the search took {}, {} transitions/s, peak memory {}\n",
+                     format_seconds(result.seconds),
+                     format_number(static_cast<std::uint64_t>(rate)),
+                     format_bytes(result.peak_memory_bytes));
 }
 
 std::string format_target_settings(const CheckTarget& target) {
@@ -189,9 +190,23 @@ std::vector<std::string> list_fault_bounds(const SearchResult& result) {
 
 // Whether the assumption leaves a part of this scenario unchecked. The others are standard.
 bool is_about_input(const scenario::Assumption& assumption) {
-  static const std::set<std::string> kNames = {
-      "no-failure-detection", "suppressed-heartbeats", "untracked-keys", "no-keys", "other-cluster",
-      "server-only",          "unreached-steps",       "epoch-values",   "new-id"};
+  static const std::set<std::string> kNames = {"no-failure-detection",
+                                               "suppressed-heartbeats",
+                                               "untracked-keys",
+                                               "no-keys",
+                                               "other-cluster",
+                                               "server-only",
+                                               "unreached-steps",
+                                               "epoch-values",
+                                               "new-id",
+                                               "missing-rules",
+                                               "predicted-moves",
+                                               "unassigned-slots",
+                                               "busy-node",
+                                               "fix-model",
+                                               "opposite-moves",
+                                               "initial-replicas",
+                                               "empty-masters"};
   return kNames.contains(assumption.name);
 }
 

@@ -212,6 +212,8 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   report.result->details["searched"] = text_or_null(
       check.search && check.verdict.answer != Answer::fail ? describe_scope(check.search->scope)
                                                            : "");
+  report.result->details["client_error"] =
+      text_or_null(check.search ? check.search->client_error : "");
   report.result->details["jobs"] = jobs_to_json(check.jobs);
   if (check.estimate) report.frequency = make_sentence(describe_outcomes(*check.estimate));
   for (const Alternative& each : check.alternatives) {

@@ -16,6 +16,7 @@
 #include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
+#include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/recovery_report.h"
@@ -34,6 +35,7 @@ std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind)
     if (const std::uint64_t count = estimate.max(measure, kind))
       parts.push_back(format_count(count, noun) + state);
   };
+  add(Measure::lost_slots, "slot", " lost with all keys");
   add(Measure::lost_keys, "key", " lost");
   add(Measure::lost_writes, "write", " lost");
   add(Measure::down_slots, "slot", " down");
@@ -76,6 +78,9 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
     if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " with a defect");
   } else if (runs > 0 && !estimate.scenario.operators.empty()) {
     parts = {"in " + format_time({estimate.median(Measure::duration, kind)})};
+    const std::uint64_t stopped = estimate.count(
+        [&](const OrdinaryRun& run) { return run.outcome.kind() == kind && !run.stop.empty(); });
+    if (stopped > 0) parts.push_back(format_number(stopped) + " stopped, with nothing left to do");
   }
   const std::uint64_t above = estimate.count(
       [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });
@@ -85,7 +90,8 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   if (verdict.violation && verdict.names_outcome && kind != OutcomeKind::done && !verdict.seed &&
       kind == verdict.kind() && runs == 0 && !verdict.failed_runs.contains(kind)) {
     parts.emplace_back("only in the search, as above");
-  } else if (found && kind != verdict.kind() && !verdict.failed_runs.contains(kind)) {
+  } else if (found && kind != verdict.kind() && !verdict.failed_runs.contains(kind) &&
+             (kind != OutcomeKind::unfinished || found->outcome.kind() <= kind)) {
     parts.push_back((check.server ? "only in the model: " : "only in the search: ") +
                     found->headline);
   }
@@ -163,6 +169,11 @@ std::string describe_timed_runs(const CheckResult& check) {
                     estimate.count([](auto& run) { return run.violation.has_value(); })));
   if (const auto counts = count_runs_by_faults(estimate); !counts.empty())
     notes.push_back(describe_fault_counts(counts));
+  if (estimate.scenario.servers.require_full_coverage &&
+      !cluster::needs_full_coverage(estimate.scenario))
+    notes.emplace_back(
+        "they miss the outages of cluster-require-full-coverage, since the file leaves slots "
+        "unassigned");
   if (verdict.scope.needs_refusal) {
     notes.emplace_back("they have no refusal; list the fault 'out-of-memory' to measure it");
   } else if (!verdict.is_measurable) {
@@ -190,10 +201,14 @@ std::uint64_t count_failed_commands(const OrdinaryRun& run) {
 
 constexpr std::uint64_t kFewCommands = 20;  // Fewer are given as a number, and not as a share.
 
-std::string describe_errors(const OrdinaryRun& run) {
-  const std::uint64_t failed = count_failed_commands(run),
-                      total = run.get(Measure::error_time_commands);
+// With `has_recovery`, it may be the scenario's operator that ends the errors.
+std::string describe_errors(const OrdinaryRun& run, bool has_recovery) {
   const std::uint64_t time = run.get(Measure::error_time), wait = run.get(Measure::longest_wait);
+  const bool is_lasting = time == frequency::kForever;
+  const std::uint64_t failed =
+      is_lasting ? run.get(Measure::final_errors) : count_failed_commands(run);
+  const std::uint64_t total =
+      run.get(is_lasting ? Measure::final_commands : Measure::error_time_commands);
   const std::uint64_t down = run.get(Measure::down_slots),
                       redirected = run.get(Measure::redirected_commands);
   const std::string some = failed < kFewCommands ? "some commands"
@@ -202,7 +217,8 @@ std::string describe_errors(const OrdinaryRun& run) {
                                : format_percentage(failed, total) + " of the commands";
   if (wait == frequency::kForever) return some + " fail until someone acts";
   if (time == frequency::kForever) return some + " fail, and the lost keys stay missing";
-  std::string text = fmt::format("{} fail for {}, which ends by itself", some, format_time({time}));
+  std::string text = fmt::format("{} fail for {}{}", some, format_time({time}),
+                                 has_recovery ? "" : ", which ends by itself");
   if (failed < kFewCommands)
     text = failed == 0 ? "no command fails"
                        : format_count(failed, "command") + (failed == 1 ? " fails" : " fail");
@@ -226,17 +242,47 @@ std::string describe_clients(const Estimate& estimate) {
     return std::tuple(is_lasting(run), run->get(Measure::error_time) == frequency::kForever,
                       count_failed_commands(*run));
   });
+  const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
+  const bool has_recovery = std::ranges::any_of(estimate.scenario.operators, recovers) ||
+                            std::ranges::any_of(estimate.runs, &OrdinaryRun::has_awaited_fault);
   const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
   std::string text = (estimate.size.slots > 0 ? "In the moving slots, typically " : "Typically, ") +
-                     describe_errors(*median);
+                     describe_errors(*median, has_recovery);
   if (!is_lasting(median) &&
       (is_lasting(worst) ||
        count_failed_commands(*worst) > 3 * count_failed_commands(*median) + kFewCommands))
-    text += ". In the worst run, " + describe_errors(*worst);
+    text += ". In the worst run, " + describe_errors(*worst, has_recovery);
   if (const std::uint64_t writes = estimate.max(Measure::unreplicated_writes))
     text += fmt::format(". Not counted above: a failover drops up to {}",
                         format_count(writes, "unreplicated write"));
   return text + ".";
+}
+
+std::string describe_takeover(const CheckResult& check) {
+  std::vector<std::string> replicas;
+  if (check.verdict.seed) {
+    if (check.example) replicas = check.example->minority_replicas;
+  } else if (const auto shown = find_reported_property(*check.search)) {
+    if (const auto& summary = check.search->violations[*shown])
+      replicas = summary->minority_replicas;
+  }
+  if (replicas.empty()) return {};
+  return fmt::format(
+      "Without a majority of the masters, only CLUSTER FAILOVER TAKEOVER can promote {}. Send it "
+      "to one replica per shard. It asks no other node, so if an old master still serves clients, "
+      "their writes are lost.",
+      join_with_and(replicas));
+}
+
+// A single case has only one of the dialects that its file lists.
+std::string describe_other_dialects(const CheckResult& check) {
+  const CheckTarget& target = check.target();
+  auto names = map_to_vector(target.whole().dialects, &Sourced<std::string>::value);
+  if (names.size() == 1 || check.server) return {};
+  std::erase_if(names, [&](auto& name) { return protocol::is_same_dialect(name, target.dialect); });
+  if (names.empty()) return {};
+  return fmt::format("The file also lists {}. To check {}, use --dialect {}.", join_with_and(names),
+                     names.size() == 1 ? "it" : "them", join(names, ","));
 }
 
 std::string describe_safer_choice(const CheckResult& check) {
@@ -306,6 +352,7 @@ constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"failovers", "failovers"},
     {"slots_without_owner", "slots without an owner"},
     {"slots_down", "slots with an outage"},
+    {"slots_lost", "slots lost with their shard"},
     {"keys_lost", "initial keys lost"},
     {"keys_unreadable", "keys that exist, but are unreadable"},
     {"writes_lost", "acknowledged writes lost"},
@@ -313,6 +360,8 @@ constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
     {"unavailable_us", "longest wait for a key"},
     {"error_time_us", "time from the first error to the last"},
     {"error_time_commands", "commands in that time"},
+    {"final_commands", "commands sampled in the end state"},
+    {"final_failed", "  failed"},
     {"commands", "commands until the cluster is stable"},
     {"redirected", "  served after MOVED or ASK"},
     {"failed_connection", "  failed: no connection"},
@@ -486,9 +535,12 @@ std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {
   if (check.target().is_textbook()) return {{"Model", check.target().title}};
   return {{"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
-          {"Unchecked", check.unsearched.empty() ? "" : make_sentence(check.unsearched)},
+          {"Unchecked",
+           join_answer_parts({check.unsearched.empty() ? "" : make_sentence(check.unsearched),
+                              describe_other_dialects(check)})},
           {"Clients", check.estimate ? describe_clients(*check.estimate) : ""},
-          {"Recovery", describe_recoveries(check.recoveries)},
+          {"Recovery",
+           join_answer_parts({describe_takeover(check), describe_recoveries(check.recoveries)})},
           {"Safer", describe_safer_choice(check)},
           {"Setting", describe_setting(check.target(), check.estimate.get())}};
 }

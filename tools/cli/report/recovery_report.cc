@@ -47,9 +47,11 @@ std::string describe_effect(const RecoveryCounts& counts) {
 
 std::string describe_effect(const RecoveredRun& run) {
   if (!run.has_outcome) return "has an unknown effect";
-  const std::string data = run.before.kind() == OutcomeKind::data_loss ? "more data" : "data";
+  const bool has_loss = run.before.kind() == OutcomeKind::data_loss;
+  const std::string data = has_loss ? "more data" : "data";
   if (run.loses_data()) return "loses " + data;
-  if (!run.after.needs_recovery()) return "repairs the cluster and loses no " + data;
+  if (!run.after.needs_recovery())
+    return (has_loss ? "restores service" : "repairs the cluster") + (" and loses no " + data);
   return (run.after.list_down_slots().empty() ? "leaves a slot open" : "leaves an outage") +
          (", but loses no " + data);
 }
@@ -89,7 +91,7 @@ std::string describe_recoveries(const Recoveries& recoveries) {
   std::string subject = !is_timed ? "After the run above"
                         : count < recoveries.interrupted
                             ? "Of " + format_count(count, "sampled run")
-                            : "Of " + format_count(count, "interrupted run");
+                            : "Of " + format_count(count, "affected run");
   if (is_timed && resume.lost_before > 0)
     subject += fmt::format(" ({} with data loss)", resume.lost_before);
   return fmt::format(

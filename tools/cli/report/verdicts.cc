@@ -23,6 +23,7 @@ std::string format_run_verdict(const RunVerdict& verdict) {
   const std::string when =
       event == 0 ? "in the initial state" : fmt::format("after event {}", event);
   const std::string detail = verdict.explanation.empty() ? "" : ": " + verdict.explanation;
+  if (!verdict.unknown.empty()) return "unknown: " + verdict.unknown;
   switch (verdict.modality) {
     case sim::Modality::always:
       return verdict.event ? red("VIOLATED") + " " + when + detail : "not violated in this run";
@@ -197,6 +198,7 @@ Json extent_to_json(const Outcome& outcome) {
   return {{"outcome", outcome_name(outcome.kind())},
           {"slots_without_owner", count_slots(outcome.unowned_slots)},
           {"slots_down", count_slots(outcome.list_down_slots())},
+          {"slots_lost", count_slots(outcome.lost_slots)},
           {"keys_lost", outcome.count(&SlotKeys::lost)},
           {"keys_unreadable", outcome.count_unreadable_keys()},
           {"writes_lost", outcome.count(&SlotKeys::lost_writes)}};

@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include "models/node/replication.h"
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/properties/membership_change.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 #include "models/protocol/slot_migration.h"
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
@@ -85,7 +87,10 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                              .extra_actors = {{"client", std::move(external_client)}},
                              .retransmits = options.timing.has_value(),
                              .is_timed_run = options.timing.has_value()};
-  if (options.timing) live.random_seed = options.seed;
+  if (options.timing) {
+    live.random_seed = options.seed;
+    live.clock = clock;
+  }
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
         node::ServedSettings{.clock = std::move(clock),
@@ -134,6 +139,9 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
     if (timing) time.write = sample(scenario::Delay::socket_write);
     if (packet->header.first_after_start) time.wait = sample(scenario::Delay::reconnect);
   } else if (const auto* job = sim::cast_message<protocol::JobMessage>(message)) {
+    // The write pause has begun before that, so a source that stalls here can hand over too late.
+    if (timing && job->kind == protocol::JobMessage::Kind::grant)
+      time.write = sample(scenario::Delay::socket_write);
     if (timing && job->kind == protocol::JobMessage::Kind::snapshot)
       time.wait.us =
           sample_snapshot_delay(migrations, timing->get(scenario::Delay::latency), random).us +
@@ -142,8 +150,11 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
   return time;
 }
 
-// Returns the part of a MIGRATE that a message between nodes causes; see scenario::KeyTimes.
-sim::Duration compute_work_time(const ClusterOptions& options, const sim::Process& receiver,
+// Returns the work that a message between nodes causes: a part of a MIGRATE (scenario::KeyTimes),
+// or of a SETSLOT that Valkey replicates. Each replica saves nodes.conf before it acknowledges that
+// command. The master then executes it and replies, but announces a new epoch only after its save.
+// SOURCE: a trace of the system calls of Valkey 9.1.0; see docs/internals/conformance.md.
+sim::WorkTime compute_work_time(const ClusterOptions& options, const sim::Process& receiver,
                                 const sim::Message& message) {
   if (!options.timing) return {};
   const auto& node = static_cast<const node::Node&>(receiver);
@@ -153,16 +164,29 @@ sim::Duration compute_work_time(const ClusterOptions& options, const sim::Proces
     const bool frees_lazily = node.settings().dialect.descends_from(protocol::Release::valkey_8_0);
     return frees_lazily ? scenario::KeyTimes{times.dump, times.restore + times.removal, {}} : times;
   };
+  const auto sample_save = [&](protocol::NodeId replica, std::uint64_t offset) -> sim::Duration {
+    const auto [min, max] = options.timing->get(scenario::Delay::config_write);
+    const std::uint64_t event = offset << 16 | index(replica) << 8 | index(node.me());
+    return {sim::Random(options.seed << 40 ^ event).between(min.us, max.us)};
+  };
   if (const auto* command = sim::cast_message<protocol::Command>(message)) {
     if (is_call_of(command->args, "RESTORE-ASKING", /*min_operands=*/1))
-      return get_times(command->args[1]).restore;
+      return {get_times(command->args[1]).restore};
   } else if (const auto* write = sim::cast_message<protocol::ReplicatedCommand>(message)) {
     if (write->is_restore && write->master == node.state().memory.replicating_from)
-      return get_times(write->key).restore;
+      return {get_times(write->key).restore};
+    if (write->kind == protocol::ReplicatedCommand::Kind::setslot)
+      return {sample_save(node.me(), write->offset)};
+  } else if (const auto* ack = sim::cast_message<protocol::ReplicationAck>(message)) {
+    const auto is_completed = [&](const node::PendingSetslot& each) {
+      return ack->offset >= each.offset && each.acknowledged.size() + 1 >= each.needed;
+    };
+    if (std::ranges::any_of(node.state().memory.pending, is_completed))
+      return {.after = sample_save(ack->replica, ack->offset)};
   } else if (const auto* response = sim::cast_message<protocol::ReplyMessage>(message)) {
     const auto& migration = node.state().memory.migration;
     if (migration && !migration->copy && !response->reply.is_error())
-      return get_times(migration->keys.front()).removal;
+      return {get_times(migration->keys.front()).removal};
   }
   return {};
 }
@@ -174,6 +198,11 @@ std::unique_ptr<sim::World> make_world_without_start(sim::SystemSpec spec) {
   for (auto& actor : spec.actors) actors.push_back(std::exchange(actor, nullptr)->clone());
   return std::make_unique<sim::World>(std::make_shared<const sim::System>(std::move(spec)),
                                       std::move(actors));
+}
+
+bool replicates_setslot(const node::Node& master) {
+  return master.settings().dialect.has(protocol::Rule::setslot_replicated_first) &&
+         node::count_setslot_replicas(master.state()) > 0;
 }
 
 bool has_replica_role(const node::Node* model) {
@@ -191,7 +220,7 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   auto list = scenario::assumptions(scenario, dialect);
   // The following assumptions apply only to untimed runs.
   std::erase_if(list, [](const auto& each) {
-    return each.name == "links" || each.name == "no-migrate-timeout" ||
+    return each.name == "links" || each.name == "no-migrate-timeout" || each.name == "busy-node" ||
            each.name == "permanent-forget" || each.name.ends_with("-bound");
   });
   return list;
@@ -259,6 +288,8 @@ CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args
                                     std::uint32_t connection, sim::Duration work) {
   collect_replies();  // so that an earlier reply or exit cannot complete the new call
   const ConnectionKey key = resolve_connection(node, connection);
+  if (work.us > 0 && is_call_of(args, "CLUSTER SETSLOT") && replicates_setslot(this->node(node)))
+    work = std::min(work, options_.timing->get(scenario::Delay::command).max);  // It saves later.
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = key.second;  // its current number; see `reopened_`
@@ -274,6 +305,15 @@ CallResult SimulatedCluster::poll(CallId call) {
 std::uint64_t SimulatedCluster::count_completed_calls() {
   collect_replies();
   return calls_.count_completed();
+}
+
+std::uint64_t SimulatedCluster::count_changes(const std::string& name, bool is_of_view) {
+  if (!is_of_view) return count_events();
+  const node::NodeState& state = node(name).state();
+  PolledView& last = polled_views_[name];
+  if (last.config != state.config || last.jobs != state.jobs)
+    last = {state.config, state.jobs, last.changes + 1};
+  return last.changes;
 }
 
 void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connection) {

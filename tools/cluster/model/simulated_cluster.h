@@ -69,6 +69,7 @@ class SimulatedCluster final : public Cluster {
   CallResult poll(CallId call) override;
   std::uint64_t count_completed_calls() override;
   std::uint64_t count_events() override { return driver_->count_events(); }
+  std::uint64_t count_changes(const std::string& node, bool is_of_view) override;
   void disconnect(const std::string& node, std::uint32_t connection) override;
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
@@ -131,6 +132,12 @@ class SimulatedCluster final : public Cluster {
   std::shared_ptr<std::vector<ClientEvent>> events_;
   std::size_t collected_events_ = 0;
   CallTable calls_;
+  struct PolledView {
+    node::DurableState config;
+    node::Jobs jobs;
+    std::uint64_t changes = 0;
+  };
+  std::map<std::string, PolledView> polled_views_;  // by node, as count_changes() last saw them
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;
   std::uint32_t next_reopened_ = 0xC0000000;  // far above the numbers that callers use

@@ -37,8 +37,10 @@ std::optional<bool> lists_key(const NodeSnapshot& node, protocol::Slot slot,
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.
 std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members);
-// Whether a master, or a replica whose master is gone, stores a key with one of these contents.
-bool is_kept(const Evidence& evidence, KnownKey key, const KeyContents& contents);
+// Returns a master, or a replica whose master is gone, that stores a key with one of these
+// contents. Returns null if there is none.
+const NodeSnapshot* find_holder(const Evidence& evidence, KnownKey key,
+                                const KeyContents& contents);
 // Returns the excuse, if any, for the fact that none of them is kept.
 properties::Excuse excuse_loss(const Evidence& evidence, KnownKey key, const KeyContents& contents);
 // Returns Violation::key_outcome. REQUIRES: Monitor::read_keys() has been called.
@@ -78,5 +80,14 @@ Rating rate_unserved_slot(const Evidence& evidence, const Violation& violation);
 // Whether the remaining steps of an interrupted migration would find its source and its destination
 // as the earlier steps have left them. Only then can they end an outage.
 bool is_resumable(const Evidence& evidence, protocol::Slot slot);
+
+struct LostData {
+  SlotRanges slots;
+  Violation violation;  // with its rating
+};
+// Returns, for each master that stays down without a successor, the slots whose data is lost with
+// it: no replica of it runs, or another shard has taken them without a migration. Of a slot that
+// another master has, the scenario's keys say more, if it lists any.
+std::vector<LostData> list_lost_data(const Evidence& evidence);
 
 }  // namespace slotlab::cluster

@@ -73,6 +73,7 @@ struct Evidence {
   std::vector<Violation> unserved_slots = {};  // the violations of slots-served, without ratings
   // Only with FinalReads::examples. Outcome::permanent covers only the loss of data.
   properties::Outcome outcome = {};
+  std::vector<Violation> lost_shards = {};    // see list_lost_data()
   std::vector<std::string> lost_writes = {};  // the keys that lack their last acknowledged write
   std::uint64_t unreplicated_writes = 0;      // of the traffic, which `outcome` does not count
 };

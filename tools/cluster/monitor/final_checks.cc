@@ -240,6 +240,7 @@ FinalJudgement judge_end_state(const Evidence& evidence) {
   result.merge(check_replicas(evidence));
   if (history.is_checked(properties::kNoLostWrites)) result.merge(history.values.before_writes);
   for (Violation& each : result.violations) each.key_outcome = find_key_outcome(evidence, each);
+  if (history.is_checked(properties::kSlotsServed)) result.merge({evidence.lost_shards});
   const Judgement topology = remove_skipped(check_topology(evidence), history.scenario);
   result.merge({.unchecked = topology.unchecked});
   result.merge({.unchecked = evidence.task.unchecked});

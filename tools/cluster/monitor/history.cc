@@ -31,8 +31,12 @@ History::History(Cluster& cluster, const scenario::Scenario& run_scenario,
       values(run_scenario),
       cluster_(cluster),
       observer_(cluster, run_scenario, values.keys) {
-  for (const scenario::NodeSpec& node : scenario.nodes)
+  for (const scenario::NodeSpec& node : scenario.nodes) {
     persistence_[node.name.value].has_aof = scenario.servers.persist_keys;
+    for (const auto* options : {&scenario.servers.options, &node.options})
+      may_be_full_ |=
+          contains(*options, Sourced<std::string>{"maxmemory"}, &scenario::ServerOption::name);
+  }
   cluster_.set_listener(this);
 }
 
@@ -176,6 +180,10 @@ void History::record_command(const std::string& node, const protocol::Args& args
   const std::string command = to_upper(args[0]);
   // SHUTDOWN loses what a crash would lose, unless the event `last_save` follows.
   if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
+  const auto names_limit = [](const std::string& arg) {
+    return equals_ignore_case(arg, "maxmemory");
+  };
+  may_be_full_ |= command == "CONFIG" && std::ranges::any_of(args, names_limit);
   if (is_call_of(args, "CLUSTER FAILOVER")) {
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
     failovers_.record_request(node, is_forced);

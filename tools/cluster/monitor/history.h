@@ -85,6 +85,7 @@ class History final : private ClusterListener {
   const std::vector<Failover>& failovers() const { return failovers_.log(); }
   const std::optional<Violation>& undone_failover() const { return failovers_.first_undone(); }
   const Elections& elections() const { return elections_; }
+  bool may_be_full() const { return may_be_full_; }      // Some node has had a memory limit.
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
 
   const scenario::Scenario& scenario;
@@ -129,6 +130,7 @@ class History final : private ClusterListener {
   std::set<std::string> shut_down_;                 // and not started since
   std::set<std::string> down_at_repair_;            // when ADDSLOTS or DELSLOTS was sent
   std::set<std::string> reset_;
+  bool may_be_full_ = false;
   bool was_disrupted_ = false;
 };
 

@@ -90,12 +90,13 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
   return is_known ? std::optional(false) : std::nullopt;
 }
 
-bool is_kept(const Evidence& evidence, KnownKey key, const KeyContents& contents) {
+const NodeSnapshot* find_holder(const Evidence& evidence, KnownKey key,
+                                const KeyContents& contents) {
   const auto& nodes = evidence.members.nodes;
   const auto is_present = [](auto& node) {
     return node.view && node.status != sim::Status::permanently_down;
   };
-  return std::ranges::any_of(nodes, [&](const NodeSnapshot& node) {
+  return find_first_if(nodes, [&](const NodeSnapshot& node) {
     const auto is_its_master = [&](const NodeSnapshot& peer) {
       return is_present(peer) && peer.view->myself().id == node.view->myself().master_id;
     };
@@ -110,10 +111,10 @@ bool is_kept(const Evidence& evidence, KnownKey key, const KeyContents& contents
 
 properties::Excuse excuse_loss(const Evidence& evidence, KnownKey key,
                                const KeyContents& contents) {
-  SIM_ASSERT(!is_kept(evidence, key, contents));
+  SIM_ASSERT(!find_holder(evidence, key, contents));
   const KeyContents existence = {kKeyExists};
   const History& history = evidence.history;
-  for (const KeyContent& each : is_kept(evidence, key, existence) ? contents : existence) {
+  for (const KeyContent& each : find_holder(evidence, key, existence) ? contents : existence) {
     const Rating rating =
         history.rate_loss(history.values.keys.name(key), each, evidence.lost_nodes);
     if (!rating.excuse.empty()) return rating.excuse;
@@ -132,7 +133,7 @@ properties::OutcomeKind find_key_outcome(const Evidence& evidence, const Violati
   KeyContents valid = {violation.kind == lost_element ? violation.values[0] : kKeyExists};
   if (const client::Register* const known = values.find_register(*key))
     valid = known->possible_values();
-  if (is_kept(evidence, *key, valid) ||
+  if (find_holder(evidence, *key, valid) ||
       (violation.kind == unreadable_key && valid.contains(kKeyAbsent)))
     return outage;
   // If only the loss has an excuse, the violation is that an older value cannot be read.

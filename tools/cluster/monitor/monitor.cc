@@ -91,12 +91,13 @@ bool count_damaged_key(KnownKey key, const KeyContents& valid, properties::SlotK
   const Values& values = end.history.values;
   const std::string& name = values.keys.name(key);
   const std::uint64_t writes = find_or_default(values.weights, name, std::uint64_t{1});
-  if (is_kept(end, key, valid)) {
+  if (const NodeSnapshot* const holder = find_holder(end, key, valid)) {
+    if (!is_user_key(values, key)) end.outcome.holder = holder->name;
     (is_user_key(values, key) ? counts.unreadable : counts.unreadable_writes) += writes;
     return false;
   }
   const properties::Excuse excuse = excuse_loss(end, key, valid);
-  if (is_user_key(values, key) && !is_kept(end, key, {kKeyExists})) {
+  if (is_user_key(values, key) && !find_holder(end, key, {kKeyExists})) {
     ++counts.lost;
   } else {
     end.lost_writes.push_back(name);
@@ -105,6 +106,33 @@ bool count_damaged_key(KnownKey key, const KeyContents& valid, properties::SlotK
     (is_lag ? end.unreplicated_writes : counts.lost_writes) += writes;
   }
   return excuse.empty();
+}
+
+std::string name_absent_key(protocol::Slot slot) {
+  return "slotlab-absent{" + protocol::find_hash_tag({slot, slot}) + "}";
+}
+
+// Finds the slots of `owner` whose writes go to a node that is out of memory: its own, or the
+// destination of a migration. With XX, the probe stores nothing.
+void probe_memory(const NodeSnapshot& owner, RoutingClient& reader, Evidence& end) {
+  const auto probe = [&](protocol::Slot slot, const SlotRanges& affected) {
+    const Exchange write = reader.call(owner.name, {"SET", name_absent_key(slot), "1", "XX"});
+    if (!write.reply || !write.reply->is_error() || !write.reply->text.starts_with("OOM"))
+      return false;
+    append_range(end.outcome.full_slots, affected);
+    append_if_absent(end.outcome.full_masters, write.node);
+    end.unserved_slots.push_back(
+        {properties::kSlotsServed, Violation::Kind::full_node, affected.front(), {}, {write.node}});
+    return true;
+  };
+  const protocol::NodeLine& own = owner.view->myself();
+  SlotRanges migrating;
+  for (const auto& [slot, id] : own.migrating) {
+    if (owner.view->claims(slot)) migrating.push_back({slot, slot});
+  }
+  const SlotRanges stable = subtract_ranges(own.slots, migrating);
+  if (!stable.empty() && probe(stable.front().first, own.slots)) return;
+  for (const protocol::SlotRange range : migrating) probe(range.first, {range});
 }
 
 // Finds the slots in which a client cannot create a key. A GET is routed like that SET.
@@ -132,10 +160,12 @@ void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
       end.unserved_slots.push_back(
           {properties::kSlotsServed, refusing_owner, views.violation.slots, {}, {node.name}});
     }
+    if (!node.view->state_ok) continue;
+    if (end.history.may_be_full()) probe_memory(node, reader, end);
     for (const auto& [slot, id] : owner.migrating) {
-      if (!node.view->state_ok || !node.view->claims(slot)) continue;
-      const std::string key = "slotlab-absent{" + protocol::find_hash_tag({slot, slot}) + "}";
-      if (reader.read({"GET", key}) || end.history.values.has_denied_access()) continue;
+      if (!node.view->claims(slot)) continue;
+      if (reader.read({"GET", name_absent_key(slot)}) || end.history.values.has_denied_access())
+        continue;
       const protocol::NodeLine* const peer = node.view->find_node(id);
       outcome.unwritable_slots.push_back({slot, slot});
       end.unserved_slots.push_back(
@@ -302,6 +332,12 @@ Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, FinalReads read
       for (const KnownKeys& batch : list_batches(end, keys))
         read_examples(batch, reader, counts, end);
       end.outcome.add_keys(counts);
+    }
+    for (const LostData& loss : list_lost_data(end)) {
+      append_range(end.outcome.lost_slots, loss.slots);
+      end.outcome.lost_masters.push_back(loss.violation.nodes.front());
+      if (loss.violation.excuse.empty()) end.outcome.permanent = properties::OutcomeKind::data_loss;
+      end.lost_shards.push_back(loss.violation);
     }
     SIM_ASSERT(end.outcome.permanent <= end.outcome.kind());
   } else if (needs_values) {

@@ -2,6 +2,9 @@
 // the checked cluster. An excuse is documented behaviour: a master has died without a replica, a
 // partition still lasts, or a fault has interrupted an operator's task, such as a migration.
 // This file collects the facts. properties::classify() turns them into a severity and an excuse.
+#include "models/properties/violation_kinds.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/node_versions.h"
 #include "tools/cluster/monitor/checks.h"
 
 namespace slotlab::cluster {
@@ -159,7 +162,60 @@ bool is_resumable(const Evidence& evidence, protocol::Slot slot) {
          std::ranges::count_if(evidence.members.nodes, is_unchanged) == std::ssize(ids);
 }
 
+std::vector<LostData> list_lost_data(const Evidence& evidence) {
+  const History& history = evidence.history;
+  const std::vector<NodeSnapshot>& nodes = evidence.members.nodes;
+  std::vector<LostData> losses;
+  for (const NodeSnapshot& master : nodes) {
+    if (!evidence.lost_nodes.contains(master.name) || !master.view) continue;
+    const Failover* const last = find_last_if(history.failovers(), [&](const Failover& each) {
+      return each.master == master.name || each.successor == master.name;
+    });
+    if (last != nullptr && last->master == master.name) continue;
+    SlotRanges claimed, with_keys;
+    bool has_replica = false;
+    for (const NodeSnapshot& node : nodes) {
+      if (!node.view || is_down(node)) continue;
+      append_range(claimed, node.view->myself().slots);
+      has_replica |= node.view->myself().master_id == master.view->myself().id;
+    }
+    for (const auto& [slot, keys] : history.values.keys.by_slot())
+      with_keys.push_back({slot, slot});
+    const SlotRanges owned = intersect_ranges(master.view->myself().slots, evidence.task.slots);
+    SlotRanges lost = has_replica ? SlotRanges() : subtract_ranges(owned, claimed);
+    SlotRanges taken = subtract_ranges(intersect_ranges(owned, claimed), with_keys);
+    if (!history.was_down_at_repair(master.name)) {
+      if (scenario::starts_atomic_migration(history.scenario)) taken.clear();
+      for (const auto& open : master.view->myself().open_slots())
+        taken = subtract_ranges(taken, SlotRanges{{open.slot, open.slot}});
+    }
+    append_range(lost, taken);
+    if (lost.empty()) continue;
+    Violation violation{.property = properties::kNoLostWrites,
+                        .kind = Violation::Kind::lost_shard,
+                        .slots = lost.front(),
+                        .nodes = {master.name},
+                        .key_outcome = properties::OutcomeKind::data_loss};
+    violation.set_rating(
+        properties::classify({.holder = master.name,
+                              .holder_was_master = true,
+                              .holder_is_gone = !history.is_shut_down(master.name),
+                              .is_only_copy = !has_surviving_replica(master, evidence.members)}));
+    losses.push_back({intersect_ranges(protocol::kEverySlot, lost), violation});
+  }
+  return losses;
+}
+
 Rating rate_unserved_slot(const Evidence& evidence, const Violation& violation) {
+  if (violation.kind == Violation::Kind::full_node) {
+    const scenario::Scenario& scenario = evidence.history.scenario;
+    const auto fills_node = [&](const scenario::FaultSpec& fault) {
+      return fault.kind == sim::FaultKind::out_of_memory &&
+             contains(list_fault_targets(scenario, fault), violation.nodes.front());
+    };
+    return properties::classify({.holder = violation.nodes.front(),
+                                 .was_filled = std::ranges::any_of(scenario.faults, fills_node)});
+  }
   const auto is_refusing = [&](const NodeSnapshot& node) {
     return contains(violation.nodes, node.name) && !is_down(node) && node.view &&
            !node.view->state_ok;

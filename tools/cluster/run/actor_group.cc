@@ -101,7 +101,7 @@ sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
                                                             : sim::microseconds(1);
   const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
   if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
-  // Polls become rarer, so that waiting is cheap and takes at most a quarter longer than it must.
+  // Retries become rarer, so that waiting is cheap and takes at most a quarter longer than it must.
   const std::uint32_t phase = member.actor->phase();
   if (phase > member.greatest_phase) member.repeated_steps = 0;
   member.greatest_phase = std::max(member.greatest_phase, phase);
@@ -126,11 +126,38 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
   const sim::Duration pause =
       is_ordinary ? sample_ordinary_pause(member) : sample_random_pause(member);
   const CommandTime time = is_ordinary && !is_poll ? sample_command_time(member) : CommandTime();
-  context_.loop.schedule(pause, [this, &member, take = std::move(take), time] {
+  auto send = [this, &member, take = std::move(take), time] {
     // It may disable the step.
     if (handlers_.before_step) handlers_.before_step(member.name, time.receiver);
     step_time_ = time;
     take();
+  };
+  if (member.last_poll && member.last_poll->phase == member.actor->phase() && !is_poll)
+    return repeat_poll(*member.last_poll, std::move(send));
+  context_.loop.schedule(pause, std::move(send));
+}
+
+// Returns nullopt unless the member's pending command is a poll in a timed run.
+auto ActorGroup::describe_poll(const Member& member, bool has_reply) const -> std::optional<Poll> {
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  if (!context_.request.ordinary || op == nullptr || !op->is_running()) return std::nullopt;
+  const oper::Step& step = op->plan()[op->phase()];
+  if (!step.until) return std::nullopt;
+  const auto is_of_view = [](const oper::Condition& each) {
+    return each.tests_view() || each.test == oper::Condition::Test::migration;
+  };
+  Poll poll{op->phase(), step.to.value,
+            is_of_view(*step.until) && std::ranges::all_of(step.expect, is_of_view)};
+  if (has_reply && step.error_policy.max_retries == 0)  // With a limit, each attempt counts.
+    poll.changes = context_.cluster.count_changes(poll.node, poll.is_of_view);
+  return poll;
+}
+
+// Leaves out the polls that would get the same reply, which does not move the later ones.
+void ActorGroup::repeat_poll(const Poll& last, std::function<void()> send) {
+  context_.loop.schedule(oper::kPollInterval, [this, last, send = std::move(send)]() mutable {
+    if (last.changes != context_.cluster.count_changes(last.node, last.is_of_view)) return send();
+    repeat_poll(last, std::move(send));
   });
 }
 
@@ -149,6 +176,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
   const bool is_client = id == context_.compiled.roles->clients && handlers_.on_client_reply;
   auto on_result = [this, &member, name, on_reply = std::move(on_reply),
+                    sent = describe_poll(member, /*has_reply=*/true),
                     args = is_client ? command.args : protocol::Args()](const auto& reply) {
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
@@ -156,6 +184,12 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
       context_.trace({sim::EventKind::drop_reply, member.name, name},
                      member.name + " does not receive this reply");
     }
+    member.last_poll = describe_poll(member, !is_lost && reply && !reply->is_error());
+    // The reply can predate a change during the round trip. The query itself is one event.
+    if (std::optional<Poll>& poll = member.last_poll;
+        poll && poll->changes &&
+        poll->changes > sent.value().changes.value() + (poll->is_of_view ? 0 : 1))
+      poll->changes.reset();
     is_lost ? on_reply(std::nullopt) : on_reply(reply);
     if (!args.empty()) handlers_.on_client_reply({name, args, is_lost ? std::nullopt : reply});
     handlers_.after_reply();

@@ -13,6 +13,14 @@ namespace slotlab::run {
 
 class ActorGroup final : private cluster::ActorHost {
  public:
+  // A command of a step with `until`, once it has ended.
+  struct Poll {
+    std::uint32_t phase = 0;
+    std::string node = {};
+    bool is_of_view = false;
+    // Cluster::count_changes() at its reply, if the next polls need not be sent while that stays.
+    std::optional<std::uint64_t> changes = {};
+  };
   struct Member {
     std::string name;
     std::unique_ptr<sim::Actor> actor;
@@ -26,6 +34,7 @@ class ActorGroup final : private cluster::ActorHost {
     unsigned repeated_steps = 0;  // since then
     std::uint32_t greatest_phase = 0;
     std::function<void()> poll = {};  // asks now whether another operator has got far enough
+    std::optional<Poll> last_poll = {};
   };
   using Members = std::map<sim::ActorId, Member>;
 
@@ -58,6 +67,8 @@ class ActorGroup final : private cluster::ActorHost {
                     cluster::ReplyHandler on_reply) override;
   bool is_reachable(sim::ActorId id, sim::ActorId node) const override;
 
+  std::optional<Poll> describe_poll(const Member& member, bool has_reply) const;
+  void repeat_poll(const Poll& last, std::function<void()> send);
   sim::Duration sample_random_pause(Member& member);
   sim::Duration sample_ordinary_pause(Member& member);
   CommandTime sample_command_time(const Member& member);  // of its next command

@@ -1,5 +1,6 @@
 #include "tools/cluster/run/execution.h"
 
+#include "models/operator/operator.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/time/time_text.h"
@@ -277,8 +278,10 @@ StepTimes& Execution::record_phase(const std::string& actor) {
   const ActorGroup::Member& member = actors_.find_member(actor);
   const std::size_t phase = member.actor->phase();
   auto& last = phases_[actor];
-  if (last.first != phase || (!member.sent.empty() && member.repeated_steps <= 1))
-    last = {phase, context_.elapsed()};
+  const bool is_running = static_cast<const oper::Operator&>(*member.actor).is_running();
+  const std::size_t position = is_running ? phase : SIZE_MAX;
+  if (last.first != position || (is_running && !member.sent.empty() && member.repeated_steps <= 1))
+    last = {position, context_.elapsed()};
   if (phase >= times.size()) times.resize(phase + 1, {context_.elapsed(), context_.elapsed()});
   return times[phase];
 }

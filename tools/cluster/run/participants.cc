@@ -4,6 +4,7 @@
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
+#include "tools/cluster/run/remaining_work.h"
 
 namespace slotlab::run {
 namespace {
@@ -209,7 +210,11 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
     end.outcome.is_unfinished |= cluster::is_violated(check_views(end, name, end.task.slots));
   end.outcome.is_unfinished |= cluster::is_violated(
       evaluate(*properties::find_property(properties::kSlotsMoved), end.members));
-  end.outcome.is_unfinished |= !roles_.operators.empty() && !holds(properties::kProcedureDone);
+  for (std::size_t i = 0; i < roles_.operators.size(); ++i) {
+    const auto& op = dynamic_cast<const oper::Operator&>(actors_.actor(roles_.operators[i]));
+    end.outcome.is_unfinished |=
+        has_remaining_work(context_, context_.scenario.operators[i], op, end.members);
+  }
   record_client_writes();
   cluster::RoutingClient reader(context_.loop,
                                 [this](const auto& each) { context_.observe_reply(each); });

@@ -217,7 +217,13 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
                                                const scenario::KeyWrite& write) {
   NodeBefore before{.was_up = is_up(node)};
   if (write.may_write() && is_member(node)) {
-    before.write = direct_writes_.record_request(node, write);
+    // The keys that an operator deletes are lost, as in the search, unless it has written them.
+    const auto keys = std::views::keys(write.keys);
+    const bool is_deletion = scenario::deletes_keys(args);
+    if (!is_deletion) written_keys_.insert(keys.begin(), keys.end());
+    const bool has_own_keys = !keys.empty() && std::ranges::includes(written_keys_, keys);
+    if (!request.ordinary || !is_deletion || has_own_keys)
+      before.write = direct_writes_.record_request(node, write);
   } else if (write.may_write()) {
     before.key_count = query_key_count(cluster, node).value_or(0);
   }

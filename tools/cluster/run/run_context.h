@@ -163,6 +163,7 @@ class RunContext {
   void report_injection(const std::vector<sim::Fault>& faults, sim::Instant begin);
 
   DirectWrites direct_writes_{cluster, monitor.history()};
+  std::set<std::string> written_keys_;  // by the operators
   std::vector<sim::TraceEvent> events_;
   std::vector<RunViolation> violations_;
   std::map<protocol::Slot, sim::Instant> last_setslots_;

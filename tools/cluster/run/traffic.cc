@@ -94,17 +94,36 @@ void Traffic::update() {
   schedule_next();
 }
 
+void Traffic::drain() {
+  context_.advance(cluster::kCommandTimeout,
+                   [&] { return idle_clients_.size() == clients_.size(); });
+}
+
+// Most runs have recovered, and the sample then ends after its first part.
+void Traffic::sample_end_state() {
+  constexpr std::uint64_t kPart = 10, kMaxCommands = 200;
+  do {
+    for (std::uint64_t i = 0; i < kPart; ++i) {
+      Request request = make_request(/*weight=*/1);
+      request.is_final = true;
+      send(std::move(request));
+    }
+    drain();
+    report_.final_commands += kPart;
+  } while ((report_.final_errors > 0 || outage_start_) && report_.final_commands < kMaxCommands);
+}
+
 void Traffic::stop() {
   if (!std::exchange(is_running_, false)) return;
   count(unsent_ + (is_thinned_ ? count_due_commands() : 0), now(), last_error_);
-  const auto is_drained = [&] { return idle_clients_.size() == clients_.size(); };
-  context_.advance(cluster::kCommandTimeout, is_drained);
+  drain();
   if (outage_start_) {  // It may have ended since the last probe.
     context_.advance(compute_sampling_gap(now() - *outage_start_) + kTrafficTimeout,
                      [&] { return !outage_start_; });
   }
   may_probe_ = false;
-  context_.advance(cluster::kCommandTimeout, is_drained);
+  drain();
+  if (first_error_) sample_end_state();
   const sim::Duration latency = context_.scenario.timing.get(scenario::Delay::latency).max;
   context_.advance(latency + latency);
 }
@@ -198,13 +217,14 @@ void Traffic::on_done(const Request& request, const cluster::Exchange& exchange,
   const sim::Duration wait = now() - request.sent;
   std::optional<ClientError> error = classify_reply(exchange, wait);
   if (!error) report_.longest_wait = std::max(report_.longest_wait, wait);
-  follow_outage(request, error);
+  if (!request.is_final) follow_outage(request, error);
   if (request.written > 0) {
     record_write(request, exchange);
   } else if (!error && !has_valid_values(request, *exchange.reply)) {
     error = ClientError::wrong_value;
   }
-  if (request.weight == 0) return;
+  if (request.is_final && error) ++report_.final_errors;
+  if (request.is_final || request.weight == 0) return;
   // MOVED corrects the map of the clients, so it does not count for the rest of a sample.
   const bool was_redirected = exchange.node != first_node;
   const std::uint64_t rest =

@@ -52,6 +52,8 @@ struct ClientReport {
   // From the first failed command to the last: the time, and the number of commands.
   sim::Duration error_time = {};
   std::uint64_t error_time_commands = 0;
+  // A further sample once the cluster is stable, if any command has failed before.
+  std::uint64_t final_commands = 0, final_errors = 0;
 };
 
 // Returns the name of the initial key of the traffic in a slot.
@@ -91,12 +93,15 @@ class Traffic {
     std::uint64_t written = 0;  // SET: the number in its value
     sim::Instant sent = {};
     std::optional<std::uint64_t> version = {};  // of the target then; unset during a write
+    bool is_final = false;                      // see ClientReport::final_commands
   };
 
   sim::Instant now() const { return context_.cluster.now(); }
   sim::Duration measure_idle_time() const;
   std::uint64_t count_due_commands();
   void schedule_next();
+  void sample_end_state();
+  void drain();
   Request make_request(std::uint64_t weight);
   std::string select_node(const Target& target);
   protocol::Args make_args(const Request& request) const;

@@ -189,6 +189,8 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
 void ClusterServer::submit(ConnectionId id, Args args) {
   SIM_ASSERT(!clients_.at(id).busy && !args.empty());
   const std::size_t node = clients_.at(id).node;
+  if (manual_clock_ && pace_.us > 0) replicate_migrated_keys();
+  if (!clients_.contains(id)) return;
   if (options_.admit_command && !options_.admit_command(node, args))
     return close_connection(id, /*abruptly=*/false);
   log_command(id, node, args);
@@ -230,6 +232,13 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Args args) {
     return;
   }
   execute(id, std::move(args));
+}
+
+// Servers write to their replicas before MIGRATE returns. A model node that crashes loses what it
+// has sent, so a crash at the next command must give those messages the time to arrive.
+void ClusterServer::replicate_migrated_keys() {
+  if (has_model_nodes() && !log_.empty() && equals_ignore_case(log_.back().args[0], "MIGRATE"))
+    run_nodes_for(pace_);
 }
 
 void ClusterServer::apply_pace(std::size_t node, const Args& args) {

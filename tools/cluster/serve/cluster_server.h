@@ -182,6 +182,7 @@ class ClusterServer {
   void resume_clients(std::size_t node);  // after a pause of the node
 
   // The path of a command and of its reply, in order.
+  void replicate_migrated_keys();
   void apply_pace(std::size_t node, const Args& args);
   void execute_or_intercept(ConnectionId id, Args args);
   void execute(ConnectionId id, Args args);

@@ -118,16 +118,18 @@ void RoutingClient::on_reply(Exchange exchange) {
   std::exchange(on_done_, {})(exchange);  // cleared first: the handler may call execute() again
 }
 
+Exchange RoutingClient::call(const std::string& node, protocol::Args args) {
+  std::optional<Exchange> last;
+  execute_on(node, std::move(args), [&](const Exchange& exchange) { last = exchange; });
+  while (!last) loop_.run(timing_.timeout, [&] { return last.has_value(); });
+  return *std::move(last);
+}
+
 std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
   // One attempt for the cached owner, and one for each node as the first contact.
   for (std::size_t attempt = 0; attempt <= loop_.cluster().endpoints().size(); ++attempt) {
-    CallResult result;
-    execute(args, [&](const Exchange& exchange) {
-      result.complete = true;
-      if (exchange.succeeded()) result.reply = exchange.reply;
-    });
-    while (!result.complete) loop_.run(timing_.timeout, [&] { return result.complete; });
-    if (result.reply) return std::move(result.reply);
+    Exchange exchange = call(select_node(protocol::key_slot(args.at(1))), args);
+    if (exchange.succeeded()) return std::move(exchange.reply);
   }
   return std::nullopt;
 }

@@ -43,6 +43,9 @@ class RoutingClient {
   void execute(protocol::Args args, ExchangeHandler on_done);
   // Likewise, but starts at `node`, for a caller that has its own map of the slots.
   void execute_on(const std::string& node, protocol::Args args, ExchangeHandler on_done);
+  // Like execute_on(), but runs the loop until the command is done, and returns its last exchange.
+  // REQUIRES: the loop is not running.
+  Exchange call(const std::string& node, protocol::Args args);
   // Executes a read-only command and runs the loop until it is done. After a failure, retries
   // with the next node as the first contact. Returns nullopt if all attempts fail.
   // REQUIRES: the loop is not running.

@@ -13,6 +13,7 @@
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
+#include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
@@ -148,12 +149,13 @@ std::string describe_server_sizes(const AnswerScope& scope, const BriefAnswer& v
   const std::string larger = scope.other_masters > scope.masters
                                  ? fmt::format(" (and {} on the model)", scope.other_masters)
                                  : "";
+  const std::string damage = verdict.violation ? "" : describe_unjudged_damage(verdict);
   const bool is_unfinished = !verdict.violation && verdict.kind() == OutcomeKind::unfinished;
   return fmt::format(
-      "{}On {}{}, ",
+      "{}{}On {}{}, ",
       is_unfinished ? "Unfinished in " + verdict.format_share(verdict.kind()) + " of timed runs. "
                     : "",
-      format_count(scope.masters, "master"), larger);
+      damage.empty() ? "" : damage + " ", format_count(scope.masters, "master"), larger);
 }
 
 std::vector<std::string> list_doubts(const ServerAnswer& answer) {

@@ -433,11 +433,21 @@ operators:
 @pytest.mark.long
 def test_a_procedure_that_usually_stops_is_inconclusive(slotlab, write_file):
     # SOURCE: on Redis 8.8.0, a source that lost its last slot gave that error in 5 of 5 drains.
-    path = write_file("""title: t
+    text = """title: t
 dialect: redis-8
-cluster: {A: {slots: [0-9]}, B: {slots: [10]}, C: {slots: [11]}}
-operator: {migrate: 0-9, from: A, to: B}
-""")
+cluster: {A: {slots: [0]}, B: {slots: [10]}, C: {slots: [11]}}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 0 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 0 MIGRATING B}
+    - {step: 3, migrate-keys: 0, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 0 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 0 NODE B}
+"""
+    # The slot has arrived, so the stop matters only if a step with other work follows.
+    timed = slotlab.json("check", write_file(text), "--runs", 5)["timed_runs"]
+    assert timed["stopped_runs"] == count(timed, "done") == 5
+    path = write_file(text + "    - {step: 6, to: C, send: CLUSTER BUMPEPOCH}\n")
     report = slotlab.json("check", path, "--runs", 5, status=3)
     assert report["answer"] == "INCONCLUSIVE"
     assert report["timed_runs"]["stopped_runs"] == report["timed_runs"]["runs"] == 5

@@ -762,7 +762,6 @@ def run_model(program, cell, table, part="timed_runs"):
         path.write_text(json.dumps(scenario(cell, table), indent=2))
         runs = "60" if cell.slots >= 1000 else "100"
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
-        command += ["--max-states", "3M"] * (part == "recovery")  # the budget for 30 recoveries
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     return json.loads(output)[part]
 

@@ -1,6 +1,7 @@
 """Outcomes of the end state, timers that decide them, and procedures that wait for a fault.
 
-Each expected outcome is that of ordinary Redis 8.8.0 or Valkey 9.1.0 processes in real time.
+The outcomes follow their definition in docs/reference/results.md. Where a time was measured on
+Redis 8.8.0 or Valkey 9.1.0, a comment gives it.
 """
 
 import pytest

@@ -235,7 +235,7 @@ def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     page.wait(lambda: len(page.find_all("#crashes td button")) == 34)
     assert page.evaluate(CLIPPED) == []
     cell = '[data-key="crash B crashes before step 5"]'
-    assert page.text(cell).split()[::2] == ["OUTAGE", "%"]
+    assert "no owner" in page.text(cell)
     page.click(cell)
     page.click("#skip")
     assert page.text("#title") == "B crashes before step 5"
@@ -372,9 +372,9 @@ def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp
     assert "IMPORTING A" in browser.text(".sequence")
 
 
-def open_answer(browser, slotlab, tmp_path, *args):
-    """Opens the page of `check --open`, and returns the JSON of the same command."""
-    command = [slotlab.path, "check", *args, "--open", "--json"]
+def open_answer(browser, slotlab, tmp_path, *args, name="check"):
+    """Opens the page of --open, and returns the JSON of the same command."""
+    command = [slotlab.path, name, *args, "--open", "--json"]
     env = {"TMPDIR": str(tmp_path), "PATH": str(tmp_path)}  # It has no opener.
     result = subprocess.run(command, env=env, text=True, capture_output=True, check=False)
     (path,) = tmp_path.glob("*/slotlab.html")
@@ -405,6 +405,34 @@ def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
     for number, event in (1, "B takes slot 7"), (3, "B1 is promoted"), (2, "B crashes"):
         browser.click(f"#causes li:nth-child({number}) button")
         assert event in browser.text("#causes .current") and event in browser.text("#narration")
+
+
+def test_a_cell_of_the_map_has_the_cause_of_check(browser, timed, tmp_path):
+    question = "--process B --delays 0 --runs 5".split()
+    cells = open_answer(browser, timed, tmp_path, *question, name="crash-points")["cells"]
+    for i, cell in enumerate(cells):
+        assert "; ".join(each.text for each in browser.find_all(f"#cell-{i} *")) == cell["label"]
+
+    def assert_shows(title):
+        assert browser.text("#title") == title
+        text = timed.output(*browser.text("#command").split()[1:], status=1)
+        causes = [each.text.replace("\n", ". ") for each in browser.find_all("#causes li")]
+        assert " ".join(causes) == " ".join(text.split("\n\n")[1].split())
+
+    browser.click('[aria-label^="B crashes between 2 and 3"]')
+    browser.wait_for_text("#narration", "B crashes")  # The run plays.
+    browser.press(Keys.END)
+    assert_shows("B crashes between 2 and 3")
+    browser.click("#to-map")
+    browser.press(Keys.UP, Keys.RIGHT, Keys.ENTER)
+    browser.press(Keys.END)
+    assert_shows("B restarts between 1 and 2")
+    for width in 400, 1366:
+        browser.emulate(width)
+        browser.open(browser.current_url)
+        assert browser.text("#title") == "B restarts between 1 and 2"
+        boxes = "[...document.querySelectorAll('html, #map-tables, #map button')]"
+        assert browser.evaluate(f"{boxes}.every((e) => e.scrollWidth <= e.clientWidth)")
 
 
 @pytest.mark.parametrize(

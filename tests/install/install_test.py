@@ -113,14 +113,14 @@ def test_consumer_finds_the_package(tmp_path, programs):
 
 
 def find_cell(slotlab, args, bounds):
-    """Returns the first cell of `crash-points` in a question's window, or None for other faults."""
+    """Returns the cell of `crash-points` in a question's window, or None for other faults."""
     rows = {"--crash": "crashes", "--restart": "restarts", "--failover": "fails over"}
     if "--between" not in args or args[-4] not in rows:
         return None
     *size, fault, node, _, window = args
     table = slotlab.run("crash-points", *size, *bounds, "--process", node, "--json").stdout
     row = [each for each in json.loads(table)["cells"] if each["failure"] == rows[fault]]
-    return next(each for each in row if each["between"].split(",")[0] == window.split(",")[0])
+    return next(each for each in row if each["between"] == window)
 
 
 def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAULT_BUDGET_STATES):
@@ -128,8 +128,8 @@ def ask_all_callers(slotlab, programs, path, dialect, args, delays, states=DEFAU
     runs = 10
     bounds = ("--dialect", dialect, "--delays", delays, "--runs", runs, "--max-states", states)
     cell = find_cell(slotlab, args, bounds)
-    if cell:  # On four masters, the table splits the window "6,end", as step 6 has two commands.
-        args = [*args[:-1], cell["between"]]
+    if cell and "--masters" not in args and not str(args[0]).endswith(".yaml"):
+        args = ["--masters", 3, *args]  # A cell does not try a larger cluster.
     text = slotlab.run("check", *args, *bounds, "--out", path)
     report = slotlab.json("check", *args, *bounds, status=text.returncode)
     assert text.stdout.split("  ")[0] == report["answer"], args

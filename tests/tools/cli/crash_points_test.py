@@ -94,7 +94,8 @@ def test_covers_every_step_and_process(slotlab):
     cells = slotlab.json("crash-points", WITH_KEYS, "--delays", 0, status=1)["cells"]
     windows = ["start,1", "1,2", "2,3", "3,4", "4,5", "5,6", "6,end"]
     expected = [("operator", "stops", window) for window in windows[:-1]]
-    expected += [(n, kind, w) for n in "ABC" for kind in ("crashes", "restarts") for w in windows]
+    expected += [(n, kind, w) for n in "AB" for kind in ("crashes", "restarts") for w in windows]
+    expected += [("C", kind, None) for kind in ("crashes", "restarts")]
     assert [(cell["process"], cell["failure"], cell["between"]) for cell in cells] == expected
     assert "PASS" not in {cell["answer"] for cell in cells}  # a bounded search proves nothing
 
@@ -106,10 +107,10 @@ def test_builtin_procedures(slotlab):
         slotlab.output("crash-points", tool, "--process", "operator")
     # Redis 3.0 updates the source first, so an abort at that point leaves the slot unowned.
     old = list_failures(slotlab, "reshard", "--process", "operator", "--dialect", "redis-3.0")
-    assert old == {"stops 4,5": "OUTAGE"}
+    assert old == {"stops 4,5": "possibly no owner"}
     # On Redis 7.0.15, the first seven commands of fix left 5 of 21 keys unreachable.
     fix = list_failures(slotlab, "fix", "--process", "operator", "--repair", "fix")
-    assert fix["stops 7,8"] == fix["stops 8,9"] == "OUTAGE"
+    assert fix["stops 7,8"] == fix["stops 8,9"] == "possibly outage"
     slotlab.expect_error(
         "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
     )
@@ -119,12 +120,12 @@ def test_builtin_procedures(slotlab):
 def test_wrong_order_loses_the_slot_before_step_4(slotlab, write_file):
     args = (write_file(FAIR_WRONG_ORDER), "--process", "operator")
     failures = list_failures(slotlab, *args)
-    assert [cell for cell in failures if failures[cell] == "OUTAGE"] == ["stops 5,4"]
+    assert [cell for cell in failures if "no owner" in failures[cell]] == ["stops 5,4"]
     one, two = (slotlab.output("crash-points", *args, "--threads", n, status=1) for n in (1, 2))
     assert one == two
 
 
-def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
+def test_a_terminal_gets_progress_and_the_same_report(slotlab):
     args = ["crash-points", WRONG_ORDER, "--process", "operator", "--delays", "1"]
     command = [slotlab.path, *args, "--no-frequency"]
     screen, terminal = pty.openpty()
@@ -137,8 +138,7 @@ def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
             while chunk := file.read(4096):  # Linux reports the end as an error
                 drawn += chunk
         assert process.stdout.read() == slotlab.output(*args, status=1)
-    first, refined = drawn.split(b"making timed runs", 1)
-    assert b"OUTAGE" in first and b"at step" in refined
+    assert b"checked 0 of 6 cells" in drawn
 
 
 @pytest.mark.parametrize("label", ["start", "end", "1 (A, slot 7)"])
@@ -146,7 +146,7 @@ def test_any_label_selects_its_cell(slotlab, write_file, label):
     text = FAIR_WRONG_ORDER.replace("step: 5", f'step: "{label}"')
     path = write_file(text.replace("between-steps: [5, 4], ", ""))
     failures = list_failures(slotlab, path, "--process", "operator", "--delays", 0)
-    assert [cell for cell in failures if failures[cell] == "OUTAGE"] == [f"stops {label},4"]
+    assert [cell for cell in failures if "no owner" in failures[cell]] == [f"stops {label},4"]
 
 
 @pytest.mark.no_sanitize
@@ -160,7 +160,7 @@ def test_invalid_input_and_truncated_search(slotlab):
     slotlab.expect_error("unknown dialect", "crash-points", WRONG_ORDER, "--dialect", "redis-9.9")
     slotlab.expect_error("No such file", "crash-points", "scenarios/none.yaml")
     truncated = slotlab.json("crash-points", "reshard", "--process", "operator", *TINY, status=3)
-    assert {cell["label"] for cell in truncated["cells"]} == {"?"}
+    assert {cell["label"] for cell in truncated["cells"]} == {"unknown"}
 
 
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
@@ -169,7 +169,7 @@ def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     """Observed on Redis 8.6.2 and 8.8.0, Valkey 9.0.3 and 9.1.0: docs/findings.md."""
     path = tmp_path / "mine.yaml"
     args = ("reshard", "--process", "operator", "--dialect", dialect, "--repair", "fix")
-    assert list_failures(slotlab, *args, "--delays", 1, "--out", path)["stops 2,3"] == "DATA LOSS"
+    assert list_failures(slotlab, *args, "--out", path)["stops 2,3"] == "possibly data loss"
     report = slotlab.json("check", path, "--abort", "--between", "2,3", status=1)
     assert report["extent"]["keys_lost"] == 1
 
@@ -188,7 +188,7 @@ operator:
 def test_fix_repairs_each_slot_of_a_range_after_the_procedure(slotlab, write_file):
     args = ("--process", "operator", "--delays", 1)
     path = write_file(REASSIGNED_RANGE)
-    assert list_failures(slotlab, path, *args) == {"stops 1,2": "OUTAGE"}
+    assert list_failures(slotlab, path, *args) == {"stops 1,2": "possibly no owner"}
     slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)
     path = write_file(REASSIGNED_RANGE.replace("5 6", "5 13"))
     slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)

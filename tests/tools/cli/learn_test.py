@@ -274,11 +274,11 @@ def test_a_hint_addresses_the_counterexample(server):
 
 
 @pytest.mark.no_sanitize
-@pytest.mark.parametrize("step, label", [(3, "OUTAGE 100 %"), (4, "OUTAGE")])  # the level's goal
+@pytest.mark.parametrize("step, label", [(3, "outage 100 %"), (4, "no owner")])  # the level's goal
 def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file, step, label):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
     cell = server.call("crashes", level=LEVELS[8], text=text, process="B", cell=step)
-    assert (cell["kind"], cell["answer"]) == ("crashes", "FAIL") and cell["label"].startswith(label)
+    assert (cell["kind"], cell["answer"]) == ("crashes", "FAIL") and label in cell["label"]
     slotlab.output("check", write_file(cell["scenario"]), "--delays", 1, "--quiet", status=1)
     (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
     assert sum(line.startswith("take step operator") for line in cell["lines"][:crash]) == step
@@ -291,7 +291,7 @@ def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file,
 def test_a_migration_that_never_starts_does_no_damage(server):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
     cell = server.call("crashes", level=LEVELS[8], text=text, process="operator", cell=0)
-    assert cell["label"] == "unfinished 100 %"
+    assert cell["label"] == "unfinished"
 
 
 def test_the_crash_map_does_not_call_a_bounded_search_a_pass(server):

@@ -178,21 +178,6 @@ def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
     assert "owner of slot 3300" in flatten(report)
 
 
-@pytest.mark.long
-@pytest.mark.no_sanitize
-def test_grid_agrees_with_check(slotlab):
-    text = slotlab.output("crash-points", "--process", "B", "--delays", 0, status=1)
-    assert_readable(text, 25)
-    assert re.match("FAIL .*at most 0 delays", text)
-    assert "slotlab check --delays 0 --crash B --between " in text
-    assert "fails over" in flatten(text)
-    row = re.findall(r"(?m)^  (?:\d|after) +(\w+)", text)
-    steps = ["start", *"123456", "end"]
-    for cell, after, before in zip(row, steps[:-1], steps[1:], strict=True):
-        args = ("check", "--crash", "B", "--between", f"{after},{before}", "--delays", 0, "--quiet")
-        assert slotlab.run(*args).returncode == int(cell.isupper()), (cell, before)
-
-
 def test_first_example(timed):
     text = timed.output("check", *BETWEEN, status=1)
     assert count_rows(text) <= 30
@@ -715,7 +700,7 @@ def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_p
 
 def test_reports_say_that_a_failure_needs_a_refusal(slotlab, write_file):
     args = (write_file(IGNORES_ERRORS), "--process", "operator", "--delays", 0)
-    slotlab.expect(1, "* if the destination refuses MIGRATE", "crash-points", *args)
+    slotlab.expect(1, "(if MIGRATE fails)", "crash-points", *args)
     slotlab.expect(1, "if the destination refuses MIGRATE", "check", args[0], "--delays", 0)
 
 

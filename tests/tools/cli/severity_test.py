@@ -118,7 +118,8 @@ def test_crash_points_with_failover(slotlab):
     report = slotlab.json("crash-points", *args, status=1)
     assert report["max_delays"] == 0
     labels = {(cell["failure"], cell["between"]): cell["label"] for cell in report["cells"]}
-    assert (labels["crashes", "6,end"], labels["restarts", "start,1"]) == ("no failure", "OUTAGE")
+    assert labels["crashes", "6,end"] == "no failure found"
+    assert labels["restarts", "start,1"] == "possibly outage"
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):

@@ -48,8 +48,9 @@ std::string BriefAnswer::format_share(OutcomeKind of) const {
 }
 
 std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs) {
-  return runs < 20 ? fmt::format("{} of only {}", count, format_count(runs, "run"))
-                   : format_percentage(count, runs) + " of runs";
+  return runs < kMinRunsForPercentage
+             ? fmt::format("{} of only {}", count, format_count(runs, "run"))
+             : format_percentage(count, runs) + " of runs";
 }
 
 BriefAnswer make_brief_answer(const ViolationSummary& summary) {

@@ -55,7 +55,8 @@ std::string describe_inconclusive(const SearchResult& result);  // Why a verdict
 void merge_assumptions(const std::vector<scenario::Assumption>& more,
                        std::vector<scenario::Assumption>& list);
 
-// Returns "74 % of runs". Of fewer than 20, a percentage would claim too much: "2 of only 3 runs".
+inline constexpr std::uint64_t kMinRunsForPercentage = 20;  // Of fewer, it would claim too much.
+// Returns "74 % of runs", or "2 of only 3 runs".
 std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs);
 
 // Returns "outage in 74 % of runs; for example, slot 7 has no owner". REQUIRES: it has a violation.

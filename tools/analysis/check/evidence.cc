@@ -33,6 +33,20 @@ KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t p
   return kept;
 }
 
+std::vector<KeptRun> list_failing_runs(const Question& question, JobResults results) {
+  std::vector<KeptRun> runs;
+  if (!has_default_checks(*question.target)) return runs;
+  for (const JobResult& result : results) {
+    if (result.job.variant.check != Variant::Check::asked) continue;
+    for (std::size_t p = 0; p < result.search.properties.size(); ++p) {
+      const std::optional<FoundRun>& found = result.search.properties[p].run;
+      if (found && found->result.severity == sim::Severity::permanent)
+        runs.push_back(make_kept_run(results, result, p));
+    }
+  }
+  return runs;
+}
+
 }  // namespace
 
 void PropertyEvidence::add_run(const KeptRun& run) {
@@ -96,22 +110,23 @@ std::optional<sim::StopCause> find_cancellation(JobResults results) {
 
 Failures list_failures(const Question& question, JobResults results) {
   const auto rank = [](const KeptRun& run) {  // The greater is the better example.
-    return std::tuple(kOutageOfData.accepts(run.found->end->outcome), run.found->rank(),
+    const bool is_typical = run.result->job.outcome != kUnownedSlot;  // No timed run has that.
+    return std::tuple(is_typical, kOutageOfData.accepts(run.found->end->outcome), run.found->rank(),
                       run.has_exact_delays, run.found->result.modality == sim::Modality::always);
   };
   Failures failures;
-  if (!has_default_checks(*question.target)) return failures;
-  for (const JobResult& result : results) {
-    if (result.job.variant.check != Variant::Check::asked) continue;
-    for (std::size_t p = 0; p < result.search.properties.size(); ++p) {
-      const std::optional<FoundRun>& found = result.search.properties[p].run;
-      if (!found || found->result.severity != sim::Severity::permanent) continue;
-      const KeptRun run = make_kept_run(results, result, p);
-      KeptRun& best = failures.try_emplace(run.kind(), run).first->second;
-      if (rank(run) > rank(best)) best = run;
-    }
+  for (const KeptRun& run : list_failing_runs(question, results)) {
+    KeptRun& best = failures.try_emplace(run.kind(), run).first->second;
+    if (rank(run) > rank(best)) best = run;
   }
   return failures;
+}
+
+std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults results) {
+  for (const KeptRun& run : list_failing_runs(question, results)) {
+    if (kUnownedSlot.accepts(run.found->end->outcome)) return run;
+  }
+  return std::nullopt;
 }
 
 std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results,

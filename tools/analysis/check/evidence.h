@@ -78,6 +78,8 @@ std::optional<sim::StopCause> find_cancellation(JobResults results);
 // a question with the default properties have. With other properties, it returns none.
 using Failures = std::map<OutcomeKind, KeptRun>;
 Failures list_failures(const Question& question, JobResults results);
+// Returns a failure that leaves a slot without an owner, whether or not it is such an example.
+std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults results);
 
 // Returns the timed runs of the cluster with this size, or null.
 std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results, bool has_more_masters);
@@ -90,5 +92,7 @@ const KeptRun& select_failure(const Failures& failures, JobResults results);
 
 // An outage of slots or keys is a better example than one of mere errors.
 inline constexpr WantedOutcome kOutageOfData{OutcomeKind::outage, /*damages_slots_or_keys=*/true};
+inline constexpr WantedOutcome kUnownedSlot{.permanent = OutcomeKind::outage,
+                                            .has_unowned_slot = true};
 
 }  // namespace slotlab

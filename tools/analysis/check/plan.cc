@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
 #include "models/scenario/involvement.h"
 #include "tools/analysis/check/summary.h"
 #include "tools/analysis/target/client_probes.h"
@@ -81,11 +82,12 @@ class Planner {
           {.engine = Engine::exhaustive, .max_states = max_states(), .is_required = true});
     if (!target_.obstacle.empty()) return std::nullopt;
     using Rule = std::optional<Job> (Planner::*)() const;
-    for (const Rule rule : {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
-                            &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
-                            &Planner::complete_level_zero, &Planner::check_termination,
-                            &Planner::search_open_cases, &Planner::time_larger_cluster,
-                            &Planner::search_other_outcomes, &Planner::simplify_runs}) {
+    for (const Rule rule :
+         {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
+          &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
+          &Planner::complete_level_zero, &Planner::check_termination, &Planner::search_open_cases,
+          &Planner::time_larger_cluster, &Planner::search_other_outcomes,
+          &Planner::search_unowned_slot, &Planner::simplify_runs}) {
       if (find_cancellation(results_)) break;
       if (const std::optional<Job> job = (this->*rule)()) return add_known_facts(*job);
     }
@@ -314,8 +316,7 @@ class Planner {
   // of its own, and so does the most frequent outcome of the timed runs.
   std::optional<Job> search_other_outcomes() const {
     if (failures_.empty() || question_.property) return std::nullopt;
-    Job model{.variant = failures_.begin()->second.result->job.variant, .max_work = unit_ / 3};
-    model.variant.added_command.clear();
+    Job model = make_job_after_failure();
     const OutcomeKind usual = find_most_frequent(
         count_failures(find_estimate(results_, model.variant.has_more_masters).get()));
     for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
@@ -331,6 +332,17 @@ class Planner {
       return std::nullopt;
     model.outcome = kOutageOfData;
     return search_or_sample_levels(model, std::min(shown.min_delays, usual_delays()));
+  }
+
+  // Another failure must not hide that a slot can lose its owner.
+  std::optional<Job> search_unowned_slot() const {
+    if (failures_.empty() || question_.property || find_unowned_slot(question_, results_))
+      return std::nullopt;
+    Job job = make_job_after_failure();
+    const auto timed = find_estimate(results_, job.variant.has_more_masters);
+    if (timed && timed->max(frequency::Measure::unowned_slots) > 0) return std::nullopt;
+    job.outcome = kUnownedSlot;
+    return search_or_sample_levels(job, usual_delays());
   }
 
   std::optional<Job> simplify_runs() const {
@@ -389,6 +401,14 @@ class Planner {
   bool has_faults() const {
     return !target_.scenario->faults.empty() ||
            std::ranges::any_of(target_.scenario->operators, &scenario::OperatorSpec::may_abort);
+  }
+
+  // Returns a job on the cluster that has failed. REQUIRES: there is a failure.
+  Job make_job_after_failure() const {
+    Job job{.variant = failures_.begin()->second.result->job.variant,
+            .max_work = bound_ ? 4 * unit_ : unit_ / 3};
+    job.variant.added_command.clear();
+    return job;
   }
 
   // Whether no further run of the variant can change the verdict.
@@ -461,7 +481,9 @@ class Planner {
     for (std::size_t p = 0; p < evidence.properties.size(); ++p) {
       const PropertyEvidence& property = evidence.properties[p];
       bool is_ignored = property.is_final();
-      if (job.outcome) {  // Only a property about keys can show a loss of data.
+      if (job.outcome == kUnownedSlot) {
+        is_ignored = property.name != properties::kSlotHasOwner;
+      } else if (job.outcome) {  // Only a property about keys can show a loss of data.
         is_ignored = is_goal(property) || (job.outcome->permanent == OutcomeKind::data_loss &&
                                            !job.simplified_property &&
                                            find_scope(property.name) != properties::Scope::data);

@@ -77,7 +77,6 @@ struct Question {
   TimedRuns timed_runs = TimedRuns::usual;
   // The number of timed and of random runs, 1..frequency::kMaxRuns, and their first seed.
   std::optional<std::uint64_t> runs = {}, seed = {};
-  std::uint64_t max_default_runs = frequency::kMaxDefaultRuns;
   const Servers* servers = nullptr;  // null: only the model
   WantedEvidence wants = {};
 };

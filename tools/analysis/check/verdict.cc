@@ -46,8 +46,7 @@ JobResult run_job(const Question& question, const Job& job, JobResults earlier,
   }
   result.estimate = std::make_shared<const frequency::Estimate>(frequency::estimate_frequency(
       *result.target,
-      {question.runs, question.seed.value_or(1), select_backend(question),
-       question.max_default_runs, job.max_work},
+      {question.runs, question.seed.value_or(1), select_backend(question), job.max_work},
       question.search, context));
   return result;
 }
@@ -60,23 +59,40 @@ bool has_failure(const Question& question, JobResults results) {
          (question.target && !list_failures(question, results).empty());
 }
 
-// Returns why the search for an outcome worse than `worst` is incomplete, or "".
-std::string describe_unsearched(JobResults results, OutcomeKind worst) {
+// Returns why the search for such a failure is incomplete, or "" if it is complete or was not made.
+std::string describe_incomplete_search(JobResults results, const WantedOutcome& wanted) {
+  // Unless the levels are complete, a sample follows them.
+  const JobResult* const last = find_last_if(results, [&](const JobResult& each) {
+    return each.job.outcome == wanted && each.job.variant.added_command.empty();
+  });
+  if (!last || (!last->job.is_sparse && last->search.is_complete)) return {};
+  return fmt::format(
+      "the search for {} is incomplete ({})", wanted.name(),
+      format_stop_cause(last->search.find_cancellation().value_or(sim::StopCause::states)));
+}
+
+// Returns why the search may have missed something worse than its counterexamples, or "".
+std::string describe_unsearched(JobResults results, const CheckVerdict& found) {
+  const OutcomeKind worst = found.counterexamples.rbegin()->first;
+  std::vector<WantedOutcome> missing;
   for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
-    // Unless the levels are complete, a sample follows them.
-    const JobResult* const last = find_last_if(results, [&](const JobResult& each) {
-      return each.job.outcome == WantedOutcome{kind} && each.job.variant.added_command.empty();
-    });
-    if (kind > worst && last && (last->job.is_sparse || !last->search.is_complete)) {
-      return fmt::format(
-          "the search for {} is incomplete ({})", outcome_name(kind),
-          format_stop_cause(last->search.find_cancellation().value_or(sim::StopCause::states)));
-    }
+    if (kind > worst) missing.push_back({kind});
+  }
+  if (!found.unowned_slot) missing.push_back(kUnownedSlot);
+  for (const WantedOutcome& wanted : missing) {
+    if (std::string reason = describe_incomplete_search(results, wanted); !reason.empty())
+      return reason;
   }
   const std::optional<sim::StopCause> cause = find_cancellation(results);
-  if (!cause || worst == OutcomeKind::data_loss) return {};
+  if (!cause || missing.empty()) return {};
   return fmt::format("the search for a worse outcome is incomplete ({})",
                      format_stop_cause(*cause));
+}
+
+BriefAnswer replay_failure(const Question& question, JobResults results, const KeptRun& failure,
+                           const AnalysisContext& context) {
+  return make_brief_answer(replay_runs(summarize_search(question, results, &failure),
+                                       select_replay_budget(question.search, context)));
 }
 
 // `shown` has the failure of select_failure().
@@ -88,14 +104,24 @@ std::map<OutcomeKind, BriefAnswer> list_counterexamples(const Question& question
   const Failures failures = list_failures(question, results);
   for (const auto& [kind, failure] : failures) {
     if (kind == OutcomeKind::done || question.property) continue;
-    const BriefAnswer brief =
-        make_brief_answer(&failure == &select_failure(failures, results)
-                              ? shown
-                              : replay_runs(summarize_search(question, results, &failure),
-                                            select_replay_budget(question.search, context)));
+    const BriefAnswer brief = &failure == &select_failure(failures, results)
+                                  ? make_brief_answer(shown)
+                                  : replay_failure(question, results, failure, context);
     if (brief.answer == Answer::fail) found[kind] = brief;
   }
   return found;
+}
+
+std::optional<BriefAnswer> select_unowned_slot(const Question& question, JobResults results,
+                                               const CheckVerdict& found,
+                                               const AnalysisContext& context) {
+  for (const auto& [kind, brief] : found.counterexamples) {
+    if (kUnownedSlot.accepts(brief.outcome)) return brief;
+  }
+  const std::optional<KeptRun> failure = find_unowned_slot(question, results);
+  if (!failure) return std::nullopt;
+  const BriefAnswer brief = replay_failure(question, results, *failure, context);
+  return kUnownedSlot.accepts(brief.outcome) ? std::optional(brief) : std::nullopt;
 }
 
 // A pass does not count if some work has no result. Documented damage that was found stands.
@@ -206,8 +232,10 @@ CheckVerdict make_verdict(const Question& question, JobResults results,
     result.estimate = find_estimate(results, result.search->scope.needs_more_masters());
     result.counterexamples = list_counterexamples(question, results, *result.search, context);
   }
-  if (!result.counterexamples.empty())
-    result.unsearched = describe_unsearched(results, result.counterexamples.rbegin()->first);
+  if (!result.counterexamples.empty()) {
+    result.unowned_slot = select_unowned_slot(question, results, result, context);
+    result.unsearched = describe_unsearched(results, result);
+  }
   result.verdict = merge_verdicts(result);
   return result;
 }

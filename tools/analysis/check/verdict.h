@@ -15,6 +15,7 @@ struct CheckVerdict {
   std::optional<SearchResult> search = {};           // with the run to explain
 
   std::map<OutcomeKind, BriefAnswer> counterexamples = {};  // by the outcome of their failure
+  std::optional<BriefAnswer> unowned_slot = {};             // a counterexample that ends with one
   std::string unsearched = {};  // why the search may have missed a worse outcome, or ""
   std::optional<ServerResult> server = {};
   std::shared_ptr<const frequency::Estimate> estimate = {};  // may be null

@@ -4,48 +4,68 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <tuple>
 
-#include "models/properties/names.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/requests.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "sim/base/text.h"
-#include "sim/parallel/budget.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/crash_points/tools.h"
-#include "tools/analysis/frequency/estimate.h"
 
 namespace slotlab::crash_points {
 namespace {
 
-std::string find_migration_role(const oper::Plan& steps, const std::string& node) {
-  for (const oper::Step& step : steps) {
-    if (step.move && step.move->from.value == node) return "source";
-    if (step.move && step.move->to.value == node) return "destination";
+std::vector<StepWindow> list_step_windows(const oper::Plan& steps) {
+  std::vector<StepWindow> windows;
+  std::string previous = "start";
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (windows.empty() || steps[i].repeats != previous) {
+      windows.push_back({previous, steps[i].label.value});
+      previous = steps[i].label.value;
+    }
+    windows.back().steps.push_back(i);
   }
-  return {};
+  windows.push_back({previous, "end"});
+  return windows;
 }
 
-std::vector<CrashSpec> list_crashes(const scenario::Scenario& scenario,
-                                    const std::optional<std::string>& process) {
-  const scenario::OperatorSpec& op = scenario.operators.front();
-  std::vector<CrashSpec> crashes = {{op.name.value, CrashKind::abort}};
-  std::vector<std::string> names = scenario.node_names();
-  for (const std::string& node : names) {
-    for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart, CrashKind::failover}) {
-      const std::optional master = Sourced<std::string>{node};
-      if (kind == CrashKind::failover &&
-          !contains(scenario.nodes, master, &scenario::NodeSpec::replica_of))
-        continue;
-      crashes.push_back({node, kind, find_migration_role(op.steps, node)});
+std::vector<CrashKind> list_crash_kinds(const scenario::Scenario& scenario,
+                                        const std::string& process) {
+  using enum CrashKind;
+  if (!scenario.node(process)) return {abort};
+  const std::optional master = Sourced<std::string>{process};
+  if (!contains(scenario.nodes, master, &scenario::NodeSpec::replica_of))
+    return {permanent, restart};
+  return {permanent, restart, failover};
+}
+
+std::vector<CrashPoint> list_points_in_windows(const CrashGrid& grid, const std::string& process) {
+  std::vector<CrashPoint> points;
+  for (const CrashKind kind : list_crash_kinds(grid.scenario, process)) {
+    for (const StepWindow& window : grid.windows) {
+      // The operator cannot stop after its last step.
+      if (kind != CrashKind::abort || !window.steps.empty())
+        points.push_back({process, kind, window});
     }
   }
-  if (!process) return crashes;
-  std::erase_if(crashes, [&](const CrashSpec& crash) { return crash.process != *process; });
-  if (!crashes.empty()) return crashes;
-  names.push_back(op.name.value);
-  throw InputError(
-      fmt::format("unknown node or operator '{}'{}", *process, format_name_hint(*process, names)));
+  return points;
+}
+
+std::vector<CrashPoint> list_all_points(const CrashGrid& grid) {
+  std::vector<std::string> involved = {grid.scenario.operators.front().name.value};
+  append_range(involved, grid.sources);
+  for (const std::string& node : grid.destinations) append_if_absent(involved, node);
+  if (grid.sources.empty()) {
+    for (const oper::Step& step : grid.steps()) append_if_absent(involved, step.to.value);
+  }
+  std::vector<CrashPoint> points;
+  for (const std::string& each : involved) append_range(points, list_points_in_windows(grid, each));
+  for (const std::string& node : grid.scenario.node_names()) {
+    if (contains(involved, node)) continue;
+    for (const CrashKind kind : list_crash_kinds(grid.scenario, node))
+      points.push_back({node, kind});
+  }
+  return points;
 }
 
 std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario) {
@@ -69,155 +89,50 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
   return unchecked;
 }
 
-struct Method {
-  const char *name, *dialect;
-  bool is_atomic = false;
-  const char* scenario = nullptr;  // a built-in one; by default, the documented migration
-};
-
-// In each scenario, A is the source and B the destination.
-constexpr Method kMethods[] = {
-    {"six steps", "redis-8"},
-    {"six steps", "valkey-9"},
-    {"atomic migration", "redis-8", true},
-    {"atomic migration", "valkey-9", true},
-    {"guarded procedure", "redis-8", false, "failover/guarded"},
-    {"six steps", "handover"},
-};
-
-CheckTarget make_method_target(const Method& method, std::size_t column, Variation variation) {
-  if (column < 2) variation.crash = {column == 0 ? "A" : "B"};
-  if (column == 2) variation.failover = {"A,B"};
-  variation.atomic = method.is_atomic;
-  if (!method.scenario) return load_varied_target({}, variation, method.dialect, {});
-  scenario::Scenario scenario = load_target(method.scenario, method.dialect, {}).whole();
-  scenario.dialects = {{method.dialect, {}}};
-  scenario.checks.clear();  // All methods are judged by the default properties.
-  drop_expectations(scenario);
-  if (variation.masters) scenario = add_shards(std::move(scenario), *variation.masters);
-  return make_varied_target(scenario, variation);
-}
-
-// The three faults have the same window, so their runs form one sample.
-MethodRow add_risk(MethodRow row) {
-  std::uint64_t damaged = 0, runs = 0;
-  for (const auto& [answer, estimate] : row.cells) {
-    if (estimate.runs.empty() || !estimate.unchecked.empty()) return row;
-    damaged += estimate.count_damaged();
-    runs += estimate.runs.size();
-  }
-  const auto [low, high] = frequency::compute_interval(damaged, runs);
-  row.min_risk = row.cells[0].estimate.scale_window(low);
-  row.max_risk = row.cells[0].estimate.scale_window(high);
-  row.rank = row.dialect == protocol::kHandoverDialect ? 0 : 1;
-  return row;
-}
-
 }  // namespace
 
 CrashGrid make_crash_grid(const CheckTarget& target, const std::optional<std::string>& process) {
   SIM_ASSERT(target.scenario);
   CrashGrid grid;
   grid.scenario = make_procedure_scenario(target);
-  grid.rows = list_crashes(grid.scenario, process);
-  for (std::size_t row = 0; row < grid.rows.size(); ++row) {
-    const bool is_abort = grid.rows[row].kind == CrashKind::abort;
-    const std::size_t columns = grid.steps().size() + (is_abort ? 0 : 1);
-    for (std::size_t column = 0; column < columns; ++column) grid.points.push_back({row, column});
+  const scenario::OperatorSpec& op = grid.scenario.operators.front();
+  std::vector<std::string> names = grid.scenario.node_names();
+  for (const oper::SlotMove& move : list_planned_moves(grid.scenario, op)) {
+    append_if_absent(grid.sources, names[move.from]);
+    append_if_absent(grid.destinations, names[move.to]);
   }
-  grid.cells.resize(grid.points.size());
+  names.push_back(op.name.value);
+  if (process && !contains(names, *process)) {
+    throw InputError(fmt::format("unknown node or operator '{}'{}", *process,
+                                 format_name_hint(*process, names)));
+  }
+  grid.windows = list_step_windows(op.steps);
+  grid.points = process ? list_points_in_windows(grid, *process) : list_all_points(grid);
   grid.unchecked = list_ignored_faults(grid.scenario);
   return grid;
 }
 
-Variation make_cell_variation(const CrashGrid& grid, std::size_t cell) {
-  SIM_ASSERT(cell < grid.cells.size());
-  const CrashSpec& crash = grid.row_of(cell);
+Variation make_point_variation(const CrashPoint& point) {
   Variation variation;
-  variation.abort = crash.kind == CrashKind::abort;
-  if (crash.kind == CrashKind::permanent) variation.crash = {crash.process};
-  if (crash.kind == CrashKind::restart) variation.restart = {crash.process};
-  if (crash.kind == CrashKind::failover) variation.failover = {crash.process};
-  const oper::Plan& steps = grid.steps();
-  const std::size_t column = grid.points[cell].column;
-  const std::string after = column == 0 ? "start" : steps[column - 1].label.value;
-  const std::string before = column == steps.size() ? "end" : steps[column].label.value;
-  variation.between = after + "," + before;
+  variation.abort = point.kind == CrashKind::abort;
+  if (point.kind == CrashKind::permanent) variation.crash = {point.process};
+  if (point.kind == CrashKind::restart) variation.restart = {point.process};
+  if (point.kind == CrashKind::failover) variation.failover = {point.process};
+  if (point.window) variation.between = point.window->after + "," + point.window->before;
   return variation;
 }
 
-Question make_cell_question(CheckTarget target, const SearchOptions& options,
-                            std::optional<std::uint64_t> runs, bool has_open_size) {
-  return {.target = std::move(target),
-          .search = options,
-          .has_open_size = has_open_size,
-          .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::always,
-          .runs = runs};
-}
-
-void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
-                      std::optional<std::uint64_t> runs,
-                      const std::function<void(std::size_t)>& on_cell) {
-  grid.assumptions.clear();
-  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    Cell& cell = grid.cells[i];
-    if (const auto cause = options.budget.exhausted()) {
-      if (cell.answer.answer != Answer::fail) cell = {{.unchecked = format_stop_cause(*cause)}};
-      continue;
-    }
-    on_cell(i);
-    CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, i));
-    const CheckResult result =
-        answer_question(make_cell_question(std::move(target), options, runs, grid.has_open_size));
-    cell = make_cell(result);
-    std::vector<scenario::Assumption> assumed = result.search->assumptions;
-    std::erase_if(assumed, [](const auto& each) {  // These differ from row to row.
-      return each.name == "pruned-nodes" || each.name == "larger-cluster";
-    });
-    if (cell.answer.answer != Answer::fail) merge_assumptions(assumed, grid.assumptions);
-    if (assumed.size() < result.search->assumptions.size()) {
-      merge_assumptions({{"pruned-nodes",
-                          "the search of a cell keeps the involved shards, and up to a majority of "
-                          "other masters"}},
-                        grid.assumptions);
-    }
-  }
-}
-
-std::string label_answer(const BriefAnswer& brief) {
-  const bool has_failed = brief.answer == Answer::fail;
-  if (!has_failed && brief.status != Status::passed) return "?";
-  if (!brief.violation && brief.runs.empty()) return has_failed ? "FAIL" : "no failure";
-  if (has_failed && brief.kind() == OutcomeKind::done) return "FAIL";
-  const std::string word = outcome_name(brief.kind());
-  return (has_failed ? to_upper(word) : word) +
-         (brief.runs.empty() || !brief.is_measurable ? "" : " " + brief.format_share(brief.kind()));
-}
-
-std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
-                                       std::optional<std::uint64_t> runs,
-                                       const AnalysisContext& context) {
-  SearchOptions each = search;
-  each.work /= 2;  // The table has eighteen questions.
-  std::vector<MethodRow> rows;
-  for (const Method& method : kMethods) {
-    MethodRow& row = rows.emplace_back(MethodRow{method.name, method.dialect});
-    for (std::size_t i = 0; i < row.cells.size(); ++i) {
-      CheckTarget target = make_method_target(method, i, load);
-      Question question = make_cell_question(std::move(target), each, runs, !load.masters);
-      question.max_default_runs = frequency::kUsualRuns;
-      row.cells[i] = make_cell(answer_question(std::move(question), context));
-    }
-    row = add_risk(std::move(row));
-  }
-  std::ranges::stable_sort(rows, {},
-                           [](auto& row) { return std::pair(row.rank == 0, row.min_risk); });
-  sim::Duration highest = rows[0].max_risk;
-  for (std::size_t i = 1; i < rows.size() && rows[i].rank > 0; ++i) {
-    rows[i].rank = rows[i - 1].rank + (rows[i].min_risk > highest ? 1 : 0);
-    highest = std::max(highest, rows[i].max_risk);
-  }
-  return rows;
+std::vector<Cell> check_crash_grid(const CrashGrid& grid, const CellOptions& options,
+                                   const AnalysisContext& context) {
+  SIM_ASSERT(options.search.max_delays.has_value());
+  const auto make_question = [&](std::size_t i) {
+    const CrashPoint& point = grid.points[i];
+    SearchOptions search = options.search;
+    search.max_delays = select_delays(point, *search.max_delays);
+    return make_cell_question(make_varied_target(grid.scenario, make_point_variation(point)),
+                              search, options.runs);
+  };
+  return check_cells(grid.points.size(), make_question, options, context);
 }
 
 }  // namespace slotlab::crash_points

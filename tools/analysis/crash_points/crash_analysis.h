@@ -1,16 +1,13 @@
-// The grid of `slotlab crash-points`: a row for each failure, and a column for each step of a
-// procedure. A cell is the answer of `check` for that failure, between the previous step and this.
+// The questions of `slotlab crash-points`: one for each fault between each two steps of a
+// procedure.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "tools/analysis/answer/brief_answer.h"
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/crash_points/cell.h"
 #include "tools/analysis/target/variation.h"
 
 namespace slotlab::crash_points {
@@ -22,91 +19,56 @@ enum class CrashKind : std::uint8_t {
   failover,   // A replica of a master gets CLUSTER FAILOVER.
 };
 
-// Returns the word for a row, such as "crashes" in "B crashes".
+// Returns a verb, such as "crashes" in "B crashes".
 constexpr const char* crash_kind_name(CrashKind kind) {
   constexpr const char* kNames[] = {"stops", "crashes", "restarts", "fails over"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-struct CrashSpec {
-  std::string process;  // The name of the operator or node.
-  CrashKind kind = CrashKind::abort;
-  std::string role = {};  // "source" or "destination" of a step that migrates keys, or else empty.
+// The time from the end of one step to the end of the next, as `check --between` defines it.
+struct StepWindow {
+  std::string after, before;  // The labels of the steps, or "start" and "end".
+  // The indices of the steps that run in it: one and its repetitions for other nodes, or none.
+  std::vector<std::size_t> steps = {};
 };
 
 struct CrashPoint {
-  std::size_t row = 0;
-  // The index of the step before or during which the failure occurs, or the number of steps for a
-  // failure after the last one.
-  std::size_t column = 0;
-};
-
-struct Cell {
-  BriefAnswer answer = {};            // of the search and the timed runs together
-  frequency::Estimate estimate = {};  // without runs if none were made
+  std::string process;  // The name of the operator or node.
+  CrashKind kind = CrashKind::abort;
+  std::optional<StepWindow> window = {};  // Unset for a fault at any time.
 };
 
 struct CrashGrid {
   scenario::Scenario scenario;  // A tool such as redis-cli is expanded into its steps.
-  std::vector<CrashSpec> rows;
-  std::vector<CrashPoint> points;      // Row by row. The operator cannot stop after its last step.
-  std::vector<Cell> cells;             // Indexed like `points`.
-  std::vector<std::string> unchecked;  // The faults of the scenario that no cell has.
-  std::vector<scenario::Assumption> assumptions;  // Those of the cells without a failure.
-  bool has_open_size = false;                     // See Question.
+  std::vector<std::string> sources, destinations;  // The masters between which slots move.
+  std::vector<StepWindow> windows;
+  std::vector<CrashPoint> points;      // By process, then by kind, and then by window.
+  std::vector<std::string> unchecked;  // The faults of the scenario that no point has.
 
   const oper::Plan& steps() const { return scenario.operators.front().steps; }
-  const CrashSpec& row_of(std::size_t cell) const { return rows[points[cell].row]; }
 };
 
-// Returns the empty grid of the first operator's procedure. Its rows are the operator's abort,
-// a permanent crash and a restart of each node, and a manual failover of each master that has a
-// replica, or only those of `process`.
+// Returns the points of the first operator's procedure: its abort, a permanent crash and a restart
+// of each node, and a manual failover of each master that has a replica. The operator, the sources
+// and the destinations have a point in each window, and the other nodes one for any time. If no
+// slot moves, the nodes that receive a step have the windows. With `process`, only that has points,
+// in each window.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there is no operator, its tool has no fixed plan, or `process` is
 // unknown.
 CrashGrid make_crash_grid(const CheckTarget& target, const std::optional<std::string>& process);
 
-// Returns the options of `check` that select the cell with this index in CrashGrid::cells.
-Variation make_cell_variation(const CrashGrid& grid, std::size_t cell);
+// Returns the options of `check` that select the point.
+Variation make_point_variation(const CrashPoint& point);
 
-// Returns the question of a cell. Here and below, `runs` is the number of timed runs: 0 for none,
-// and nullopt for the default of `check`.
-Question make_cell_question(CheckTarget target, const SearchOptions& options,
-                            std::optional<std::uint64_t> runs, bool has_open_size = false);
-inline Cell make_cell(const CheckResult& result) {
-  return {result.verdict, result.estimate ? *result.estimate : frequency::Estimate()};
+// Returns the bound of a point in a grid with the bound `delays`. A fault at any time has far more
+// runs than one in a window, so it is searched without delays.
+inline std::uint32_t select_delays(const CrashPoint& point, std::uint32_t delays) {
+  return point.window ? delays : 0;
 }
 
-// Checks each cell in turn, after calling `on_cell` with its index. The state limit applies to each
-// cell, and the budget to all. Once that is exhausted, the remaining cells become inconclusive,
-// except for the failures that an earlier call has found.
-void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
-                      std::optional<std::uint64_t> runs,
-                      const std::function<void(std::size_t)>& on_cell);
-
-// Returns the outcome that `check` names, in capitals for a failure, and its share: "OUTAGE 74 %".
-// Without one, returns "?" if the answer is inconclusive, and else "no failure" or "FAIL".
-std::string label_answer(const BriefAnswer& answer);
-
-// The table of `slotlab crash-points --methods`: the ways to move a slot, each with a fault at any
-// time of the migration.
-
-struct MethodRow {
-  std::string method, dialect;
-  // For a permanent crash of the source, one of the destination, and a manual failover of either.
-  std::array<Cell, 3> cells = {};
-  // The 95 % interval of the time per slot during which one of these faults, taken at random, leads
-  // to an outage or data loss.
-  sim::Duration min_risk = {}, max_risk = {};
-  std::size_t rank =
-      0;  // From 1; equal if the intervals overlap. 0 for a proposal, or without runs.
-};
-
-// Returns the rows by their rank, and then those without one.
-// `load` has the keys per slot, the traffic and, unless that is open, the number of masters.
-std::vector<MethodRow> compare_methods(const Variation& load, const SearchOptions& search,
-                                       std::optional<std::uint64_t> runs,
-                                       const AnalysisContext& context);
+// Returns a cell for each point. REQUIRES: the options have a bound on the delays.
+std::vector<Cell> check_crash_grid(const CrashGrid& grid, const CellOptions& options,
+                                   const AnalysisContext& context);
 
 }  // namespace slotlab::crash_points

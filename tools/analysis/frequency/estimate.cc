@@ -41,10 +41,9 @@ std::uint64_t compute_mean_work(const Estimate& estimate) {
 }
 
 // The usual number of runs may cost as much as a whole check.
-std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t most,
-                               std::uint64_t max_work) {
+std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t max_work) {
   const std::uint64_t each = compute_mean_work(first_runs);
-  std::uint64_t wanted = each * most <= kCheckWork / 10 ? most : kUsualRuns;
+  std::uint64_t wanted = each * kMaxDefaultRuns <= kCheckWork / 10 ? kMaxDefaultRuns : kUsualRuns;
   if (!first_runs.server.empty()) wanted = kMaxDefaultRuns / 10;
   if (each * wanted <= kCheckWork) return wanted;
   const std::uint64_t count = std::clamp(max_work / each, kMinDefaultRuns, wanted);
@@ -56,14 +55,6 @@ std::uint64_t predict_memory(const TimedScenario& timed) {
   constexpr std::uint64_t kBytesPerKey = 450, kBytesPerSnapshotKey = 800;  // measured
   const bool is_atomic = scenario::starts_atomic_migration(timed.with_ranges());
   return (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
-}
-
-// Each thread holds a cluster.
-unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
-  const std::uint64_t needed = predict_memory(timed);
-  const std::uint64_t limit = search.budget.max_memory_bytes;
-  const std::uint64_t available = std::min(os::available_bytes(), limit == 0 ? UINT64_MAX : limit);
-  return static_cast<unsigned>(std::clamp<std::uint64_t>(available / needed, 1, search.threads));
 }
 
 std::string describe_progress(std::uint64_t done, std::uint64_t runs, const char* noun,
@@ -201,6 +192,13 @@ sim::Duration Estimate::scale_window(double probability) const {
   return {static_cast<std::uint64_t>(std::llround(probability * per_slot))};
 }
 
+unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed) {
+  const std::uint64_t needed = predict_memory(timed);
+  const std::uint64_t limit = search.budget.max_memory_bytes;
+  const std::uint64_t available = std::min(os::available_bytes(), limit == 0 ? UINT64_MAX : limit);
+  return static_cast<unsigned>(std::clamp<std::uint64_t>(available / needed, 1, search.threads));
+}
+
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context) {
   const TimedScenario timed(target);
@@ -225,7 +223,7 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     add_run(run, search.fail_on, estimate);
     if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
     if (!options.runs && run.seed - options.seed + 1 == kMinDefaultRuns)
-      runs = select_run_count(estimate, options.max_default_runs, options.max_work);
+      runs = select_run_count(estimate, options.max_work);
   };
   const std::optional<sim::StopCause> stop = make_runs(
       {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},

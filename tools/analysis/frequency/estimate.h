@@ -25,7 +25,6 @@ struct EstimateOptions {
   std::optional<std::uint64_t> runs = {};
   std::uint64_t seed = 1;  // of the first run
   Backend backend = make_model_backend();
-  std::uint64_t max_default_runs = kMaxDefaultRuns;  // at least kUsualRuns
   std::uint64_t max_work =
       kCheckWork / 2;  // for the default number, if the usual one is too costly
 };
@@ -66,6 +65,9 @@ struct Estimate {
 // REQUIRES: `target` is a scenario. ERRORS: throws InputError if the backend cannot run it.
 Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& options,
                             const SearchOptions& search, const AnalysisContext& context = {});
+
+// Returns how many of the threads of `search` can each hold a run in memory; at least 1.
+unsigned limit_threads(const SearchOptions& search, const TimedScenario& timed);
 
 inline constexpr std::uint64_t kMaxRecoveredRuns = 30;
 

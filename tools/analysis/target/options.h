@@ -30,11 +30,16 @@ inline constexpr std::uint32_t kUsualDelays = 1;
 struct WantedOutcome {
   OutcomeKind permanent;
   bool damages_slots_or_keys = false;  // If set, they must, and without a documented loss.
+  bool has_unowned_slot = false;       // If set, they must, and `permanent` is only a minimum.
 
   bool accepts(const Outcome& outcome) const {
+    if (has_unowned_slot) return outcome.permanent >= permanent && !outcome.unowned_slots.empty();
     return outcome.permanent == permanent &&
            (!damages_slots_or_keys ||
             (outcome.damages_slots_or_keys() && outcome.kind() == permanent));
+  }
+  const char* name() const {
+    return has_unowned_slot ? "a slot without an owner" : outcome_name(permanent);
   }
   bool operator==(const WantedOutcome&) const = default;
 };

@@ -316,9 +316,12 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
 // Returns the positions in `labels` of the two that `list` names, in ascending order.
 std::pair<std::size_t, std::size_t> find_window_ends(const std::string& list,
                                                      const std::vector<std::string>& labels) {
-  // Neighbours match as a whole, since a label can contain a comma, or be "start" or "end" itself.
-  for (std::size_t i = 1; i < labels.size(); ++i) {
-    if (list == labels[i - 1] + "," + labels[i]) return {i - 1, i};
+  // Pairs match as a whole, since a label can contain a comma. Neighbours come first, since it can
+  // be "start" or "end" itself.
+  for (std::size_t distance = 1; distance < labels.size(); ++distance) {
+    for (std::size_t i = distance; i < labels.size(); ++i) {
+      if (list == labels[i - distance] + "," + labels[i]) return {i - distance, i};
+    }
   }
   const std::vector<std::string> ends = split_option("--between", list, labels, "step");
   if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");

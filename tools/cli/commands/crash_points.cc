@@ -1,4 +1,4 @@
-// `slotlab crash-points`: runs `check` for each failure at each step of a procedure or, with
+// `slotlab crash-points`: runs `check` for each fault between two steps of a procedure or, with
 // --permute-steps, for each order of its steps.
 #include <fmt/format.h>
 
@@ -6,12 +6,14 @@
 #include "sim/base/atomic_file.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/cli/commands/report/crash_grid.h"
+#include "tools/cli/commands/report/order_report.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/web/server/browser.h"
+#include "tools/cli/web/server/render_page.h"
 
 namespace slotlab::cli {
 namespace {
@@ -26,6 +28,7 @@ struct CrashPointsOptions {
   Variation variation;              // Changes to the scenario, such as --masters and --order.
   std::optional<std::string> out;   // The file to which the scenario is saved.
   bool verbose = false;
+  bool open = false;
   std::optional<std::string> dialect;
   bool json = false;
   bool permutes_steps = false;           // Check step orders instead of crashes.
@@ -57,25 +60,23 @@ CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
   return make_target(*tool);
 }
 
-// Returns the `check` command for the same cluster and steps, or nullopt if no file has the steps.
-std::optional<std::string> make_check_command(const CrashPointsOptions& options,
-                                              const CheckTarget& loaded) {
-  if (options.out && (options.repair || !options.has_open_size()))
-    return "slotlab check " + shell_quote(*options.out);
-  if (options.repair || loaded.scenario->operators.front().tool) return std::nullopt;
-  std::string text = "slotlab check" + (options.file ? " " + shell_quote(*options.file) : "");
-  const auto add = [&](const char* flag, const auto& value) {
-    if (value) text += fmt::format(" {} {}", flag, shell_quote(fmt::format("{}", *value)));
-  };
-  add("--dialect", options.dialect);
-  add("--order", options.variation.order);
-  add("--masters", options.variation.masters);
-  add("--replicas", options.variation.replicas);
-  add("--slots", options.variation.slots);
-  add("--keys", options.variation.keys);
-  add("--traffic", options.variation.traffic);
-  add("--delays", options.search.max_delays);
-  return text + (options.variation.atomic ? " --atomic" : "");
+// Returns the arguments that give `check` the same cluster and steps.
+CheckArguments make_check_arguments(const CrashPointsOptions& options, const CheckTarget& loaded,
+                                    const crash_points::CellOptions& cells) {
+  CheckArguments check{.delays = *cells.search.max_delays, .runs = cells.runs};
+  check.is_bound_of_file =
+      loaded.scenario->max_delays || (options.out && options.search.max_delays);
+  if (options.out && !sim::is_stream(*options.out)) {
+    check.file = options.out;
+    return check;
+  }
+  check.file = options.file;
+  check.dialect = options.dialect;
+  check.variation = options.variation;
+  if (options.has_open_size())
+    check.variation.masters = static_cast<std::uint32_t>(loaded.whole().master_names().size());
+  check.needs_file = options.repair || loaded.scenario->operators.front().tool;
+  return check;
 }
 
 // Parses chains such as "1<2<4,3<5".
@@ -97,22 +98,25 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
   return constraints;
 }
 
-// On a terminal, first fills the table without delays, and then refines it in place.
-void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& search,
-                         std::optional<std::uint64_t> timed) {
-  if (!ProgressLine().is_active()) return check_crash_grid(grid, search, timed, [](std::size_t) {});
-  const auto check_all = [&](const SearchOptions& options, std::optional<std::uint64_t> runs,
-                             const char* activity) {
-    check_crash_grid(grid, options, runs, [&](std::size_t cell) {
-      write_status_block(fmt::format("  {}: cell {} of {}. Ctrl-C ends the search.\n\n{}", activity,
-                                     cell + 1, grid.cells.size(), format_crash_grid(grid)));
-    });
+// With --open, the result of each cell is converted to the element of `pages` with its index.
+crash_points::CellOptions make_cell_options(const CrashPointsOptions& options,
+                                            std::optional<std::uint32_t> delays,
+                                            std::vector<std::string>& pages) {
+  crash_points::CellOptions cells{options.search, options.runs.value_or(frequency::kUsualRuns)};
+  cells.search.max_delays = delays.value_or(kUsualDelays);
+  if (!options.open) return cells;
+  cells.wants = {.causes = true, .expected_causes = true, .any_example = true, .plot = true};
+  cells.on_result = [&pages](std::size_t i, const CheckResult& result) {
+    pages.at(i) = serialize_answer(result);
   };
-  SearchOptions first = search;
-  first.max_delays = 0;
-  if (search.max_delays != 0u) check_all(first, /*runs=*/0, "Searching without delays");
-  check_all(search, timed, "Searching, and making timed runs");
-  write_status_block("");
+  return cells;
+}
+
+void open_map(const CellLayout& layout, std::span<const crash_points::Cell> cells,
+              const std::vector<std::string>& pages) {
+  if (std::ranges::all_of(pages, &std::string::empty))
+    return write_err("slotlab: --open: no cell was checked, so there is no map\n");
+  open_page(render_map_page(cell_map_to_json(layout, cells), pages));
 }
 
 ExitStatus run_methods(const CrashPointsOptions& options) {
@@ -123,9 +127,31 @@ ExitStatus run_methods(const CrashPointsOptions& options) {
   const Variation load{.masters = options.variation.masters,
                        .keys = options.variation.keys.value_or(kKeys),
                        .traffic = options.variation.traffic};
-  const auto rows = crash_points::compare_methods(load, options.search, options.runs,
-                                                  ProgressLine().make_context());
-  return write_report(make_methods_report(rows), {.json = options.json});
+  std::vector<std::string> pages(crash_points::kMethods.size() * crash_points::kFaultsPerMethod);
+  const auto each = make_cell_options(options, options.search.max_delays, pages);
+  const auto cells = crash_points::check_methods(load, each, ProgressLine().make_context());
+  const CellLayout layout = lay_out_methods(
+      cells, {.variation = load, .delays = *each.search.max_delays, .runs = each.runs});
+  const ExitStatus status =
+      write_report(make_methods_report(cells, layout, options.verbose), {.json = options.json});
+  if (options.open) open_map(layout, cells, pages);
+  return status;
+}
+
+ExitStatus run_grid(const CrashPointsOptions& options, const CheckTarget& loaded,
+                    const CheckTarget& target, std::optional<std::uint32_t> delays) {
+  const crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
+  std::vector<std::string> pages(grid.points.size());
+  const auto each = make_cell_options(options, delays, pages);
+  const auto cells = check_crash_grid(grid, each, ProgressLine().make_context());
+  CellLayout layout = lay_out_grid(grid, cells, make_check_arguments(options, loaded, each));
+  if (loaded.whole().operators.front().selects_slots() && !loaded.kept_slots.empty())
+    layout.headline += "\nThe table has a part of the tool's plan, with " + loaded.kept_slots + ".";
+  Report report = make_grid_report(target, grid, cells, layout, options.verbose);
+  report.details["max_delays"] = *each.search.max_delays;
+  const ExitStatus status = write_report(report, {.json = options.json});
+  if (options.open) open_map(layout, cells, pages);
+  return status;
 }
 
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
@@ -141,29 +167,18 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   SearchOptions search = options.search;
   if (!search.max_delays) search.max_delays = target.scenario->max_delays;
   const Interrupt interrupt;
-  Report report;
-  if (options.permutes_steps) {
-    // The progress line is a temporary, so it is cleared before the report is written.
-    const auto analysis = crash_points::analyze_orders(
-        target, parse_order_constraints(options.constraints), search, options.runs,
-        options.has_open_size(), ProgressLine().make_context());
-    report = make_order_report(target, analysis, describe_setting(loaded));
-  } else {
-    crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
-    grid.has_open_size = options.has_open_size();
-    check_and_draw_grid(grid, search, options.runs);
-    report = make_grid_report(target, grid,
-                              {search.max_delays, make_check_command(options, loaded),
-                               options.verbose, describe_setting(loaded)});
-  }
-  return write_report(report, {.json = options.json});
+  if (!options.permutes_steps) return run_grid(options, loaded, target, search.max_delays);
+  // The progress line is a temporary, so it is cleared before the report is written.
+  const auto analysis = crash_points::analyze_orders(
+      target, parse_order_constraints(options.constraints), search, options.runs,
+      options.has_open_size(), ProgressLine().make_context());
+  return write_report(make_order_report(target, analysis, describe_setting(loaded)),
+                      {.json = options.json});
 }
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {
-  command.footer(
-      "The whole table takes minutes; --delays 0 or --process shortens that.\n"
-      "Exit status: 1 if a cell fails, else 3 if one is inconclusive, else 0.\n\n" +
-      command.get_footer());
+  command.footer("Exit status: 1 if a cell fails, else 3 if one is inconclusive, else 0.\n\n" +
+                 command.get_footer());
   command.add_option("FILE", options.file,
                      "Scenario with an operator, or a tool: reshard, fix, rebalance. Default: the "
                      "documented migration, as for check");
@@ -177,29 +192,38 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
                                      crash_points::kRepairNames,
                                      "Run --cluster fix once the procedure has ended or stopped")
       ->excludes(permute);
-  add_value(command, "--process", "NAME", options.process, "Crash only this node or operator")
+  add_value(command, "--process", "NAME", options.process,
+            "Show only this node or operator, with a row for each two steps")
       ->excludes(permute);
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
-            "Check only the runs in which a link, timer or node is held back at most K times")
+            "Check only the runs in which a link, timer or node is held back at most K times "
+            "(default for a cell: 1)")
       ->type_name("K");
   add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
-            "Number of timed runs for the frequency in each cell (default: up to 200)");
+            "Number of timed runs (default for a cell: 100)");
   command
       .add_flag_callback(
           "--no-frequency", [&options] { options.runs = 0; }, "Make no timed runs")
       ->excludes("--runs");
   add_dialect(command, options.dialect);
   command
-      .add_flag("--verbose", options.verbose, "Also list the steps, and the outcome of each cell")
+      .add_flag(
+          "--verbose", options.verbose,
+          "Also print each cell's answer, the assumptions and the timing, and rank the --methods")
+      ->excludes(permute);
+  command
+      .add_flag("--open", options.open, "Also draw the table in a browser, with each cell's run")
       ->excludes(permute);
   add_json(command, options.json);
   add_scenario_options(command, options.variation, options.out);
+  command.get_option("--masters")
+      ->description("Number of masters (default: 3; --methods and --permute-steps also try 5)");
   command
       .add_flag("--methods", options.compares_methods,
-                "Instead rank the ways to move a slot, by what a fault at any time does (default: "
+                "Instead compare the ways to move a slot, with a fault at any time (default: "
                 "--keys 100)")
-      ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--verbose",
-                 "--order", "--replicas", "--slots", "--atomic", "--out", "--no-frequency");
+      ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--order",
+                 "--replicas", "--slots", "--atomic", "--out", "--no-frequency");
   move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
@@ -211,7 +235,7 @@ void add_crash_points(Program& program) {
   program.add(
       {.name = "crash-points",
        .group = kExploreGroup,
-       .description = "Show what each failure does at each step",
+       .description = "Show what a failure between any two steps does",
        .examples = "  slotlab crash-points\n"
                    "  slotlab crash-points --methods\n"
                    "  slotlab crash-points reshard --process operator --repair fix\n"

@@ -274,6 +274,16 @@ std::string describe_takeover(const CheckResult& check) {
       join_with_and(replicas));
 }
 
+// Returns "" unless the search has a slot without an owner that the report would not show.
+std::string describe_unowned_slot(const CheckResult& check) {
+  if (!check.unowned_slot || !check.verdict.outcome.unowned_slots.empty() ||
+      (check.estimate && check.estimate->max(Measure::unowned_slots) > 0))
+    return {};
+  return make_sentence(fmt::format("in another run of the {}, {}",
+                                   check.server ? "model" : "search",
+                                   check.unowned_slot->headline));
+}
+
 // A single case has only one of the dialects that its file lists.
 std::string describe_other_dialects(const CheckResult& check) {
   const CheckTarget& target = check.target();
@@ -534,7 +544,8 @@ std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
 
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {
   if (check.target().is_textbook()) return {{"Model", check.target().title}};
-  return {{"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
+  return {{"No owner", describe_unowned_slot(check)},
+          {"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
           {"Unchecked",
            join_answer_parts({check.unsearched.empty() ? "" : make_sentence(check.unsearched),
                               describe_other_dialects(check)})},
@@ -616,13 +627,15 @@ Json estimate_to_json(const Estimate& estimate) {
 Json outcomes_to_json(const CheckResult& check) {
   const BriefAnswer& verdict = check.verdict;
   const bool has_run = verdict.outcome.kind() != OutcomeKind::done;
-  Json json = {{"outcome", has_run || (verdict.status == Status::passed && !verdict.violation &&
-                                       !verdict.runs.empty())
-                               ? Json(outcome_name(verdict.kind()))
-                               : Json()},
-               {"extent", has_run ? extent_to_json(verdict.outcome) : Json()},
-               {"counterexamples", Json::object()},
-               {"unsearched", text_or_null(check.unsearched)}};
+  Json json = {
+      {"outcome",
+       has_run || (verdict.status == Status::passed && !verdict.violation && !verdict.runs.empty())
+           ? Json(outcome_name(verdict.kind()))
+           : Json()},
+      {"extent", has_run ? extent_to_json(verdict.outcome) : Json()},
+      {"counterexamples", Json::object()},
+      {"unowned_slot", check.unowned_slot ? extent_to_json(check.unowned_slot->outcome) : Json()},
+      {"unsearched", text_or_null(check.unsearched)}};
   for (const auto& [kind, found] : check.counterexamples)
     json["counterexamples"][outcome_name(kind)] = extent_to_json(found.outcome);
   if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);

@@ -3,7 +3,6 @@
 #include "tools/cli/report/output.h"
 
 #include <fmt/format.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -83,14 +82,6 @@ std::string make_safe(std::string_view text, bool keeps_colours) {
   return out;
 }
 
-std::size_t count_window_rows() {
-#ifdef TIOCGWINSZ  // WebAssembly lacks it.
-  winsize window{};
-  if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0) return window.ws_row;
-#endif
-  return 24;  // The height of a standard terminal.
-}
-
 }  // namespace
 
 void write_out(std::string_view text) {
@@ -108,15 +99,6 @@ void write_err(std::string_view text) {
 void write_status_line(std::string_view text) {
   constexpr const char* kEraseLine = "\r\x1b[K";
   write_all(STDERR_FILENO, kEraseLine + make_safe(text, /*keeps_colours=*/false));
-}
-
-void write_status_block(std::string_view text) {
-  std::vector<std::string_view> lines = split(text, '\n');
-  lines.resize(std::min(lines.size(), count_window_rows() - 1));
-  std::string block = "\r\x1b[J\x1b[?7l";  // Erases to the end of the window, and stops wrapping.
-  for (const std::string_view line : lines) block += make_safe(line, should_use_colour()) + "\n";
-  if (!lines.empty()) block += fmt::format("\x1b[{}A", lines.size());  // Moves the cursor back up.
-  write_all(STDERR_FILENO, block + "\x1b[?7h");                        // Restores wrapping.
 }
 
 void require_writable(std::string_view flag, const std::string& path, const sim::FileKind& kind) {

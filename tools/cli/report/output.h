@@ -20,10 +20,6 @@ void write_err(std::string_view text);
 // Replaces the current line of standard error. REQUIRES: it is a terminal.
 void write_status_line(std::string_view text);
 
-// Replaces the previous block, or erases it if `text` is empty. The block starts at the cursor of
-// standard error, which stays there, and is clipped to the window. REQUIRES: it is a terminal.
-void write_status_block(std::string_view text);
-
 // The kinds of output file, besides sim::kTraceFile. No signature matches another program's files.
 inline constexpr sim::FileKind kScenarioFile{"a scenario", "*", /*is_editable=*/true};
 inline constexpr sim::FileKind kRecordingFile{"a recorded scenario", "*recorded by slotlab test*",

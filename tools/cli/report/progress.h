@@ -19,7 +19,6 @@ class ProgressLine {
   // Returns a context that shows progress here, after `prefix`, prints warnings, and distributes
   // work over the MPI ranks. This object must outlive it.
   AnalysisContext make_context(const std::string& prefix = {});
-  bool is_active() const { return active_; }
   void show_text(const std::string& text);
   void clear();
 

@@ -1,12 +1,12 @@
 # Inlines the CSS and JavaScript into page.html, and writes it and the levels as a C++ source file.
 # Usage: cmake -DWEB=<directory> -DOUTPUT=<file.cc> -P embed_page.cmake
 include("${CMAKE_CURRENT_LIST_DIR}/../../../cmake/literals.cmake")
-set(styles base task stage crashes dialogs plot)
+set(styles base task stage crashes dialogs plot map)
 # In dependency order. The scripts are concatenated into one module with imports and exports
 # removed, so top-level names must be unique across files.
 set(scripts dom engine state slots replies narration  # the state, and functions of it
             actions links procedure                   # actions, which change it
-            sequence routes buttons log console dialogs stage crashes feedback plot task
+            sequence routes buttons log console dialogs stage crashes feedback plot map task
             controls main)
 
 file(READ "${WEB}/assets/page.html" page)

@@ -10,6 +10,7 @@
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/learn/procedure.h"
+#include "tools/cli/report/cell_text.h"
 #include "tools/cli/web/cluster_json.h"
 
 namespace slotlab::cli {
@@ -120,25 +121,26 @@ Json answer_crashes(const Json& request) {
       make_target(scenario, read_page_dialect(request)), request.value("process", ""));
   const std::size_t cell = request.value("cell", std::size_t{0});
   const auto is_on_map = [&](std::size_t i) {  // The row of a manual failover is the last.
-    return i < grid.cells.size() && grid.row_of(i).kind != crash_points::CrashKind::failover;
+    return i < grid.points.size() && grid.points[i].kind != crash_points::CrashKind::failover;
   };
   if (!is_on_map(cell)) throw InputError("the crash map has no such cell");
 
-  const crash_points::CrashKind kind = grid.row_of(cell).kind;
+  const crash_points::CrashKind kind = grid.points[cell].kind;
   SearchOptions options;  // A low bound keeps the page responsive.
   options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
   options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
-  CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
+  CheckTarget target = make_varied_target(grid.scenario, make_point_variation(grid.points[cell]));
   const CheckResult result =
       answer_question(crash_points::make_cell_question(std::move(target), options, kCellRuns));
   const std::optional<std::size_t> violated = find_reported_property(*result.search);
   const sim::Trace trace =
       violated ? make_trace(result.target(), *result.search, *violated) : sim::Trace{};
   const BriefAnswer& brief = result.verdict;
+  // The map has room for one line of a cell, which is the last and worst.
   return {{"kind", crash_kind_name(kind)},
           {"last", !is_on_map(cell + 1)},
           {"answer", answer_name(brief.answer)},
-          {"label", crash_points::label_answer(brief)},
+          {"label", list_cell_lines(crash_points::make_cell(result)).back().text},
           {"meaning", brief.violation                  ? describe_headline(brief)
                       : brief.status == Status::passed ? "no outage or data loss was found"
                                                        : describe_answer(brief)},

@@ -3,303 +3,365 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <numeric>
-
 #include <set>
-#include "models/scenario/default_checks.h"
+
+#include "models/scenario/involvement.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/brief_report.h"
-#include "tools/cli/report/colour.h"
+#include "tools/cli/report/cell_text.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
 
-using crash_points::Cell;
-using crash_points::CrashGrid;
+using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
+using crash_points::CrashGrid, crash_points::CrashKind, crash_points::CrashPoint;
+using crash_points::kFaultsPerMethod, crash_points::kMethods;
 
-constexpr std::size_t kCellWidth = 18, kCellGap = 2;
+// What both tables have.
 
-// A terminal shows the grid during the search. An inconclusive cell without a reason is yet to run.
-bool is_pending_cell(const Cell& cell) {
-  return cell.answer.answer == Answer::inconclusive && cell.answer.unchecked.empty();
+std::vector<std::string> make_check_command(const CheckArguments& check, const Variation& fault) {
+  if (check.needs_file) return {};
+  std::vector<std::string> parts = {"slotlab check"};
+  if (check.file) parts.push_back(shell_quote(*check.file));
+  const auto add = [&](const char* flag, const auto& value) {
+    if (value) parts.push_back(fmt::format("{} {}", flag, shell_quote(fmt::format("{}", *value))));
+  };
+  for (const std::string& node : fault.crash) add("--crash", &node);
+  for (const std::string& node : fault.restart) add("--restart", &node);
+  for (const std::string& node : fault.failover) add("--failover", &node);
+  if (fault.abort) parts.emplace_back("--abort");
+  add("--between", fault.between);
+  add("--dialect", check.dialect);
+  if (check.variation.atomic) parts.emplace_back("--atomic");
+  add("--order", check.variation.order);
+  add("--masters", check.variation.masters);
+  add("--replicas", check.variation.replicas);
+  add("--slots", check.variation.slots);
+  add("--keys", check.variation.keys);
+  if (check.runs > 0) add("--traffic", check.variation.traffic);
+  add("--delays", &check.delays);
+  parts.push_back(check.runs == 0 ? "--no-frequency" : fmt::format("--runs {}", check.runs));
+  return parts;
 }
 
-bool has_unowned_slot(const Cell& cell, OutcomeKind kind) {
-  return (cell.answer.kind() == kind && !cell.answer.outcome.unowned_slots.empty()) ||
-         cell.estimate.max(frequency::Measure::unowned_slots, kind) > 0;
-}
-
-std::string format_marks(const Cell& cell, OutcomeKind kind) {
-  const AnswerScope& scope = cell.answer.scope;
-  return std::string(has_unowned_slot(cell, kind) ? "!" : "") +
-         (scope.needs_more_masters() || scope.needs_refusal ? "*" : "");
-}
-
-std::string format_grid_cell(const Cell& cell) {
-  if (is_pending_cell(cell)) return {};
-  const BriefAnswer& answer = cell.answer;
-  const bool has_worse = answer.worst_failure > answer.kind() ||
-                         answer.runs.upper_bound(answer.kind()) != answer.runs.end();
-  return colour_answer(answer, crash_points::label_answer(answer) +
-                                   format_marks(cell, answer.kind()) + (has_worse ? "+" : ""));
-}
-
-// Returns "200 timed runs", or "100 to 200 timed runs" if the cells differ in their cost.
-std::string format_run_counts(const std::vector<Cell>& cells) {
-  std::set<std::size_t> counts;
-  for (const Cell& cell : cells) counts.insert(cell.estimate.runs.size());
-  if (counts.size() > 1) counts.erase(0);
-  return (counts.size() > 1 ? format_number(*counts.begin()) + " to " : "") +
-         format_count(*counts.rbegin(), "timed run");
-}
-
-// Returns the share of a step in the time of the procedure, or "" without timed runs.
-std::string format_step_share(const CrashGrid& grid, std::size_t step) {
-  std::uint64_t own = 0, total = 0;
-  for (const frequency::OrdinaryRun& run : grid.cells.front().estimate.runs) {
-    for (const sim::Duration length : run.step_lengths) total += length.us;
-    if (step < run.step_lengths.size()) own += run.step_lengths[step].us;
+std::string format_example_command(const CellLayout& layout, std::span<const Cell> cells) {
+  const std::vector<std::string>& parts = layout.captions[select_example_cell(cells)].command;
+  std::string text, line = " ";
+  for (const std::string& part : parts) {
+    const std::size_t continuation = &part == &parts.back() ? 0 : 2;
+    if (line.size() + 1 + part.size() + continuation > count_columns())
+      text += std::exchange(line, "   ") + " \\\n";
+    line += " " + part;
   }
-  return own == 0 ? "" : format_percentage(own, total);
+  return parts.empty() ? "  add --open, or --out FILE to get its command\n" : text + line + "\n";
 }
 
-// Returns a table with a line for each step, and a column for each fault of one process.
-std::string format_process_table(const CrashGrid& grid, const crash_points::CrashSpec& crash) {
-  std::vector<TableRow> lines = {{"at step", format_step_share(grid, 0).empty() ? "" : "time"}};
-  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    const std::size_t step = grid.points[i].column;
-    if (grid.row_of(i).process != crash.process) continue;
-    if (step == 0)
-      lines[0].push_back(fmt::format("{:<{}}", crash_kind_name(grid.row_of(i).kind), kCellWidth));
-    if (step + 1 == lines.size())
-      lines.push_back({step < grid.steps().size() ? grid.steps()[step].label.value : "after",
-                       format_step_share(grid, step)});
-    lines[step + 1].push_back(format_grid_cell(grid.cells[i]));
+// Says what each cell has had, as the start of a sentence.
+std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments& check) {
+  const auto is_short = [&](const Cell& cell) { return cell.estimate.runs.size() < check.runs; };
+  std::string text = "Each cell has ";
+  if (check.runs > 0) {
+    text += (std::ranges::any_of(cells, is_short) ? "up to " : "") +
+            format_count(check.runs, "timed run") + " and ";
   }
-  return crash.process + (crash.role.empty() ? "" : " (" + crash.role + ")") + "\n" +
-         format_table(lines, kCellGap);
-}
-
-// Explains the marks of format_marks() that occur, and "?".
-std::vector<std::string> explain_marks(const std::vector<Cell>& cells) {
-  std::set<std::string> marks;
-  for (const Cell& cell : cells) {
-    const AnswerScope& scope = cell.answer.scope;
-    if (!cell.answer.outcome.unowned_slots.empty() ||
-        cell.estimate.max(frequency::Measure::unowned_slots) > 0)
-      marks.insert("! a slot has no owner");
-    if (scope.needs_more_masters())
-      marks.insert(fmt::format("* only on {} masters", scope.masters));
-    if (scope.needs_refusal) marks.insert("* if the destination refuses MIGRATE");
-    if (!cell.answer.unchecked.empty()) marks.insert("? inconclusive");
-  }
-  return {marks.begin(), marks.end()};
-}
-
-Json cell_to_json(const Cell& cell, Json question, Report& report) {
-  question["label"] = crash_points::label_answer(cell.answer);
-  Json json = add_brief_answer(cell.answer, question, report);
-  json["extent"] = cell.answer.violation ? extent_to_json(cell.answer.outcome) : Json();
-  json["timed_runs"] = cell.estimate.runs.empty() ? Json() : estimate_to_json(cell.estimate);
-  return json;
-}
-
-std::string format_method_cell(const Cell& cell, OutcomeKind kind) {
-  const BriefAnswer& answer = cell.answer;
-  if (answer.status == Status::inconclusive || answer.runs.empty()) return "?";
-  if (answer.runs.contains(kind))
-    return format_percentage(answer.runs.at(kind), answer.count_runs()) + format_marks(cell, kind);
-  return answer.kind() == kind || answer.worst_failure == kind ? "rare" + format_marks(cell, kind)
-                                                               : "0 %";
-}
-
-// Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
-std::string format_cell_options(const CrashGrid& grid, std::size_t cell) {
-  const Variation variation = make_cell_variation(grid, cell);
-  std::string fault = "--abort";
-  if (!variation.crash.empty()) fault = "--crash " + shell_quote(variation.crash.front());
-  if (!variation.restart.empty()) fault = "--restart " + shell_quote(variation.restart.front());
-  if (!variation.failover.empty()) fault = "--failover " + shell_quote(variation.failover.front());
-  return fault + " --between " + shell_quote(*variation.between);
-}
-
-std::string format_procedure_step(const oper::Step& step) {
-  if (step.send) return fmt::format("to {}: {}", step.to.value, step.send->command_text.value);
-  return fmt::format("migrate keys of slot {} from {} to {}", step.move->slot.value,
-                     step.move->from.value, step.move->to.value);
-}
-
-std::string format_grid_details(const CrashGrid& grid) {
-  std::vector<TableRow> steps, cells;
-  for (const oper::Step& step : grid.steps()) {
-    steps.push_back({step.label.value, format_procedure_step(step)});
-  }
-  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    const BriefAnswer& cell = grid.cells[i].answer;
-    cells.push_back(
-        {format_cell_options(grid, i), answer_name(cell.answer), describe_answer(cell)});
-  }
-  return format_table(steps, kCellGap) + "\n" + format_table(cells, kCellGap) + "\n";
-}
-
-constexpr std::size_t kMaxOrdersShown = 6;  // Per group in the text report.
-
-// An order fails if it breaks a `necessary` constraint, and passes if it meets all `sufficient`.
-std::string format_order_constraints(const crash_points::OrderAnalysis& analysis) {
-  if (analysis.necessary.empty()) return {};
-  const bool is_sufficient = !analysis.sufficient.empty();
-  std::vector<std::string> constraints;
-  for (const auto& [before, after] : is_sufficient ? analysis.sufficient : analysis.necessary) {
-    constraints.push_back(fmt::format("step {} before step {}", before, after));
-  }
-  if (!is_sufficient) return wrap_list("Necessary: ", constraints) + "\n";
-  return wrap_list("Necessary, and sufficient if all steps complete: ", constraints) + "\n";
-}
-
-std::string format_order_groups(const crash_points::OrderAnalysis& analysis) {
-  std::map<std::string, std::vector<std::string>> groups;  // The orders, by their answer.
-  for (const crash_points::OrderResult& order : analysis.orders) {
-    std::string answer = wrap_text(fmt::format("{}: ", answer_name(order.check.answer)),
-                                   describe_answer(order.check));
-    if (order.omits_fault)
-      answer += "  A fault cannot occur, because its two steps are reversed.\n";
-    groups[answer].push_back(join(order.steps, " "));
-  }
-  std::string text;
-  for (const auto& [answer, orders] : groups) {
-    text += answer + wrap_list("  Orders: ", orders, kMaxOrdersShown) + "\n";
-  }
+  text += "a search with " + format_count(check.delays, "delay");
+  if (check.delays > kUsualDelays) text += fmt::format(" ({} once it has failed)", kUsualDelays);
   return text;
 }
 
-Json constraint_to_json(const crash_points::OrderConstraint& constraint) {
-  return {{"before", constraint.before}, {"after", constraint.after}};
+// Says what the searches leave out, in sentences.
+std::string describe_search_limits(std::span<const Cell> cells, const CheckArguments& check) {
+  std::vector<std::string> parts;
+  if (const std::string& kept = cells.front().answer.scope.kept_slots; !kept.empty())
+    parts.push_back("keeps " + kept);
+  if (std::ranges::any_of(cells, [](auto& cell) { return !cell.answer.scope.kept_nodes.empty(); }))
+    parts.emplace_back("may omit uninvolved nodes");
+  return (parts.empty() ? "" : "A search " + join(parts, ", and ") + ". ") +
+         (check.is_bound_of_file || check.delays > kUsualDelays ? "With more delays"
+                                                                : "Without --delays") +
+         ", check searches further.";
+}
+
+// Returns a clause if asynchronous replication loses writes, which changes no outcome.
+std::vector<std::string> list_dropped_writes(std::span<const Cell> cells) {
+  BriefAnswer most;
+  for (const Cell& cell : cells)
+    most.dropped_writes = std::max(most.dropped_writes, cell.answer.dropped_writes);
+  return list_unjudged_damage(most);
+}
+
+// The table of steps.
+
+// Returns "SETSLOT NODE on B", or "SETSLOT NODE on 4 nodes" for a step with repetitions.
+std::string summarize_steps(const CrashGrid& grid, const crash_points::StepWindow& window) {
+  const oper::Step& step = grid.steps()[window.steps.front()];
+  if (step.move) return fmt::format("MIGRATE from {} to {}", step.to.value, step.move->to.value);
+  std::set<std::string> nodes;
+  for (const std::size_t i : window.steps) nodes.insert(grid.steps()[i].to.value);
+  const std::string where = nodes.size() == 1 ? step.to.value : format_count(nodes.size(), "node");
+  if (step.until && step.until->test == oper::Condition::Test::owner)
+    return fmt::format("wait for the new owner on {}", where);
+  std::string name = scenario::find_command_action(*step.send);
+  const std::vector<oper::CommandArg>& args = step.send->args;
+  if (args.size() > 1 && equals_ignore_case(args[0].text, "CLUSTER"))
+    name.insert(0, equals_ignore_case(args[1].text, "SETSLOT") ? "SETSLOT " : "CLUSTER ");
+  return fmt::format("{}{} on {}", step.until ? "poll " : "", name, where);
+}
+
+std::string name_window(const std::optional<crash_points::StepWindow>& window) {
+  return window ? fmt::format("between {} and {}", window->after, window->before) : "at any time";
+}
+
+std::string name_fault(const CrashPoint& point) {
+  return fmt::format("{} {} {}", point.kind == CrashKind::abort ? "the operator" : point.process,
+                     crash_kind_name(point.kind), name_window(point.window));
+}
+
+std::string name_with_role(const CrashGrid& grid, const std::string& node) {
+  const bool is_source = contains(grid.sources, node);
+  if (is_source == contains(grid.destinations, node)) return node;
+  const bool is_single = (is_source ? grid.sources : grid.destinations).size() == 1;
+  return fmt::format("{}, {} {}", node, is_single ? "the" : "a",
+                     is_source ? "source" : "destination");
+}
+
+// Returns `table` with one more cell. Its row and its column are added if they are new.
+CellTable add_cell(CellTable table, const std::string& label, const std::string& heading,
+                   std::size_t cell) {
+  const auto get_label = [](const CellTable::Row& row) { return row.labels.front(); };
+  if (!contains(table.rows, label, get_label)) table.rows.push_back({{label}});
+  find_by(table.rows, get_label, label)->cells.push_back(cell);
+  append_if_absent(table.headings, heading);
+  return table;
+}
+
+// The first table says what the steps are, and has the operator. Each node with windows has one,
+// and the other nodes share the last.
+std::vector<CellTable> make_grid_tables(const CrashGrid& grid) {
+  std::vector<CellTable> tables = {{{"When", "before or during the step"}}};
+  for (const crash_points::StepWindow& window : grid.windows) {
+    if (window.steps.empty()) continue;
+    tables[0].rows.push_back(
+        {{name_window(window), window.before + ". " + summarize_steps(grid, window)}});
+  }
+  for (std::size_t i = 0; i < grid.points.size(); ++i) {
+    const CrashPoint& point = grid.points[i];
+    if (point.kind == CrashKind::abort) {
+      tables[0] = add_cell(tables[0], name_window(point.window), "the operator stops", i);
+      continue;
+    }
+    const std::string title =
+        point.window ? name_with_role(grid, point.process) : "Others, at any time";
+    if (tables.size() == 1 || tables.back().headings[0] != title)
+      tables.push_back({.headings = {title}, .lines_per_row = point.window ? 2u : 1u});
+    tables.back() =
+        add_cell(std::move(tables.back()), point.window ? name_window(point.window) : point.process,
+                 crash_kind_name(point.kind), i);
+  }
+  return tables;
+}
+
+// Returns "data loss is most likely if A fails over between 3 and 4", or "" if no cell has the end.
+std::string describe_most_likely(const CrashGrid& grid, std::span<const Cell> cells, EndState state,
+                                 const char* subject) {
+  const std::vector<std::size_t> found = list_most_likely(cells, state);
+  if (found.empty()) return {};
+  const Cell& cell = cells[found[0]];
+  const std::uint64_t runs = find_by(cell.ends, &EndStateCount::state, state)->runs;
+  const char* chance = 2 * runs > cell.estimate.runs.size() ? "likely" : "possible";
+  if (runs > 0 && found.size() == 1) chance = "most likely";
+  return fmt::format("{} is {} if {}", subject, chance, name_fault(grid.points[found[0]]));
+}
+
+bool fails_with_damage(const Cell& cell) {
+  const BriefAnswer& answer = cell.answer;
+  return answer.answer == Answer::fail && answer.names_outcome &&
+         std::max(answer.kind(), answer.worst_failure) >= OutcomeKind::outage;
+}
+
+std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> cells) {
+  std::vector<std::string> clauses = {
+      describe_most_likely(grid, cells, EndState::data_loss, "data loss"),
+      describe_most_likely(grid, cells, EndState::no_owner, "a slot without an owner")};
+  std::erase(clauses, "");
+  if (clauses.size() < 2)
+    clauses.push_back(describe_most_likely(grid, cells, EndState::outage, "an outage"));
+  // The verdict needs a reason, even if that is none of these.
+  const std::size_t example = select_example_cell(cells);
+  const BriefAnswer& answer = cells[example].answer;
+  if (answer.answer == Answer::fail && answer.violation &&
+      std::ranges::none_of(cells, fails_with_damage)) {
+    clauses.insert(clauses.begin(), fmt::format("if {}: {}", name_fault(grid.points[example]),
+                                                describe_headline(answer)));
+  }
+  if (std::ranges::any_of(cells, &Cell::fails_without_fault))
+    clauses.insert(clauses.begin(), "the procedure can fail even without a fault");
+  std::erase(clauses, "");
+  if (clauses.empty() && answer.status != Status::passed) return {};
+  if (clauses.empty()) {
+    clauses = {fmt::format(
+        "on {}, no run that was tried {}", describe_sizes(answer.scope, answer.delays),
+        answer.names_outcome ? "ends in an outage or data loss" : "violates a checked property")};
+  }
+  clauses.back() += " (" + format_dialect(grid.scenario.dialects.front().value) + ")";
+  if (answer.answer != Answer::fail) append_range(clauses, list_dropped_writes(cells));
+  return join_with_spaces(map_to_vector(clauses, make_sentence));
+}
+
+// Lists each step with its share in the time of the procedure.
+std::string format_step_times(const CrashGrid& grid, const frequency::Estimate& estimate) {
+  std::vector<std::uint64_t> lengths(grid.steps().size());
+  std::uint64_t total = 0;
+  for (const frequency::OrdinaryRun& run : estimate.runs) {
+    for (std::size_t i = 0; i < std::min(lengths.size(), run.step_lengths.size()); ++i) {
+      lengths[i] += run.step_lengths[i].us;
+      total += run.step_lengths[i].us;
+    }
+  }
+  std::vector<TableRow> rows = {{"step", total == 0 ? "" : "time", "command"}};
+  for (std::size_t i = 0; i < lengths.size(); ++i) {
+    const oper::Step& step = grid.steps()[i];
+    rows.push_back({step.label.value, total == 0 ? "" : format_percentage(lengths[i], total),
+                    step.to.value + "> " +
+                        (step.send ? step.send->command_text.value
+                                   : fmt::format("MIGRATE the keys of slot {} to {}",
+                                                 step.move->slot.value, step.move->to.value))});
+  }
+  return format_table(rows);
+}
+
+// Returns the timing of the cell that depends on the most durations.
+std::string format_cell_timing(std::span<const Cell> cells) {
+  std::string longest;
+  for (const Cell& cell : cells) {
+    if (cell.estimate.runs.empty()) continue;
+    const std::string text =
+        describe_size(cell.estimate.size) + "; " + describe_conditions(cell.estimate);
+    if (text.size() > longest.size()) longest = text;
+  }
+  return format_labelled_paragraph("Timing:", longest);
+}
+
+// The table of methods.
+
+std::string name_method(const crash_points::Method& method) {
+  if (method.is_proposal()) return "handover proposal";
+  return fmt::format("{}, {}", method.name, format_dialect(method.dialect));
+}
+
+std::string describe_methods_result(std::span<const Cell> cells) {
+  std::vector<std::string> failing;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const crash_points::Method& method = kMethods[i / kFaultsPerMethod];
+    if (cells[i].answer.answer == Answer::fail && !method.is_proposal())
+      append_if_absent(failing, name_method(method));
+  }
+  const auto released = std::ranges::count(kMethods, false, &crash_points::Method::is_proposal);
+  if (std::ssize(failing) == released) return "No method that servers have survives every fault.";
+  return fmt::format("A failure was found in {} of the {} methods that servers have.",
+                     failing.size(), released);
+}
+
+std::string format_method_ranks(const std::vector<crash_points::MethodRisk>& risks) {
+  std::vector<TableRow> rows = {{"rank", "method", "time at risk per slot"}};
+  for (const auto& [method, low, high, rank] : risks) {
+    rows.push_back({std::to_string(rank), name_method(kMethods[method]),
+                    (low.us == 0 ? "0" : format_time(low)) + " to " + format_time(high)});
+  }
+  return format_table(rows) + "\n" +
+         wrap_text("",
+                   "The time at risk is how long a fault would cause an outage or data loss. Each "
+                   "range is a 95 % confidence interval. If two ranges overlap, the runs cannot "
+                   "show which method is safer, so both have the same rank.");
 }
 
 }  // namespace
 
-std::string format_crash_grid(const CrashGrid& grid) {
-  std::string text;
-  for (std::size_t i = 0; i < grid.rows.size(); ++i) {
-    if (i == 0 || grid.rows[i].process != grid.rows[i - 1].process)
-      text += format_process_table(grid, grid.rows[i]) + "\n";
+CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
+                        const CheckArguments& check) {
+  SIM_ASSERT(cells.size() == grid.points.size());
+  CellLayout layout{.headline = describe_grid_result(grid, cells),
+                    .tables = make_grid_tables(grid),
+                    .note = describe_cell_work(cells, check),
+                    .unchecked = grid.unchecked};
+  for (const CrashPoint& point : grid.points) {
+    const Variation fault = make_point_variation(point);
+    CheckArguments own = check;
+    own.delays = select_delays(point, check.delays);
+    layout.captions.push_back({name_fault(point),
+                               make_check_command(own, fault),
+                               {{"process", point.process},
+                                {"failure", crash_kind_name(point.kind)},
+                                {"between", value_or_null(fault.between)}}});
   }
-  std::vector<std::string> marks = explain_marks(grid.cells);
-  text += "The fault occurs before or during the step. A failure is in capitals.\n";
-  if (!grid.cells.front().estimate.runs.empty()) {
-    text += fmt::format("A share is of {}; with 0 %, only the search has that outcome.\n",
-                        format_run_counts(grid.cells));
-    marks.emplace_back("+ some runs end worse");
-  }
-  return marks.empty() ? text : text + wrap_list("", marks);
+  if (select_delays(grid.points.back(), check.delays) < check.delays) layout.note += " (Others: 0)";
+  const std::size_t masters = grid.scenario.master_names().size();
+  layout.note += fmt::format(", on {} and {}. {}", format_count(masters, "master"),
+                             format_count(grid.scenario.nodes.size() - masters, "replica"),
+                             describe_search_limits(cells, check));
+  return layout;
 }
 
 Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
-                        const GridReportOptions& options) {
-  Report report = make_target_report(target, "slotlab-crash-points/3", Status::inconclusive);
-  report.unchecked = grid.unchecked;
-  report.assumptions = grid.assumptions;
-  report.details["max_delays"] = value_or_null(options.max_delays);
-  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    const Json question = {{"process", grid.row_of(i).process},
-                           {"failure", crash_kind_name(grid.row_of(i).kind)},
-                           {"between", *make_cell_variation(grid, i).between}};
-    report.details["cells"].push_back(cell_to_json(grid.cells[i], question, report));
-  }
-  std::string scope = format_dialect(target.dialect);
-  if (options.max_delays) scope += ", at most " + format_count(*options.max_delays, "delay");
-  const std::vector<BriefAnswer> answers = map_to_vector(grid.cells, &Cell::answer);
-  conclude_answers(answers, "case", "of one fault at one step (" + scope + ")", report);
-  report.text += "\n" + format_crash_grid(grid) + "\n";
-  if (options.verbose) report.text += format_grid_details(grid);
-  report.text += wrap_text("Setting:    ", options.setting) + format_assumptions(grid.assumptions);
-  if (const frequency::Estimate& timed = grid.cells.back().estimate; !timed.runs.empty())
-    report.text +=
-        wrap_text("Timing:     ", describe_size(timed.size) + "; " + describe_conditions(timed));
-  const std::size_t worst = find_worst_answer(answers);
-  if (answers[worst].answer == Answer::pass) return report;
-  report.text += fmt::format(
-      "Details:    {} {}\n",
-      options.check_command.value_or("add --out mine.yaml, then: slotlab check mine.yaml"),
-      format_cell_options(grid, worst));
+                        std::span<const Cell> cells, const CellLayout& layout, bool verbose) {
+  Report report = add_cell_tables(
+      make_target_report(target, "slotlab-crash-points/4", Status::inconclusive), layout, cells);
+  report.text += format_example_command(layout, cells);
+  if (!verbose) return report;
+  report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
+                 format_cell_answers(layout, cells) + "\n" +
+                 format_labelled_paragraph("Setting:", describe_setting(target)) +
+                 format_assumptions(report.assumptions) + format_cell_timing(cells);
   return report;
 }
 
-Report make_methods_report(const std::vector<crash_points::MethodRow>& rows) {
-  Report report{.format = "slotlab-methods/2"};
-  std::vector<TableRow> table = {
-      {"", "", "", "source", "target", "manual", "at risk"},
-      {"rank", "method", "outcome", "crashes", "crashes", "failover", "per slot"}};
+CellLayout lay_out_methods(std::span<const Cell> cells, const CheckArguments& check) {
   constexpr std::array kRoles = {"source", "destination", "failover"};
-  std::vector<Cell> cells;
-  for (const auto& [method, dialect, own, min_risk, max_risk, rank] : rows) {
-    const bool is_proposal = dialect == protocol::kHandoverDialect;
-    if (is_proposal) table.push_back({"A proposal that no server has:"});
-    for (const OutcomeKind kind : {OutcomeKind::data_loss, OutcomeKind::outage}) {
-      const bool is_first = kind == OutcomeKind::data_loss;
-      TableRow& line = table.emplace_back(
-          TableRow{is_first && rank > 0 ? std::to_string(rank) : "",
-                   is_first ? method : "on " + (is_proposal ? dialect : format_dialect(dialect)),
-                   outcome_name(kind)});
-      for (const Cell& cell : own) line.push_back(format_method_cell(cell, kind));
-      if (max_risk.us > 0)
-        line.push_back(is_first ? (min_risk.us == 0 ? "0" : format_time(min_risk)) + " to"
-                                : format_time(max_risk));
-    }
-    report.details["methods"].push_back({{"method", method},
-                                         {"dialect", dialect},
-                                         {"rank", rank > 0 ? Json(rank) : Json()},
-                                         {"risk_us", {min_risk.us, max_risk.us}}});
-    for (const Cell& cell : own) {
-      const char* const role = kRoles.at(static_cast<std::size_t>(&cell - own.data()));
-      report.details["cells"].push_back(
-          cell_to_json(cell, {{"method", method}, {"dialect", dialect}, {"role", role}}, report));
-      cells.push_back(cell);
-    }
+  constexpr std::array kFaults = {"source crashes", "destination crashes", "either fails over"};
+  CellLayout layout{.headline = describe_methods_result(cells), .tables = {{{"Method"}}}};
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const crash_points::Method& method = kMethods.at(i / kFaultsPerMethod);
+    const std::size_t fault = i % kFaultsPerMethod;
+    layout.tables[0] = add_cell(layout.tables[0], name_method(method), kFaults[fault], i);
+    CheckArguments own = check;
+    own.dialect = method.dialect;
+    own.variation = crash_points::make_method_variation(check.variation, i);
+    own.needs_file = method.scenario != nullptr;  // That file has properties of its own.
+    layout.captions.push_back(
+        {fmt::format("{} ({})", kFaults[fault], name_method(method)),
+         make_check_command(own, own.variation),
+         {{"method", method.name}, {"dialect", method.dialect}, {"role", kRoles[fault]}}});
   }
-  const std::uint64_t keys = cells.front().estimate.size.keys;
-  conclude_answers(
-      map_to_vector(cells, &Cell::answer), "case",
-      fmt::format("of a crash or a failover in a migration of {}", format_count(keys, "key")),
-      report);
-  report.text += fmt::format(
-      "\n{}\nA share is of {}. rare: 0 %, but the worst that the search finds.\n"
-      "At risk: the time in which such a fault has either outcome (95 % interval).\n"
-      "Methods whose intervals overlap have the same rank.\n",
-      format_table(table), format_run_counts(cells));
-  if (const auto marks = explain_marks(cells); !marks.empty()) report.text += wrap_list("", marks);
-  if (const AnswerScope& scope = cells.front().answer.scope;
-      scope.other_masters == 0 && !scope.kept_nodes.empty())
-    report.text += "\n" + wrap_text("Setting:    ", make_sentence(scope.kept_nodes));
-  return report;
+  const std::optional<std::uint32_t> masters = check.variation.masters;
+  layout.note = fmt::format(
+      "A share is of the faults that occur during that method's own duration.\n"
+      "The guarded method is the six steps with automatic failover disabled, and no server has the "
+      "handover proposal.\n{}, with {} on {}. {}",
+      describe_cell_work(cells, check), format_count(check.variation.keys.value(), "key"),
+      masters ? format_count(*masters, "master") : "3 masters, and on 5 if those have no failure",
+      describe_search_limits(cells, check));
+  return layout;
 }
 
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
-                         const std::string& setting) {
-  Report report = make_target_report(target, "slotlab-orders/3", Status::inconclusive);
-  report.unchecked = analysis.unchecked;
-  report.assumptions = analysis.assumptions;
-  report.details["necessary"] = map_to_vector(analysis.necessary, constraint_to_json);
-  report.details["sufficient"] = map_to_vector(analysis.sufficient, constraint_to_json);
-  for (const crash_points::OrderResult& order : analysis.orders) {
-    const Json question = {{"steps", order.steps}, {"omits_fault", order.omits_fault}};
-    report.details["orders"].push_back(add_brief_answer(order.check, question, report));
-  }
-  const auto answers = map_to_vector(analysis.orders, &crash_points::OrderResult::check);
-  conclude_answers(answers, "order", "of the steps (" + format_dialect(target.dialect) + ")",
-                   report);
-  report.text += "\n" + format_order_constraints(analysis) + format_order_groups(analysis);
-  report.text += wrap_text("Setting:    ", setting) + format_assumptions(report.assumptions);
+Report make_methods_report(std::span<const Cell> cells, const CellLayout& layout, bool verbose) {
+  Report report = add_cell_tables({.format = "slotlab-methods/3"}, layout, cells);
+  report.text += format_example_command(layout, cells.first(kFaultsPerMethod));
+  const std::vector<crash_points::MethodRisk> risks = crash_points::rank_methods(cells);
+  report.details["methods"] = map_to_vector(risks, [](const crash_points::MethodRisk& risk) {
+    return Json{{"method", kMethods[risk.method].name},
+                {"dialect", kMethods[risk.method].dialect},
+                {"rank", risk.rank},
+                {"risk_us", {risk.low.us, risk.high.us}}};
+  });
+  if (!verbose) return report;
+  report.text += "\n" + format_method_ranks(risks) + "\n" + format_cell_answers(layout, cells) +
+                 "\n" + format_assumptions(report.assumptions) + format_cell_timing(cells);
   return report;
 }
 

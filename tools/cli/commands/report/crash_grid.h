@@ -1,37 +1,37 @@
-// The report of `slotlab crash-points`: the answer of `check` for each failure at each step.
+// The reports of `slotlab crash-points`: the answer of `check` for each fault between each two
+// steps or, with --methods, in each way to move a slot.
 #pragma once
 
 #include <optional>
 #include <string>
 
-#include "tools/analysis/crash_points/crash_analysis.h"
-#include "tools/analysis/crash_points/order_analysis.h"
-#include "tools/cli/report/report.h"
+#include "tools/analysis/crash_points/methods.h"
+#include "tools/cli/commands/report/cell_table.h"
 
 namespace slotlab::cli {
 
-// Formats the table and its legend. A cell that has not been checked yet is empty.
-std::string format_crash_grid(const crash_points::CrashGrid& grid);
-
-struct GridReportOptions {
-  std::optional<std::uint32_t> max_delays;  // The bound of the option or the scenario.
-  // The `check` command for the grid's scenario, without faults; nullopt if it is in no file.
-  std::optional<std::string> check_command;
-  bool verbose = false;  // Also lists the steps, and the outcome of each cell.
-  std::string setting;   // See describe_setting().
+// The arguments of `check` that all cells share.
+struct CheckArguments {
+  std::optional<std::string> file = {}, dialect = {};
+  Variation variation = {};  // without faults
+  std::uint32_t delays = 0;
+  std::uint64_t runs = 0;
+  bool is_bound_of_file = false;  // The file has `max-delays`.
+  bool needs_file = false;        // No file has the scenario, so there is no such command.
 };
 
-// Returns the text, and a "slotlab-crash-points/3" object.
+// REQUIRES: `cells` are those of the grid's points.
+CellLayout lay_out_grid(const crash_points::CrashGrid& grid,
+                        std::span<const crash_points::Cell> cells, const CheckArguments& check);
+// Returns the text, and a "slotlab-crash-points/4" object.
 Report make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
-                        const GridReportOptions& options);
+                        std::span<const crash_points::Cell> cells, const CellLayout& layout,
+                        bool verbose);
 
-// Returns the table of --methods, and a "slotlab-methods/2" object.
-Report make_methods_report(const std::vector<crash_points::MethodRow>& rows);
-
-// The text and JSON reports of `slotlab crash-points --permute-steps`.
-
-// Returns the orders grouped by their answers, and a "slotlab-orders/3" object.
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
-                         const std::string& setting);
+// REQUIRES: `cells` is a result of check_methods().
+CellLayout lay_out_methods(std::span<const crash_points::Cell> cells, const CheckArguments& check);
+// Returns the text, and a "slotlab-methods/3" object.
+Report make_methods_report(std::span<const crash_points::Cell> cells, const CellLayout& layout,
+                           bool verbose);
 
 }  // namespace slotlab::cli

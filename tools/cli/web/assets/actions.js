@@ -75,6 +75,8 @@ export async function play() {
   notify("playback");
 }
 
+export const replayFromStart = () => goTo(() => app.root).then(play);
+
 export function togglePlay() {
   if (!app.isPlaying) return play();
   app.isPlaying = false;

@@ -1,5 +1,6 @@
 // Converts between the session and the fragment of the URL, which has these parameters:
 //   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
+//   cell=N, which selects the embedded run in a page with a map
 //   dialect=NAME
 //   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
 // Without `do` and `at`, they are a place. A page from `slotlab show` embeds a run of the checker,
@@ -13,24 +14,31 @@ import { app, enqueue, listLines, listPath, listSolved, notify, select,
 const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
 const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
 
+// Returns the number of a cell that has been checked, as text.
+const resolveCell = (cell) => String([cell, catalog.map.example, ...catalog.map.cells.keys()]
+  .find((each) => catalog.map.cells[each]?.answer));
+// Returns the `name`, the `run` and the response `opened` of the embedded run.
+const loadEmbedded = (cell) => (cell ? JSON.parse(catalog.map.cells[cell].answer) : catalog);
+
 // Returns a place that exists: the requested one, the embedded run, or the first unsolved level.
-function resolvePlace({ finding, scenario, level, ...options }) {
-  if (!hasEngine) return {};
+function resolvePlace({ finding, scenario, level, cell, ...options }) {
+  const embedded = catalog.map ? { cell: resolveCell(cell) } : {};
+  if (!hasEngine) return embedded;
   if (findFinding(finding)) return { finding, ...options };
   if (scenario) return { scenario, ...options };
   if (LEVEL_NAMES.includes(level)) return { level, ...options };
-  if (catalog.run) return options;
+  if (catalog.run || catalog.map) return { ...embedded, ...options };
   const unsolved = LEVEL_NAMES.find((_, i) => i > 0 && !listSolved().includes(i));
   return { level: unsolved ?? "sandbox", ...options };
 }
 
 // Returns what the engine needs to open a place: the text of its level or scenario.
-function makeSource({ finding, scenario, level, dialect }) {
+function makeSource({ finding, scenario, level, cell, dialect }) {
   if (finding) return { name: `findings/${finding}`, scenario: findFinding(finding).text, dialect };
   if (scenario) return { name: "scenario", scenario, dialect };
   if (level) return { level: catalog.levels[LEVEL_NAMES.indexOf(level)].text, dialect };
-  const embedded = catalog.opened.info;
-  return { name: catalog.name, scenario: embedded.scenario, dialect: dialect || embedded.dialect };
+  const { name, opened: { info } } = loadEmbedded(cell);
+  return { name, scenario: info.scenario, dialect: dialect || info.dialect };
 }
 
 // These three return a session: its `source`, the checker's `run` or null, and the `response`.
@@ -51,8 +59,9 @@ async function fetchSession(place, typedLines) {
   if (place.finding && typedLines.length === 0) return searchRun(source);
   const isEmbeddedRun = !place.level && !place.finding && !place.scenario && !place.dialect;
   if (!isEmbeddedRun) return executeLines(source, typedLines, null);
-  if (hasEngine && typedLines.length > 0) return executeLines(source, typedLines, catalog.run);
-  return { source, run: catalog.run, response: catalog.opened };
+  const { run, opened } = loadEmbedded(place.cell);
+  if (hasEngine && typedLines.length > 0) return executeLines(source, typedLines, run);
+  return { source, run, response: opened };
 }
 
 function showSession(place, { source, run, response }, at = null) {

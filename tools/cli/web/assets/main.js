@@ -8,6 +8,7 @@ import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js"
 import { catalog, hasEngine } from "./engine.js";
 import { makeLink, openPlace } from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
+import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
 import { drawReport } from "./plot.js";
 import { layOutStage } from "./stage.js";
@@ -69,6 +70,7 @@ function drawNewSession() {
   }
   document.title = `${app.info.title} · Slotlab`;
   resetConsole();
+  markSelectedCell();
   drawReport();
   drawPage();
   if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
@@ -106,4 +108,5 @@ addEventListener("resize", () => shrinkToFit(byId("task-body")));
 addEventListener("resize", drawReport);
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 addEventListener("hashchange", openLink);
+if (catalog.map) drawMap();
 openLink();

@@ -2,13 +2,14 @@
 // checker's result. A make*Panel() function returns the parts of each, and drawTask() places them.
 // In a level with a `procedure`, the learner edits a list of steps instead of typing commands.
 
-import { goTo, leaveReplay, play, requestHint, runLine } from "./actions.js";
+import { goTo, leaveReplay, replayFromStart, requestHint, runLine } from "./actions.js";
 import { fillConsole } from "./console.js";
-import { button, byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit,
+import { button, byId, capitalize, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit,
   toSentence } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
 import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
+import { returnToMap } from "./map.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
 import { drawTerms } from "./plot.js";
 import { app, findLast, isSolved, listLines, listPath } from "./state.js";
@@ -79,8 +80,6 @@ function makeLevelPanel(level, progress) {
   };
 }
 
-const replayFromStart = () => goTo(() => app.root).then(play);
-
 const makeCrashReplayPanel = ({ title, kind, text }) => ({
   kicker: "Crash map",
   title,
@@ -134,7 +133,15 @@ const makeScenarioPanel = (info, run) => ({
     hasEngine && !run && button("search", "Find a counterexample", findCounterexample, "normal")],
 });
 
+function makeCellPanel({ fault, command }) {
+  const panel = makeScenarioPanel(app.info, app.run);
+  return { ...panel, title: capitalize(fault),
+    intro: [panel.intro, command && el("p", {}, el("code", { id: "command" }, command))],
+    actions: [button("to-map", "↑ Map", returnToMap, "normal"), panel.actions] };
+}
+
 function makePanel() {
+  if (app.place.cell) return makeCellPanel(catalog.map.cells[app.place.cell]);
   if (app.crashReplay) return makeCrashReplayPanel(app.crashReplay);
   if (app.level) return makeLevelPanel(app.level, app.current.progress);
   return makeScenarioPanel(app.info, app.run);

@@ -49,8 +49,10 @@ std::string choose_page_path() {
   return directory + "/slotlab.html";
 }
 
-void open_answer_page(const CheckResult& check) {
-  const std::string page = render_answer_page(check), path = choose_page_path();
+void open_answer_page(const CheckResult& check) { open_page(render_answer_page(check)); }
+
+void open_page(const std::string& page) {
+  const std::string path = choose_page_path();
   write_file("--open", path, kPageFile, page);
   write_err(open_in_browser(path) ? "slotlab: opening " + path + "\n"
                                   : "slotlab: cannot start a browser; open " + path + " in one\n");

@@ -15,8 +15,10 @@ bool open_in_browser(const std::string& location);
 // ERRORS: throws InputError if the directory cannot be created.
 std::string choose_page_path();
 
-// Writes the page of `check --open` to such a path, opens it, and names it on standard error.
-// REQUIRES: the question is about a scenario. ERRORS: throws InputError if it cannot be written.
+// Writes a page to such a path, opens it, and names it on standard error.
+// ERRORS: throws InputError if it cannot be written.
+void open_page(const std::string& page);
+// Does that for the page of `check --open`. REQUIRES: the question is about a scenario.
 void open_answer_page(const CheckResult& check);
 
 }  // namespace slotlab::cli

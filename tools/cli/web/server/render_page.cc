@@ -19,8 +19,12 @@
 namespace slotlab::cli {
 namespace {
 
+std::string serialize_page_data(const Json& data) {
+  return data.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 std::string fill_template(const Json& data, std::string_view engine) {
-  std::string json = data.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string json = serialize_page_data(data);
   // Escape each '<', so that untrusted text cannot close the script element.
   json = fmt::format("{}", fmt::join(split(json, '<'), "\\u003c"));
   std::string page(page_template());
@@ -65,7 +69,7 @@ Json make_page_catalog(bool has_engine) {
 }
 
 Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run) {
-  Json data = make_page_catalog(!page_engine().empty());
+  Json data;
   data["run"] = selected_run_to_page_json(target, run);
   data["run"]["assumptions"] = format_assumptions(target.assumptions);
   Json request{{"op", "open"},
@@ -103,22 +107,7 @@ Json plot_to_json(const frequency::RecordedRun& run, const frequency::Estimate& 
            })}};
 }
 
-}  // namespace
-
-std::string render_learn_page(bool is_served) {
-  if (!is_served && page_engine().empty()) {
-    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
-  }
-  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
-  data["served"] = is_served;
-  return fill_template(data, is_served ? "" : page_engine());
-}
-
-std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
-  return fill_template(make_run_page_data(target, run), page_engine());
-}
-
-std::string render_answer_page(const CheckResult& check) {
+Json make_answer_page_data(const CheckResult& check) {
   const show::SelectedRun run = show::select_searched_run(check.target(), *check.search);
   Json data = make_run_page_data(load_trace_target(run.trace, SearchKind::exact), run);
   data["run"]["assumptions"] = format_assumptions(check.search->assumptions);
@@ -136,7 +125,42 @@ std::string render_answer_page(const CheckResult& check) {
                            {"lines", list_closing_lines(check)}};
   if (check.example && !check.example->plot.bins.empty())
     data["run"]["plot"] = plot_to_json(*check.example, *check.estimate);
+  return data;
+}
+
+// Returns a page that needs no server.
+std::string render_file(Json data) {
+  data.update(make_page_catalog(!page_engine().empty()));
   return fill_template(data, page_engine());
+}
+
+}  // namespace
+
+std::string render_learn_page(bool is_served) {
+  if (!is_served && page_engine().empty()) {
+    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
+  }
+  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
+  data["served"] = is_served;
+  return fill_template(data, is_served ? "" : page_engine());
+}
+
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
+  return render_file(make_run_page_data(target, run));
+}
+
+std::string render_answer_page(const CheckResult& check) {
+  return render_file(make_answer_page_data(check));
+}
+
+std::string serialize_answer(const CheckResult& check) {
+  return serialize_page_data(make_answer_page_data(check));
+}
+
+std::string render_map_page(Json map, const std::vector<std::string>& answers) {
+  SIM_ASSERT(map.at("cells").size() == answers.size());
+  for (std::size_t i = 0; i < answers.size(); ++i) map["cells"][i]["answer"] = answers[i];
+  return render_file({{"map", std::move(map)}});
 }
 
 }  // namespace slotlab::cli

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tools/analysis/show/run_selection.h"
+#include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {
 
@@ -19,5 +20,11 @@ std::string render_page(const CheckTarget& target, const show::SelectedRun& run)
 
 // Returns that page for the run of a check, with its answer and the plot of its worst timed run.
 std::string render_answer_page(const CheckResult& check);
+
+// Returns what that page shows of a check, as JSON text.
+std::string serialize_answer(const CheckResult& check);
+// Returns that page below a map, in which the user selects the check; see assets/map.js. `answers`
+// has a result of serialize_answer() for each cell, or "" for one that was not checked.
+std::string render_map_page(Json map, const std::vector<std::string>& answers);
 
 }  // namespace slotlab::cli

@@ -1,0 +1,184 @@
+#include "tools/cli/commands/report/cell_table.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+#include "tools/analysis/judge/event_clause.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/brief_report.h"
+#include "tools/cli/report/cell_text.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/estimate_report.h"
+#include "tools/cli/report/layout.h"
+#include "tools/cli/report/verdicts.h"
+
+namespace slotlab::cli {
+namespace {
+
+using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
+
+std::string colour_cell_line(const CellLine& line) {
+  if (!line.end || line.end->runs == 0) return yellow(line.text);
+  if (line.end->state >= EndState::outage) return red(line.text);
+  return line.end->state == EndState::done ? green(line.text) : line.text;
+}
+
+// Returns the lines of a table. A row takes as many as its longest cell. If bit i of `wide_columns`
+// is set, the cells of column i are wide: if one is too long, its first two parts share a line.
+std::vector<TableRow> list_table_lines(const CellTable& table, std::span<const Cell> cells,
+                                       unsigned wide_columns) {
+  std::vector<TableRow> lines = {table.headings};
+  for (const CellTable::Row& row : table.rows) {
+    const std::size_t first = lines.size();
+    lines.emplace_back(row.labels).resize(table.headings.size());
+    for (std::size_t column = 0; column < row.cells.size(); ++column) {
+      auto parts = map_to_vector(list_cell_lines(cells[row.cells[column]]), colour_cell_line);
+      if ((wide_columns >> column & 1) != 0 && parts.size() > table.lines_per_row) {
+        parts[0] += "; " + parts[1];
+        parts.erase(parts.begin() + 1);
+      }
+      lines.resize(std::max(lines.size(), first + parts.size()), TableRow(table.headings.size()));
+      for (std::size_t i = 0; i < parts.size(); ++i)
+        lines[first + i][row.labels.size() + column] = parts[i];
+    }
+  }
+  return lines;
+}
+
+// Widens those columns that save the most lines, as far as the terminal has room.
+std::string format_cell_table(const CellTable& table, std::span<const Cell> cells) {
+  const auto fits = [](std::string_view line) { return line.size() <= count_columns(); };
+  std::vector<TableRow> best = list_table_lines(table, cells, 0);
+  const std::size_t columns = table.headings.size() - table.rows.front().labels.size();
+  for (unsigned wide_columns = 1; wide_columns < 1u << columns; ++wide_columns) {
+    const std::vector<TableRow> lines = list_table_lines(table, cells, wide_columns);
+    const std::string text = strip_colours(format_table(lines));
+    if (lines.size() < best.size() && std::ranges::all_of(split(text, '\n'), fits)) best = lines;
+  }
+  return format_table(best);
+}
+
+BriefAnswer select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
+  const std::vector<BriefAnswer> answers = map_to_vector(cells, &Cell::answer);
+  const BriefAnswer& worst = answers[find_worst_answer(answers)];
+  const bool is_complete = worst.status == Status::passed && layout.unchecked.empty();
+  return worst.status == Status::failed || is_complete ? worst : BriefAnswer();
+}
+
+// Without a verdict, the reason for that comes first.
+std::string describe_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
+  constexpr std::size_t kMaxReasons = 3;
+  std::vector<std::string> reasons;
+  std::size_t incomplete = 0;
+  for (const Cell& cell : cells) {
+    if (cell.unchecked.empty()) continue;
+    ++incomplete;
+    if (reasons.size() < kMaxReasons) append_if_absent(reasons, cell.unchecked);
+  }
+  std::vector<std::string> lines = map_to_vector(layout.unchecked, make_sentence);
+  if (incomplete > 0) {
+    lines.push_back(fmt::format("{} of {} {} not fully checked: {}.", incomplete,
+                                format_count(cells.size(), "cell"), incomplete == 1 ? "is" : "are",
+                                join(reasons, "; ")));
+  }
+  const bool has_verdict = select_table_verdict(layout, cells).status != Status::inconclusive;
+  lines.insert(has_verdict ? lines.begin() : lines.end(), layout.headline);
+  std::erase(lines, "");
+  return join(lines, "\n");
+}
+
+Json cell_line_to_json(const CellLine& line) {
+  return {{"text", line.text},
+          {"end", line.end ? Json(end_state_name(line.end->state)) : Json()},
+          {"runs", line.end ? Json(line.end->runs) : Json()}};
+}
+
+Json cell_table_to_json(const CellTable& table) {
+  const auto row_to_json = [](const CellTable::Row& row) {
+    return Json{{"labels", row.labels}, {"cells", row.cells}};
+  };
+  return {{"headings", table.headings},
+          {"lines", table.lines_per_row},
+          {"rows", map_to_vector(table.rows, row_to_json)}};
+}
+
+}  // namespace
+
+std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, EndState state) {
+  std::map<double, std::vector<std::size_t>> by_share;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const double runs = std::max(1.0, static_cast<double>(cells[i].estimate.runs.size()));
+    if (const EndStateCount* const end = find_by(cells[i].ends, &EndStateCount::state, state))
+      by_share[static_cast<double>(end->runs) / runs].push_back(i);
+  }
+  return by_share.empty() ? std::vector<std::size_t>() : by_share.rbegin()->second;
+}
+
+std::size_t select_example_cell(std::span<const Cell> cells) {
+  const std::size_t worst = find_worst_answer(map_to_vector(cells, &Cell::answer));
+  for (const EndState state : {EndState::data_loss, EndState::no_owner, EndState::outage}) {
+    for (const std::size_t i : list_most_likely(cells, state)) {
+      if (cells[i].answer.answer == cells[worst].answer.answer) return i;
+    }
+  }
+  return worst;
+}
+
+Report add_cell_tables(Report report, const CellLayout& layout, std::span<const Cell> cells) {
+  SIM_ASSERT(layout.captions.size() == cells.size());
+  const BriefAnswer verdict = select_table_verdict(layout, cells);
+  report.status = verdict.status;
+  report.unchecked = layout.unchecked;
+  report.details["answer"] = answer_name(verdict.answer);
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const Cell& cell = cells[i];
+    Json json = add_brief_answer(cell.answer, layout.captions[i].question, report);
+    json["label"] = label_cell(cell);
+    json["lines"] = map_to_vector(list_cell_lines(cell), cell_line_to_json);
+    json["command"] = text_or_null(join_with_spaces(layout.captions[i].command));
+    json["extent"] = cell.answer.violation ? extent_to_json(cell.answer.outcome) : Json();
+    json["timed_runs"] = cell.estimate.runs.empty() ? Json() : estimate_to_json(cell.estimate);
+    report.details["cells"].push_back(std::move(json));
+    if (!cell.unchecked.empty()) append_if_absent(report.unchecked, cell.unchecked);
+    merge_assumptions(cell.assumptions, report.assumptions);
+  }
+  report.text = format_banner(colour_answer(verdict, answer_name(verdict.answer)),
+                              describe_table_verdict(layout, cells));
+  for (const CellTable& table : layout.tables)
+    report.text += "\n" + format_cell_table(table, cells);
+  report.text += "\n" + wrap_text("", layout.note + " To explain a cell:");
+  return report;
+}
+
+std::string format_cell_answers(const CellLayout& layout, std::span<const Cell> cells) {
+  std::string text;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const BriefAnswer& answer = cells[i].answer;
+    text += fmt::format("{}: {}\n", layout.captions[i].fault,
+                        colour_answer(answer, answer_name(answer.answer)));
+    text += wrap_text("  ", make_sentence(describe_answer(answer)));
+  }
+  return text;
+}
+
+Json cell_map_to_json(const CellLayout& layout, std::span<const Cell> cells) {
+  Json map = {{"word", answer_name(select_table_verdict(layout, cells).answer)},
+              {"text", describe_table_verdict(layout, cells)},
+              {"tables", map_to_vector(layout.tables, cell_table_to_json)},
+              {"note", layout.note},
+              {"example", select_example_cell(cells)}};
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    map["cells"].push_back(
+        {{"fault", layout.captions[i].fault},
+         {"command", join_with_spaces(layout.captions[i].command)},
+         {"lines", map_to_vector(list_cell_lines(cells[i]), cell_line_to_json)}});
+  }
+  return map;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,59 @@
+#include "tools/cli/report/cell_text.h"
+
+#include <fmt/format.h>
+
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cli {
+namespace {
+
+using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
+
+std::string describe_end_state(const Cell& cell, const EndStateCount& end) {
+  const std::string name = end_state_name(end.state);
+  if (end.runs == 0) return (can_show_rarity(cell) ? "rarely " : "possibly ") + name;
+  const std::uint64_t runs = cell.estimate.runs.size();
+  if (end.state < EndState::outage && end.state == cell.ends.front().state) return name;
+  if (runs < kMinRunsForPercentage) return fmt::format("{} {} of {}", name, end.runs, runs);
+  return name + " " + format_percentage(end.runs, runs);
+}
+
+// Names a failure that the ends of the cell do not reveal, or returns "".
+std::string describe_hidden_failure(const Cell& cell) {
+  const BriefAnswer& answer = cell.answer;
+  if (answer.answer != Answer::fail || !answer.violation) return {};
+  if (!answer.names_outcome) return "violates " + answer.violation->detected_by();
+  const bool looks_harmless = cell.ends.size() == 1 && cell.ends[0].state < EndState::outage;
+  return looks_harmless ? "can have a defect" : "";
+}
+
+}  // namespace
+
+const char* end_state_name(EndState state) {
+  constexpr std::array kNames = {"done", "unfinished", "outage", "no owner", "data loss"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+bool can_show_rarity(const Cell& cell) {
+  return cell.answer.is_measurable && cell.estimate.runs.size() >= kMinRunsForPercentage;
+}
+
+std::vector<CellLine> list_cell_lines(const Cell& cell) {
+  std::vector<CellLine> lines;
+  for (const EndStateCount& end : cell.ends) lines.push_back({describe_end_state(cell, end), end});
+  if (const std::string failure = describe_hidden_failure(cell); !failure.empty())
+    lines.push_back({failure});
+  const AnswerScope& scope = cell.answer.scope;
+  if (scope.needs_more_masters()) lines.push_back({fmt::format("(on {} masters)", scope.masters)});
+  if (scope.needs_refusal) lines.push_back({"(if MIGRATE fails)"});
+  if (!cell.unchecked.empty()) lines.push_back({lines.empty() ? "unknown" : "not fully checked"});
+  if (lines.empty()) lines.push_back({to_lower(answer_name(cell.answer.answer))});
+  return lines;
+}
+
+std::string label_cell(const Cell& cell) {
+  return join(map_to_vector(list_cell_lines(cell), &CellLine::text), "; ");
+}
+
+}  // namespace slotlab::cli

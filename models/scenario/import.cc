@@ -7,8 +7,12 @@
 #include <algorithm>
 #include <set>
 
+#include "models/protocol/reason_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/tree.h"
+#include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -69,6 +73,13 @@ void index(Dump& dump) {
   if (dump.me == nullptr) {
     fail(dump.file, 0, "no line has the flag 'myself'");
   }
+}
+
+// The current epoch is in nodes.conf only.
+Epoch compute_current_epoch(const Dump& dump) {
+  Epoch max = dump.text.current_epoch.value_or(0);
+  for (const auto& [id, line] : dump.lines) max = std::max(max, line->epoch);
+  return max;
 }
 
 class DumpImporter {
@@ -237,13 +248,6 @@ class DumpImporter {
     return spec;
   }
 
-  // The current epoch is in nodes.conf only.
-  static Epoch compute_current_epoch(const Dump& dump) {
-    Epoch max = dump.text.current_epoch.value_or(0);
-    for (const auto& [id, line] : dump.lines) max = std::max(max, line->epoch);
-    return max;
-  }
-
   void set_current_epoch() {
     for (const Dump& dump : dumps_)
       cluster_epoch_ = std::max(cluster_epoch_, compute_current_epoch(dump));
@@ -322,7 +326,123 @@ class DumpImporter {
   Scenario out_;
 };
 
+// Returns "10.0.0.1:6379", "[::1]:6379" or, with a host name, "10.0.0.1:6379 (redis-0)".
+std::string format_real_address(const NodeLine& line) {
+  return fmt::format("{}:{}{}", contains(line.ip, ':') ? "[" + line.ip + "]" : line.ip, line.port,
+                     line.hostname.empty() ? "" : " (" + line.hostname + ")");
+}
+
+// Returns what the line alone shows to be wrong with its node, as a predicate, or "".
+std::string describe_own_problem(const NodeLine& line) {
+  if (line.fail) return "has failed (flag fail)";
+  if (line.pfail) return "does not reply (flag fail?)";
+  if (line.handshake) return "is still joining (flag handshake)";
+  if (line.no_addr) return "has no address (flag noaddr)";
+  if (!line.connected) return "is disconnected";
+  if (line.master == line.replica) return "must have one of the flags master and slave";
+  if (line.master && !line.master_id.empty()) return "is a master, but names a master of its own";
+  if (line.replica && !line.slots.empty()) return "is a replica, but owns slots";
+  if (!line.migrating.empty()) return fmt::format("is migrating slot {}", line.migrating[0].slot);
+  if (!line.importing.empty()) return fmt::format("is importing slot {}", line.importing[0].slot);
+  return {};
+}
+
+// Likewise for what the line shows together with the others.
+std::string describe_conflict(const Dump& dump, const NodeLine& line) {
+  const NodeLine* const master = dump.line(line.master_id);
+  if (line.replica && !master) return "replicates a node that the file does not list";
+  if (line.replica && !master->master) return "replicates another replica";
+  for (const NodeLine& other : std::span(dump.text.nodes.data(), &line)) {
+    if (format_real_address(other) == format_real_address(line) && other.bus_port == line.bus_port)
+      return fmt::format("has the same address as the node in line {}", other.line);
+    if (line.master && other.master && line.epoch == other.epoch)
+      return fmt::format("has the same config epoch as the master in line {}", other.line);
+  }
+  return {};
+}
+
+void require_healthy_cluster(const Dump& dump) {
+  const auto reject_if = [&](const NodeLine& line, const std::string& problem) {
+    if (problem.empty()) return;
+    fail(dump.file, line.line,
+         fmt::format("{} {}; expected the whole CLUSTER NODES of a healthy cluster",
+                     format_real_address(line), problem));
+  };
+  for (const NodeLine& line : dump.text.nodes) reject_if(line, describe_own_problem(line));
+  std::vector<const NodeLine*> owners(kSlots);
+  for (const NodeLine& line : dump.text.nodes) {
+    reject_if(line, describe_conflict(dump, line));
+    for (const SlotRange range : line.slots) {
+      for (std::size_t slot = range.first; slot <= range.last; ++slot) {
+        if (const NodeLine* const other = std::exchange(owners[slot], &line))
+          reject_if(line, fmt::format("has slot {}, which line {} has too", slot, other->line));
+      }
+    }
+  }
+  const auto unowned = filter_to_vector(protocol::list_slots(protocol::kEverySlot),
+                                        [&](protocol::Slot slot) { return !owners[slot]; });
+  if (unowned.empty()) return;
+  fail(dump.file, dump.text.nodes.back().line,
+       fmt::format("the file ends without an owner of {}; it is truncated, or the cluster is not "
+                   "healthy",
+                   describe_slots(protocol::join_slots(unowned))));
+}
+
+NodeSpec import_node(const NodeLine& line, const std::string& name) {
+  NodeSpec node;
+  node.name.value = name;
+  node.id = {{.value = line.id}};
+  node.no_failover = line.no_failover;
+  node.real_address = format_real_address(line);
+  if (line.master) node.epoch = {{.value = line.epoch}};
+  for (const SlotRange range : line.slots) node.slots.push_back({.value = range});
+  return node;
+}
+
 }  // namespace
+
+NodesTable read_nodes_table(const std::string& file) try {
+  return {file, protocol::parse_nodes_text(read_file(file == "-" ? "/dev/stdin" : file), file)};
+} catch (const InputError& error) {
+  throw InputError(fmt::format(
+      "{}; give the whole output of 'redis-cli cluster nodes' for one node, and no other text",
+      printable(error.what())));
+}
+
+Scenario import_cluster(NodesTable table) {
+  Dump dump{std::move(table)};
+  if (const std::size_t count = dump.text.nodes.size(); count > kMaxNodes)
+    fail(dump.file, 0,
+         fmt::format("it lists {} nodes; at most {} are supported", count, kMaxNodes));
+  index(dump);
+  require_healthy_cluster(dump);
+  std::vector<NodeLine> lines = dump.text.nodes;
+  for (NodeLine& line : lines) std::ranges::sort(line.slots);
+  std::ranges::sort(lines, {}, [](const NodeLine& line) {
+    return std::tuple(line.slots.empty() ? kSlots : line.slots[0].first, line.ip, line.port,
+                      line.id);
+  });
+  Scenario cluster;
+  cluster.file = dump.file;
+  cluster.title = "Imported from CLUSTER NODES";
+  cluster.dialects = {{protocol::kDefaultDialect}};
+  const std::vector<NodeLine> masters = filter_to_vector(lines, &NodeLine::master);
+  for (std::size_t i = 0; i < masters.size(); ++i)
+    cluster.nodes.push_back(import_node(masters[i], name_master(i)));
+  for (std::size_t i = 0; i < masters.size(); ++i) {
+    std::size_t replicas = 0;
+    for (const NodeLine& line : lines) {
+      if (line.master_id != masters[i].id) continue;
+      cluster.nodes.push_back(import_node(line, name_master(i) + std::to_string(++replicas)));
+      cluster.nodes.back().replica_of = {{name_master(i)}};
+    }
+  }
+  if (const Epoch current = compute_current_epoch(dump);
+      current > find_greatest_joined_epoch(cluster.nodes))
+    cluster.current_epoch = {{.value = current}};
+  cluster.checks = make_default_checks(cluster);
+  return cluster;
+}
 
 Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options) {
   return DumpImporter(std::move(tables), options).run();

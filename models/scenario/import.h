@@ -34,4 +34,14 @@ struct ImportOptions {
 // or comes from the same node as another, or if there are more than 100 nodes.
 Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
 
+// Reads one dump. "-" is standard input. ERRORS: throws InputError, which says what is expected.
+NodesTable read_nodes_table(const std::string& file);
+
+// Returns the whole cluster of one dump, with its slots, replicas, config epochs and IDs, and no
+// keys. Masters are A, B, C in the order of their lowest slots, and those without slots come last.
+// The replicas of A are A1, A2 in the order of their addresses.
+// ERRORS: throws InputError with the line that shows that the cluster is not healthy, and as
+// import_tables() does.
+Scenario import_cluster(NodesTable table);
+
 }  // namespace slotlab::scenario

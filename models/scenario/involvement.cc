@@ -295,7 +295,7 @@ std::vector<std::string> list_named_targets(const Scenario& scenario, const Faul
 }
 
 NodeSpec remove_identity(NodeSpec node) {
-  node.name.value = node.ip = node.hostname = "";
+  node.name.value = node.ip = node.hostname = node.real_address = "";
   node.id = node.replica_of = std::nullopt;
   node.slots.clear();
   node.keys.clear();

@@ -373,6 +373,12 @@ std::vector<oper::SlotMove> list_planned_moves(const Scenario& scenario, const O
                           [&](const oper::SlotMove& move) { return !is_omitted[move.slot]; });
 }
 
+std::size_t count_owned_ranges(const Scenario& scenario) {
+  std::size_t count = 0;
+  for (const NodeSpec& node : scenario.nodes) count += node.slots.size();
+  return count;
+}
+
 SlotRanges list_moved_slots(const Scenario& scenario) {
   SlotRanges moved;
   for (const OperatorSpec& op : scenario.operators) {
@@ -472,10 +478,15 @@ std::string describe_excess(const Scenario& scenario) {
   if (keys > kMaxKeys) {
     const std::uint32_t per_slot =
         std::ranges::max(count_keys(add_timed_keys(scenario)) | std::views::values);
+    const bool has_tool = std::ranges::any_of(scenario.operators, &OperatorSpec::selects_slots);
     return fmt::format(
         "{}. Keep the true number of keys in each slot, but fill and move only a part: at most {}, "
-        "and fewer are faster. The duration grows in proportion to the slots",
-        describe(keys, "key", kMaxKeys), format_count(kMaxKeys / per_slot, "slot"));
+        "and fewer are faster. {}The duration grows in proportion to the slots",
+        describe(keys, "key", kMaxKeys), format_count(kMaxKeys / per_slot, "slot"),
+        has_tool ? fmt::format("A tool selects its slots itself, so sample its work with "
+                               "{{tool: reshard 7.0, from: SOURCE, to: DESTINATION, slots: {}}}. ",
+                               std::clamp<std::uint64_t>(kMaxKeys / per_slot / 50, 1, 100))
+                 : "");
   }
   return steps > kMaxExpandedSteps ? describe(steps, "step", kMaxExpandedSteps) : "";
 }

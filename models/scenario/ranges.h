@@ -29,6 +29,8 @@ bool has_ranges(const Scenario& scenario);
 
 // Returns the slots in the commands and conditions of `steps`.
 std::set<protocol::SlotRange> list_step_slots(const oper::Plan& steps);
+std::size_t count_owned_ranges(const Scenario& scenario);  // in the `slots` of all masters
+
 // Returns the moves that `op` intends, once the operators for which it waits have made theirs. A
 // slot is listed only with its first move. A shard is the index of its initial master in
 // Scenario::nodes.

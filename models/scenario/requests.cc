@@ -27,7 +27,7 @@ void add_requests(const std::vector<ServerOption>& options, FeatureRequests& out
 void add_requests(const NodeSpec& node, FeatureRequests& out) {
   [[maybe_unused]] const auto& [name, id, replica_of, epoch, slots, anchor, keys, key_ranges,
                                 omitted_slots, no_failover, joined, ip, hostname, dialect, upgrade,
-                                port, binary, options] = node;
+                                port, real_address, binary, options] = node;
   add_requests(options, out);
   const bool needs_binary = dialect.value.empty() && !binary.value.empty();
   if (needs_binary) out.emplace(Feature::binaries, "binary " + binary.value);

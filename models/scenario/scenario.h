@@ -74,6 +74,7 @@ struct NodeSpec {
   Sourced<std::string> dialect = {};  // empty: that of the scenario
   bool upgrade = false;  // from its first restart on, it runs the default dialect and binary
   std::optional<std::uint16_t> port;  // set by `serve`; not in the file format
+  std::string real_address = {};      // set by import_cluster(); only a comment in a file
   // Settings for real server binaries.
   Sourced<std::string> binary = {};            // a name that the caller binds; empty: the default
   std::vector<ServerOption> options = {};      // override ServerSpec::options

@@ -434,6 +434,11 @@ Scenario state_keys(const Scenario& given, const References& references) {
   return whole;
 }
 
+// Each range of a master is a class of the model, and each state of a search has all classes.
+bool has_scattered_slots(const Scenario& scenario) {
+  return count_owned_ranges(scenario) > 4 * kMaxSearchedSlots;
+}
+
 // Whether a tool can plan other moves than in the initial cluster.
 bool can_change_plan(const Scenario& scenario) {
   if (!has_selecting_tool(scenario)) return false;
@@ -448,7 +453,8 @@ bool can_change_plan(const Scenario& scenario) {
 std::optional<SlotReduction> reduce_slots(const Scenario& given,
                                           const SlotReductionOptions& options) {
   // A tool that selects slots can pick any of them, so the model needs a class for each.
-  const bool reduces_cluster = has_selecting_tool(given) && count_omitted_slots(given) == 0 &&
+  const bool reduces_cluster = (has_selecting_tool(given) || has_scattered_slots(given)) &&
+                               count_omitted_slots(given) == 0 &&
                                find_owned_slots(given).count() > options.max_selectable_slots;
   if (!has_ranges(given) && !given.timing.keys && !reduces_cluster) return std::nullopt;
   const References references = find_references(given, options.goal);
@@ -478,7 +484,7 @@ std::string describe_kept_slots(const Scenario& whole, const Scenario& searched)
   add(make_mask(list_moved_slots(searched)).count(), make_mask(list_moved_slots(whole)).count(),
       "moving slot");
   const std::size_t omitted = count_omitted_slots(whole);
-  if (parts.empty() && (omitted > 0 || can_change_plan(whole)))
+  if (parts.empty() && (omitted > 0 || can_change_plan(whole) || has_scattered_slots(whole)))
     add(find_owned_slots(searched).count(), find_owned_slots(whole).count() + omitted, "slot");
   add(count_all_keys(searched), count_all_keys(whole), "key");
   return join(parts, " and ");

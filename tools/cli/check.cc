@@ -93,7 +93,7 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
                     .property = options.property,
                     .goal = options.goal,
                     .is_unreduced = options.is_unreduced,
-                    .has_open_size = given.file.empty() && !options.variation.masters,
+                    .has_open_size = given.file.empty() && !options.variation.states_size(),
                     .runs = options.runs,
                     .seed = options.seed,
                     .servers = options.server.get(),

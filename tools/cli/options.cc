@@ -12,6 +12,7 @@
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/import.h"
 #include "models/scenario/write.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
@@ -236,6 +237,17 @@ void add_scenario_options(CLI::App& command, Variation& variation,
             "Number of masters (default: 3, and also 5 if no failure is found)");
   add_count(command, "--replicas", variation.replicas, {.min = 0, .max = 3},
             "Replicas per master (default: 1)");
+  const auto import_nodes = [&variation](const std::string& file) {
+    variation.nodes = scenario::import_cluster(scenario::read_nodes_table(file));
+  };
+  command
+      .add_option_function<std::string>(
+          "--nodes", import_nodes,
+          "Use your cluster, from the output of CLUSTER NODES (- for standard input)")
+      ->type_name("FILE")
+      ->excludes("--masters", "--replicas")
+      ->excludes(
+          command.get_options([](CLI::Option* each) { return each->get_positional(); }).front());
   add_value(command, "--slots", "RANGE", variation.slots,
             "The slots to move, such as 0-99 (default: 7); repeats the steps of a file for each");
   command.add_flag("--atomic", variation.atomic,
@@ -248,8 +260,8 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       ->type_name("RATE");
   add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
   move_to_group(command, "Cluster and procedure",
-                {"--order", "--masters", "--replicas", "--slots", "--keys", "--traffic", "--atomic",
-                 "--out"});
+                {"--order", "--masters", "--replicas", "--nodes", "--slots", "--keys", "--traffic",
+                 "--atomic", "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

@@ -8,6 +8,7 @@
 #include "models/protocol/reason_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -184,10 +185,13 @@ struct StartedRun {
   }
 
   // An event takes longer in a larger cluster, and each key has to be loaded and checked.
+  // So has each of a master's scattered ranges of slots, on each node.
   std::uint64_t measure_work() const {
     const std::uint64_t nodes = context.scenario.nodes.size();
+    const std::uint64_t ranges =
+        std::max<std::uint64_t>(count_owned_ranges(context.scenario), nodes) - nodes;
     return (context.cluster.count_events() - first_event) * (nodes + 24) / 30 +
-           context.monitor.history().keys().size() + 10 * nodes * nodes;
+           context.monitor.history().keys().size() + (10 * nodes + ranges) * nodes;
   }
 
   PlotContext context;

@@ -6,6 +6,7 @@
 
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"
+#include "models/protocol/nodes_text.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
@@ -52,7 +53,7 @@ std::string find_closest_release(const scenario::Scenario& scenario, const std::
   return closest;
 }
 
-// Reads a scenario file. For a directory or a trace, the error suggests the right command.
+// Reads a scenario file. For another kind of input, the error suggests the right command.
 std::string read_scenario_text(const std::string& path) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) {
@@ -65,6 +66,12 @@ std::string read_scenario_text(const std::string& path) {
     throw InputError(path +
                      ": expected a scenario file, found a trace; use 'slotlab show' on it, or "
                      "repeat it with 'slotlab check --server'");
+  }
+  const protocol::NodeColumns first = protocol::split_node_line(text);
+  if (first.id.size() == 40 && first.link_state.ends_with("connected")) {
+    throw InputError(path +
+                     ": expected a scenario file, found the output of CLUSTER NODES; "
+                     "use 'slotlab check --nodes FILE', whose --out saves a scenario");
   }
   return text;
 }

@@ -30,37 +30,48 @@ protocol::SlotRange parse_slots_option(const std::string& slots) {
                    " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
 }
 
-// Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
-// that is "Slots 0-99 move from A to B" on four shards, with a crash of any node.
-scenario::Scenario make_manual_migration(const Variation& variation) {
-  const std::string slots = variation.slots.value_or("7");
-  const protocol::SlotRange range = parse_slots_option(slots);
+scenario::Scenario make_sized_cluster(const Variation& variation) {
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
   if (masters * (1 + replicas) > scenario::kMaxNodes) {
     throw InputError(fmt::format("--masters: {} masters and {} replicas are more than {} nodes",
                                  masters, masters * replicas, scenario::kMaxNodes));
   }
-  const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
-                                          protocol::kDefaultDialect, masters, replicas);
-  // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
+  return scenario::load_text(
+      fmt::format("title: t\ncluster: {{masters: {}, replicas: {}}}\n", masters, replicas), "");
+}
+
+// Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
+// that is "Slots 0-99 move from A to B" on four shards, with a crash of any node.
+scenario::Scenario make_manual_migration(const Variation& variation) {
+  scenario::Scenario cluster = variation.nodes ? *variation.nodes : make_sized_cluster(variation);
+  if (cluster.master_names().size() < 2)
+    throw InputError("--nodes: the cluster has one master, so no slot can move; expected two");
+  // A is the owner of slot 0.
+  const std::string slots =
+      variation.slots.value_or(cluster.find_owner(7) == cluster.find_owner(0) ? "7" : "0");
+  const protocol::SlotRange range = parse_slots_option(slots);
+  const auto moves = [&](const auto& owned) { return owned.value.overlaps(range); };
   std::vector<std::string> sources, others;
-  for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
+  for (const scenario::NodeSpec& node : cluster.nodes) {
     if (node.replica_of) continue;
-    const protocol::SlotRange owned = node.slots.front().value;
-    (owned.overlaps(range) ? sources : others).push_back(node.name.value);
+    (std::ranges::any_of(node.slots, moves) ? sources : others).push_back(node.name.value);
   }
   if (others.empty()) {
     throw InputError("--slots: every master owns some of these slots, so none can receive them");
   }
-  const std::string subject =
-      range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move";
-  return scenario::load_text(fmt::format("title: {} from {} to {}\n{}"
-                                         "operator: {{migrate: {}, to: {}}}\n"
-                                         "faults: [{{crash: any, restart: never}}]\n",
-                                         subject, fmt::join(sources, " and "), others.front(),
-                                         cluster, slots, others.front()),
-                             "the documented migration");
+  cluster.title =
+      fmt::format("{} from {} to {}",
+                  range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move",
+                  fmt::join(sources, " and "), others.front());
+  // The loader expands the short form, and adds the default keys.
+  scenario::Scenario scenario = scenario::load_text(
+      fmt::format("{}operator: {{migrate: {}, to: {}}}\nfaults: [{{crash: any, restart: never}}]\n",
+                  scenario::to_yaml(cluster), slots, others.front()),
+      "the documented migration");
+  for (std::size_t i = 0; i < cluster.nodes.size(); ++i)
+    scenario.nodes[i].real_address = cluster.nodes[i].real_address;
+  return scenario;
 }
 
 // Replaces the documented steps with one atomic migration from each source.
@@ -359,6 +370,17 @@ void validate_windows(const scenario::Scenario& scenario) {
   }
 }
 
+std::string suggest_atomic_procedure(const scenario::Scenario& scenario) {
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    if (!op.tool || op.tool->is_recovery()) continue;
+    return fmt::format(
+        "the tool's version decides how it migrates; in the file, write 'tool: {0} 8.10' for Redis "
+        "or 'tool: {0} 9.1 atomic' for Valkey",
+        op.tool->kind == oper::ToolKind::rebalance ? "rebalance" : "reshard");
+  }
+  return "the scenario has its steps; edit the file";
+}
+
 // Returns the last master whose shard the steps only notify, or "".
 std::string find_notified_master(const scenario::Scenario& scenario, const oper::Plan& steps) {
   std::vector<std::string> masters = scenario.master_names();
@@ -392,6 +414,7 @@ std::string find_unchecked_destination(const oper::Step& step) {
 
 scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters) {
   const std::size_t old_nodes = scenario.nodes.size(), old_masters = scenario.master_names().size();
+  if (masters <= old_masters) return scenario;
   SIM_ASSERT(old_nodes % old_masters == 0);
   const auto replicas = static_cast<std::uint32_t>(old_nodes / old_masters - 1);
   oper::Plan& steps = require_steps("--masters", scenario).steps;
@@ -475,8 +498,8 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   CheckTarget target = load_target(*path, dialect, search);
   if (variation == Variation{}) return target;
   if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
-  if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
   scenario::Scenario scenario = target.whole();
+  if (variation.atomic) reject_option("--atomic", suggest_atomic_procedure(scenario));
   if (variation == Variation{.traffic = variation.traffic}) {
     scenario.timing.traffic = variation.traffic;
     require_slots_for_load(variation, scenario);

@@ -24,11 +24,15 @@ struct Variation {
   bool atomic = false;                        // the dialect's atomic migration; only without a file
   std::optional<std::uint32_t> keys = {};     // per slot; the search may have fewer
   std::optional<std::uint32_t> traffic = {};  // commands per second in the timed runs
+  // A result of import_cluster(), in place of the default cluster; only without a file.
+  std::optional<scenario::Scenario> nodes = {};
 
+  bool states_size() const { return masters || nodes; }
   bool operator==(const Variation&) const = default;
 };
 
-// Returns the documented migration, with the `masters`, `replicas`, `slots` and `atomic` given.
+// Returns the documented migration, with the `nodes`, `masters`, `replicas`, `slots` and `atomic`
+// given.
 scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect);
 
 // Loads `path` and applies `variation`. If that changes the search, it drops the expected verdicts

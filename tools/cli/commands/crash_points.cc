@@ -34,7 +34,7 @@ struct CrashPointsOptions {
   bool permutes_steps = false;           // Check step orders instead of crashes.
   std::vector<std::string> constraints;  // Ordering constraints, such as "1<2<4,3<5".
 
-  bool has_open_size() const { return !file && !variation.masters; }
+  bool has_open_size() const { return !file && !variation.states_size(); }
 };
 
 // A file takes precedence over a tool of the same name.
@@ -223,7 +223,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
                 "Instead compare the ways to move a slot, with a fault at any time (default: "
                 "--keys 100)")
       ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--order",
-                 "--replicas", "--slots", "--atomic", "--out", "--no-frequency");
+                 "--replicas", "--nodes", "--slots", "--atomic", "--out", "--no-frequency");
   move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);

@@ -4,7 +4,6 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
-#include "models/scenario/tree.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
@@ -33,18 +32,6 @@ bool names_scenario(const std::string& file) {
   return scenario::find_builtin(file) && !sim::path_exists(file);
 }
 
-route::RoutingResult route_in_saved_view(const std::string& file, const std::string& dialect,
-                                         const std::vector<route::Query>& queries) try {
-  const std::string text = scenario::read_file(file == "-" ? "/dev/stdin" : file);
-  return route::route_keys(scenario::NodesTable{file, protocol::parse_nodes_text(text, file)},
-                           dialect, queries);
-} catch (const InputError& error) {
-  throw InputError(
-      fmt::format("{}; give the whole output of 'redis-cli cluster nodes' for one node, and no "
-                  "other text",
-                  error.what()));
-}
-
 route::RoutingResult compute_routes(const RouteOptions& options) {
   std::vector<route::Query> queries;
   for (const std::string& key : options.keys) queries.push_back({key});
@@ -62,7 +49,7 @@ route::RoutingResult compute_routes(const RouteOptions& options) {
     return route::route_keys(scenario, options.dialect.value_or(scenario.dialects.front().value),
                              queries);
   }
-  return route_in_saved_view(file, dialect, queries);
+  return route::route_keys(scenario::read_nodes_table(file), dialect, queries);
 }
 
 ExitStatus run_route(const RouteOptions& options) try {

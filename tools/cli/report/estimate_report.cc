@@ -462,6 +462,22 @@ std::string describe_setting(const CheckTarget& target, const Estimate* estimate
   return make_sentence(text) + (reductions.empty() ? "" : " " + reductions);
 }
 
+std::string describe_real_nodes(const scenario::Scenario& scenario) {
+  if (scenario.nodes.front().real_address.empty()) return {};
+  std::vector<std::string> lines;
+  for (const std::string& master : scenario.master_names()) {
+    std::vector<std::string> members;
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      if (node.replica_of.value_or(node.name).value == master)
+        members.push_back(node.name.value + " is " + node.real_address);
+    }
+    lines.push_back(join(members, ", "));
+  }
+  return join(lines, "\n") +
+         "\nCLUSTER NODES does not show the version, the settings or the keys, so these are "
+         "Slotlab's. The current epoch is taken to be the greatest config epoch.";
+}
+
 std::string describe_size(const frequency::OperationSize& size) {
   return fmt::format(
       "{}{} and {}", size.slots == 0 ? "" : format_count(size.slots, "moving slot") + ", ",
@@ -553,7 +569,8 @@ std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckR
           {"Recovery",
            join_answer_parts({describe_takeover(check), describe_recoveries(check.recoveries)})},
           {"Safer", describe_safer_choice(check)},
-          {"Setting", describe_setting(check.target(), check.estimate.get())}};
+          {"Setting", describe_setting(check.target(), check.estimate.get())},
+          {"Nodes", describe_real_nodes(check.target().whole())}};
 }
 
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {

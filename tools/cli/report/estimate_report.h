@@ -15,11 +15,14 @@ namespace slotlab::cli {
 std::string describe_setting(const CheckTarget& target,
                              const frequency::Estimate* estimate = nullptr);
 
+// Says which name each address of --nodes has, with a line for each shard. Otherwise returns "".
+std::string describe_real_nodes(const scenario::Scenario& scenario);
+
 // Returns the rows of "Outcomes": the word, the number of runs and a remark. None without such
 // runs.
 std::vector<TableRow> list_outcome_rows(const CheckResult& check);
-// Returns the labels and texts of the lines that follow them, up to "Setting". A line that does not
-// apply has no text. REQUIRES: the question has a target.
+// Returns the labels and texts of the lines that follow them. A line that does not apply has no
+// text. REQUIRES: the question has a target.
 std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check);
 
 std::string describe_outcomes(

@@ -62,6 +62,12 @@ std::size_t count_columns() {
   return 80;
 }
 
+bool fits_terminal(const std::string& text) {
+  const std::string plain = strip_colours(text);
+  const std::size_t columns = count_columns();
+  return std::ranges::all_of(split(plain, '\n'), [&](auto line) { return line.size() <= columns; });
+}
+
 std::string wrap_text(const std::string& prefix, const std::string& text, std::size_t columns) {
   const std::string indent(prefix.size(), ' ');
   std::string_view words = text;

@@ -10,6 +10,7 @@ namespace slotlab::cli {
 
 // Returns the width of the terminal, but at least 40, or 80 if standard output is no terminal.
 std::size_t count_columns();
+bool fits_terminal(const std::string& text);  // Whether no line is wider than that.
 
 // Returns `prefix` followed by `text`, wrapped at spaces to `columns`. Continuation lines are
 // indented by the width of `prefix`. Newlines in `text` are kept, and the result ends with one.

@@ -52,13 +52,11 @@ std::vector<TableRow> list_table_lines(const CellTable& table, std::span<const C
 
 // Widens those columns that save the most lines, as far as the terminal has room.
 std::string format_cell_table(const CellTable& table, std::span<const Cell> cells) {
-  const auto fits = [](std::string_view line) { return line.size() <= count_columns(); };
   std::vector<TableRow> best = list_table_lines(table, cells, 0);
   const std::size_t columns = table.headings.size() - table.rows.front().labels.size();
   for (unsigned wide_columns = 1; wide_columns < 1u << columns; ++wide_columns) {
     const std::vector<TableRow> lines = list_table_lines(table, cells, wide_columns);
-    const std::string text = strip_colours(format_table(lines));
-    if (lines.size() < best.size() && std::ranges::all_of(split(text, '\n'), fits)) best = lines;
+    if (lines.size() < best.size() && fits_terminal(format_table(lines))) best = lines;
   }
   return format_table(best);
 }
@@ -151,6 +149,7 @@ Report add_cell_tables(Report report, const CellLayout& layout, std::span<const 
                               describe_table_verdict(layout, cells));
   for (const CellTable& table : layout.tables)
     report.text += "\n" + format_cell_table(table, cells);
+  if (!layout.nodes.empty()) report.text += "\n" + format_answer_line("Nodes", layout.nodes);
   report.text += "\n" + wrap_text("", layout.note + " To explain a cell:");
   return report;
 }
@@ -170,7 +169,7 @@ Json cell_map_to_json(const CellLayout& layout, std::span<const Cell> cells) {
   Json map = {{"word", answer_name(select_table_verdict(layout, cells).answer)},
               {"text", describe_table_verdict(layout, cells)},
               {"tables", map_to_vector(layout.tables, cell_table_to_json)},
-              {"note", layout.note},
+              {"note", layout.note + "\n" + layout.nodes},
               {"example", select_example_cell(cells)}};
   for (std::size_t i = 0; i < cells.size(); ++i) {
     map["cells"].push_back(

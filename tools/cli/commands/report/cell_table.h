@@ -34,6 +34,7 @@ struct CellLayout {
   std::vector<CellCaption> captions = {};   // of each cell
   std::string note = {};                    // says what was checked
   std::vector<std::string> unchecked = {};  // the input that no cell has
+  std::string nodes = {};                   // see describe_real_nodes()
 };
 
 // Returns the cells with the greatest share of `state`, of those that can end in it.

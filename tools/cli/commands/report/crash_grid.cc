@@ -40,6 +40,7 @@ std::vector<std::string> make_check_command(const CheckArguments& check, const V
   add("--dialect", check.dialect);
   if (check.variation.atomic) parts.emplace_back("--atomic");
   add("--order", check.variation.order);
+  if (check.variation.nodes) add("--nodes", &check.variation.nodes->file);
   add("--masters", check.variation.masters);
   add("--replicas", check.variation.replicas);
   add("--slots", check.variation.slots);
@@ -289,7 +290,8 @@ CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
   CellLayout layout{.headline = describe_grid_result(grid, cells),
                     .tables = make_grid_tables(grid),
                     .note = describe_cell_work(cells, check),
-                    .unchecked = grid.unchecked};
+                    .unchecked = grid.unchecked,
+                    .nodes = describe_real_nodes(grid.scenario)};
   for (const CrashPoint& point : grid.points) {
     const Variation fault = make_point_variation(point);
     CheckArguments own = check;

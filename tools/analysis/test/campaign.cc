@@ -4,11 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
+#include "tools/analysis/test/accepted_failures.h"
 #include "tools/analysis/test/fault_plan.h"
 #include "tools/analysis/test/test_runner.h"
 
@@ -66,6 +68,16 @@ unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> 
   return std::max(options.threads, static_cast<unsigned>(std::min(workers, kMaxWorkers)));
 }
 
+// Several --inject at one command are one fault, such as a pause, and share its name.
+std::vector<TestFault> name_requested_faults(std::vector<TestFault> faults,
+                                             const TestRun& baseline) {
+  std::map<std::uint64_t, std::vector<serve::FaultTrigger>> triggers;
+  for (const TestFault& fault : faults) append_range(triggers[fault.command()], fault.triggers);
+  for (TestFault& fault : faults)
+    fault.name = name_fault(triggers[fault.command()], baseline.faultable_commands());
+  return faults;
+}
+
 class Campaign {
  public:
   Campaign(const ToolTestOptions& options, const AnalysisContext& context)
@@ -78,6 +90,7 @@ class Campaign {
       workers_ =
           count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
       run_faults();
+      result_.runs = accept_failures(std::move(result_.runs), options_);
     }
     if (const auto ignored = list_untested(options_); !ignored.empty()) {
       result_.baselines.front().outcome.add_inconclusive(
@@ -182,7 +195,9 @@ class Campaign {
 
   void run_faults() {
     if (!options_.requested.empty()) {  // the user has named the faults
-      const RunRequest request{.seed = options_.seed, .faults = options_.requested};
+      const RunRequest request{
+          .seed = options_.seed,
+          .faults = name_requested_faults(options_.requested, result_.baselines.front())};
       return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
     }
     if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));

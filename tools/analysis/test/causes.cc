@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
 #include "tools/cluster/cluster.h"
 
@@ -87,6 +88,11 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
                            const TestRun& baseline) {
   if (violation.kind == TestViolation::Kind::promoted_without_slot)
     return "the owner failed before its replica had learned that it owns the slot";
+  if (!violation.former_owner.empty() && violation.follows_mutation()) {
+    return fmt::format("after {}, {} lost slot {}, and deleted the keys that it still had there",
+                       describe_transaction(list_transaction(run, violation.since)),
+                       violation.former_owner, protocol::key_slot(violation.key));
+  }
   if (violation.origin == TestViolation::Origin::after_exit) {
     if (!violation.follows_mutation()) return "the violation arises after the program exits";
     return "the violation arises after the program exits; its last change was " +
@@ -100,12 +106,14 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
                      violation.property, describe_transaction(*resolver));
 }
 
-// Describes the first mutating command that was never executed, although the program continued.
+// Describes the first command that was never executed, although the program continued. Of the
+// queries, only those count that tell whether keys remain to be moved.
 std::optional<std::string> find_ignored_failure(const TestRun& run) {
   const std::span<const ToolCommand> commands = run.faultable_commands();
   for (std::size_t i = 0; i + 1 < commands.size(); ++i) {
     const ToolCommand& command = commands[i];
-    if (command.is_mutating && !command.executed && !is_accepted(commands, command, i + 1)) {
+    const bool matters = command.is_mutating || command.is_key_query();
+    if (matters && !command.executed && !is_accepted(commands, command, i + 1)) {
       return command.describe() + " was never executed, but the program continued";
     }
   }

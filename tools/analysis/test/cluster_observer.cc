@@ -10,6 +10,19 @@ constexpr unsigned kSamplesPerMutation = 12;
 // If more slots have keys, try_sample() does not list keys. That affects causes, not the verdict.
 constexpr std::size_t kMaxMonitoredKeySlots = 16;
 
+// Returns the master that had the key and its slot `before`, and is one without that slot `after`.
+std::optional<std::string> find_loser_of_slot(const std::string& key, const ClusterSnapshot& before,
+                                              const ClusterSnapshot& after) {
+  const protocol::Slot slot = protocol::key_slot(key);
+  for (const NodeSnapshot& node : before.nodes) {
+    const NodeSnapshot* const now = find_by(after.nodes, &NodeSnapshot::name, node.name);
+    if (node.view && node.view->claims(slot) && contains(find_or_default(node.keys, slot), key) &&
+        now && now->view && !now->view->claims(slot) && !now->view->myself().replica)
+      return node.name;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 ClusterObserver::ClusterObserver(const ToolTestOptions& options, serve::ClusterServer& server,
@@ -33,7 +46,7 @@ ClusterSnapshot ClusterObserver::observe_views() {
 
 void ClusterObserver::observe_views_and_keys() {
   using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
-  const ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
+  ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
   violations_.observe(members, position_);
   if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
   const properties::SnapshotResult orphan = cluster::find_orphaned_key(members);
@@ -46,6 +59,9 @@ void ClusterObserver::observe_views_and_keys() {
   if (earlier && earlier->key != key) violations_.record(kNoKeyLoss, std::nullopt, position_);
   if (key)
     violations_.record(kNoKeyLoss, Violation{.property = kNoKeyLoss, .key = *key}, position_);
+  if (const auto node = key ? find_loser_of_slot(*key, last_with_keys_, members) : std::nullopt)
+    former_owners_[protocol::key_slot(*key)] = *node;
+  last_with_keys_ = std::move(members);
 }
 
 bool ClusterObserver::may_last_mutation_affect_keys() const {

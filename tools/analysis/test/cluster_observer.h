@@ -2,6 +2,7 @@
 // has begun a violation: slot 7 has had no owner since command 12.
 #pragma once
 
+#include "models/protocol/key_slot.h"
 #include "tools/analysis/test/command_log.h"
 #include "tools/analysis/test/program_writes.h"
 #include "tools/analysis/test/traffic.h"
@@ -35,6 +36,10 @@ class ClusterObserver {
   const ClusterSnapshot& initial_state() const { return initial_state_; }
   const RunPosition& position() const { return position_; }
   const InvariantMonitor& violations() const { return violations_; }
+  // Returns the master that was seen to lose a missing key together with its slot, or "".
+  std::string find_former_owner(const std::string& key) const {
+    return find_or_default(former_owners_, protocol::key_slot(key));
+  }
   cluster::Monitor& monitor() { return monitor_; }
   Traffic& traffic() { return traffic_; }
 
@@ -49,6 +54,8 @@ class ClusterObserver {
   Traffic traffic_;
   ProgramWrites writes_{server_, monitor_};
   ClusterSnapshot initial_state_;
+  ClusterSnapshot last_with_keys_;
+  std::map<protocol::Slot, std::string> former_owners_;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   unsigned remaining_samples_ = 1;           // until the next mutating command
 };

@@ -100,6 +100,8 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
   ToolCommand& command = commands_.at(entry.number - 1);
   command.executed = true;
   command.is_unmodelled = entry.is_unmodelled;
+  command.has_empty_reply = entry.reply == protocol::to_text(protocol::Reply::array({})) ||
+                            entry.reply == protocol::to_text(protocol::Reply::integer(0));
   if (entry.reply.starts_with('-'))
     command.error = printable(substitute_names(entry.reply.substr(1)));
 }

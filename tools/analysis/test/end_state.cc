@@ -97,14 +97,21 @@ void EndState::add_violations(const cluster::FinalJudgement& judgement,
                               const cluster::Evidence& end, bool must_finish) const {
   const ClusterSnapshot& members = end.members;
   TestOutcome& outcome = run.outcome;
+  std::map<std::pair<std::string, sim::Severity>, std::set<std::string>> keys;
   for (Violation each : judgement.violations) {
     if (each.property == properties::kNoLostWrites) {  // A final read has failed.
       if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
           is_resumable(end, protocol::key_slot(each.key)))
         each.set_rating(rate_unfinished_task(must_finish));
       if (each.kind != Violation::Kind::wrong_read) each = restate_missed_key(each, members);
+      keys[{each.property, each.severity}].insert(each.key);
     }
     outcome.add(attribute_to_command(each));
+  }
+  for (TestViolation& each : outcome.violations) {
+    each.key_count = keys[{each.property, each.severity}].size();
+    if (each.property == properties::kNoKeyLoss)
+      each.former_owner = observer.find_former_owner(each.key);
   }
   for (const Violation& bad_reply : judgement.defects) outcome.add(attribute_to_command(bad_reply));
   // Only a stopped master claims these slots. The observer ignores that, so no command is blamed.

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "sim/random/random.h"
+#include "tools/analysis/test/accepted_failures.h"
 
 namespace slotlab::test {
 namespace {
@@ -219,8 +220,8 @@ class FaultPlanner {
     request.shorten = shortens(parent);
     request.faults.push_back(list_faults(options_, point.command, command).at(point.fault));
     request.faults.back().index = point.fault;
-    request.faults.back().command_text = command.describe();
-    request.faults.back().command_shape = describe_shape(command);
+    request.faults.back().name =
+        name_fault(request.faults.back().triggers, parent.faultable_commands());
     return request;
   }
 

@@ -35,6 +35,7 @@ struct ToolTestOptions {
   // If unset, the test is inconclusive unless kDefaultBudget covers each group of similar faults.
   std::optional<std::uint64_t> budget;
   sim::Severity fail_on = sim::Severity::permanent;
+  std::vector<std::string> accepted;  // the names of known failures; see accepted_failures.h
   double timeout_seconds = 10;        // wall-clock time without progress
   std::uint64_t max_states = 50'000;  // per model check of the state that the program leaves
   unsigned threads = 1;               // runs that execute in parallel

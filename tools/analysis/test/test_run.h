@@ -24,21 +24,20 @@ namespace slotlab::test {
 struct TestFault {
   std::string text;                           // for reports: "reply dropped"
   std::vector<serve::FaultTrigger> triggers;  // at least one, all at the same command
-  // For a generated fault, the command at which it is injected, taken from the run without this
-  // fault. The text is the full command, and the shape omits slots, keys and numbers.
-  std::string command_text = {}, command_shape = {};
+  std::string name = {};                      // see name_fault()
   std::uint32_t index = 0;  // among the faults that are generated for that command
   std::uint64_t command() const { return triggers.front().command; }
 };
 
 struct ToolCommand {
   std::string node;
-  protocol::Args args;         // a node name replaces each ID, and each pair of host and port
-  std::string error = {};      // the error reply, if any, on one line and with node names
-  bool executed = false;       // the node produced a reply
-  bool is_mutating = false;    // it is not known to be read-only
-  bool is_truncated = false;   // `args` is incomplete
-  bool is_unmodelled = false;  // a model node has rejected it, but a server would execute it
+  protocol::Args args;           // a node name replaces each ID, and each pair of host and port
+  std::string error = {};        // the error reply, if any, on one line and with node names
+  bool executed = false;         // the node produced a reply
+  bool is_mutating = false;      // it is not known to be read-only
+  bool is_truncated = false;     // `args` is incomplete
+  bool is_unmodelled = false;    // a model node has rejected it, but a server would execute it
+  bool has_empty_reply = false;  // the reply is 0, or a list without elements
 
   std::string text() const { return protocol::format_quoted(args); }
   std::string describe() const { return node + ": " + text(); }
@@ -47,8 +46,15 @@ struct ToolCommand {
   }
   bool is(std::string_view name) const { return equals_ignore_case(args.front(), name); }
   bool is_migrate() const { return is("MIGRATE"); }
+  // Whether it asks which keys of the slot args[2] a node has, or how many.
+  bool is_key_query() const {
+    return args.size() > 2 && is("CLUSTER") &&
+           (equals_ignore_case(args[1], "GETKEYSINSLOT") ||
+            equals_ignore_case(args[1], "COUNTKEYSINSLOT"));
+  }
   auto members() {
-    return std::tie(node, args, error, executed, is_mutating, is_truncated, is_unmodelled);
+    return std::tie(node, args, error, executed, is_mutating, is_truncated, is_unmodelled,
+                    has_empty_reply);
   }
 };
 
@@ -62,17 +68,23 @@ struct TestViolation : properties::Violation {
   std::uint64_t until = 0;        // the last one before it ended; 0 if it outlasted the program
   bool follows_success = false;   // the program exited with status 0 despite the violation
   std::string skipped_work = {};  // what the program had left undone at that exit, if anything
+  std::uint64_t key_count = 0;    // the keys with this violation, of which `key` is one, if known
+  std::string former_owner = {};  // the master that had the lost key until it lost the slot
+  bool is_of_protocol = false;    // the program had only followed the documented steps
+  std::string name = {};          // for --accept; empty if it does not fail, or cannot be accepted
 
   bool follows_mutation() const { return since > 0; }
   bool has_ended() const { return until > 0; }  // while the program ran
   auto members() {
     return std::tuple_cat(Violation::members(),
-                          std::tie(origin, since, until, follows_success, skipped_work));
+                          std::tie(origin, since, until, follows_success, skipped_work, key_count,
+                                   former_owner, is_of_protocol));
   }
 };
 
 struct TestOutcome {
   std::vector<TestViolation> violations;    // at most one per property
+  std::vector<TestViolation> accepted;      // those that accept_failures() has taken from them
   std::vector<std::string> causes;          // see causes.h
   std::string termination;                  // how the program ended: "status 0"
   std::vector<std::string> inconclusive;    // reasons why the run was not fully checked

@@ -4,6 +4,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/test/causes.h"
+#include "tools/analysis/test/documented_steps.h"
 #include "tools/analysis/test/end_state.h"
 #include "tools/analysis/test/placeholders.h"
 
@@ -221,6 +222,13 @@ struct TestRunner::Execution {
     }
   }
 
+  // The documented steps neither recover from a fault nor report a result.
+  void attribute_to_protocol() {
+    if (options.requires_recovery() || !follows_documented_steps(run.commands)) return;
+    for (TestViolation& each : run.outcome.violations)
+      each.is_of_protocol = !each.follows_success && each.property != properties::kProgramSucceeds;
+  }
+
   TestRun execute() {
     if (options.goal) goal.validate();
     if (options.controller) {
@@ -234,6 +242,7 @@ struct TestRunner::Execution {
     check_faults_fired();
     run.commands = log.commands();
     report_unmodelled();
+    if (has_faults()) attribute_to_protocol();
     std::ranges::stable_sort(run.outcome.violations, std::greater(), &TestViolation::severity);
     run.outcome.causes = find_causes(run, has_faults() ? *baseline : run);
     if (run.outcome.compute_status(options.fail_on) == Status::passed) run.outcome.output = {};

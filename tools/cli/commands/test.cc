@@ -93,6 +93,9 @@ void declare_requirements(CLI::App& command, TestOptions& options) {
   command.add_flag("--traffic", campaign.traffic,
                    "Add a client that reads and writes the scenario's keys during each run");
   add_fail_on(command, campaign.fail_on);
+  add_repeatable(command, "--accept", "NAME", campaign.accepted,
+                 "Allow a known failure after a fault, by its name in the report")
+      ->delimiter(',');
 }
 
 void declare_faults(CLI::App& command, TestOptions& options) {

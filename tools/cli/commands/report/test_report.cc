@@ -68,7 +68,7 @@ bool is_incomplete(const TestOutcome& outcome) {
 }
 
 bool is_clean(const TestOutcome& outcome) {
-  return outcome.violations.empty() && !is_incomplete(outcome);
+  return outcome.violations.empty() && outcome.accepted.empty() && !is_incomplete(outcome);
 }
 
 std::set<std::string> list_violated_properties(const TestOutcome& outcome,
@@ -92,8 +92,83 @@ std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutc
   return static_cast<std::size_t>(std::ranges::count_if(all, test, &TestRun::outcome));
 }
 
+// Whether only --accept keeps the run from failing.
+bool is_accepted_run(const ToolTestOptions& options, const TestOutcome& outcome) {
+  return !outcome.accepted.empty() && outcome.compute_status(options.fail_on) == Status::passed;
+}
+
+// Returns the names of the `violations` or of the `accepted` ones, in all runs.
+std::set<std::string> list_failure_names(const CampaignResult& result,
+                                         std::vector<test::TestViolation> TestOutcome::* list) {
+  std::set<std::string> names;
+  for (const TestRun& run : result.runs) {
+    for (const test::TestViolation& each : run.outcome.*list) names.insert(each.name);
+  }
+  names.erase("");
+  return names;
+}
+
+std::vector<std::string> list_unused_names(const ToolTestOptions& options,
+                                           const CampaignResult& result) {
+  const std::set<std::string> used = list_failure_names(result, &TestOutcome::accepted);
+  return filter_to_vector(options.accepted, [&](auto& name) { return !used.contains(name); });
+}
+
+// Returns "accepted 17 known failures, in 20 runs", or "" if there are none.
+std::string describe_accepted(const CampaignResult& result) {
+  const std::size_t runs =
+      count_runs(result, [](const TestOutcome& each) { return !each.accepted.empty(); });
+  if (runs == 0) return {};
+  return fmt::format(
+      "accepted {}, in {}",
+      format_count(list_failure_names(result, &TestOutcome::accepted).size(), "known failure"),
+      format_count(runs, "run"));
+}
+
+// Says which of the failures that can be accepted are the protocol's. REQUIRES: there are some.
+std::string format_failure_origins(const CampaignResult& result, std::size_t count) {
+  std::set<std::string> others;
+  for (const TestRun& run : result.runs) {
+    for (const test::TestViolation& each : run.outcome.violations) {
+      if (!each.name.empty() && !each.is_of_protocol) others.insert(each.name);
+    }
+  }
+  if (others.size() == count) return {};
+  std::string text = wrap_text(
+      "", fmt::format("The documented steps share {}: the program has sent no other changes, and "
+                      "has stopped at the first error.{}",
+                      others.empty()
+                          ? (count == 1 ? "this failure" : "all these failures")
+                          : fmt::format("{} of these {} failures", count - others.size(), count),
+                      others.empty() ? "" : " Look for a bug of the program in the others:"));
+  for (const std::string& name : others) text += "  " + name + "\n";
+  return "\n" + text;
+}
+
+// Says what to remove from --accept, and what to add. The option is one line, to be copied.
+std::string format_accept_advice(const ToolTestOptions& options, const CampaignResult& result) {
+  if (result.runs.empty() && result.status == Status::failed)
+    return options.accepted.empty() ? "" : "\nA failure without any fault cannot be accepted.\n";
+  std::string text;
+  if (const auto unused = list_unused_names(options, result); !unused.empty()) {
+    text = "\nThese entries of --accept did not occur in the runs that were made:\n";
+    for (const std::string& name : unused) text += "  " + printable(name) + "\n";
+  }
+  const std::set<std::string> names = list_failure_names(result, &TestOutcome::violations);
+  if (names.empty()) return text;
+  return text + format_failure_origins(result, names.size()) +
+         fmt::format("\nIf the program cannot avoid {}, add this before '--':\n--accept {}\n",
+                     names.size() == 1 ? "this failure" : "these failures", fmt::join(names, ","));
+}
+
 std::string format_test_violation(const test::TestViolation& violation) {
-  const std::string text = format_violation(violation);
+  std::string text = format_violation(violation);
+  if (violation.key_count > 1 && violation.property == properties::kNoKeyLoss) {
+    text = fmt::format("{} are lost, such as {}", format_count(violation.key_count, "key"),
+                       printable(violation.key));
+  } else if (violation.key_count > 1) {
+    text += fmt::format(" ({} cannot be read correctly)", format_count(violation.key_count, "key"));
+  }
   if (!violation.follows_success) return text;
   const std::string& work = violation.skipped_work;  // what it had left undone at its exit
   return fmt::format("the program exited with status 0{}, but {}",
@@ -108,6 +183,8 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
     const auto colour = each.severity >= options.fail_on ? red : yellow;
     text += format_banner(colour(to_upper(sim::severity_name(each.severity))), detail);
   }
+  for (const test::TestViolation& each : outcome.accepted)
+    text += format_banner(yellow("ACCEPTED"), format_test_violation(each));
   for (const std::string& reason : outcome.inconclusive)
     text += format_banner(yellow("INCONCLUSIVE"), reason);
   if (outcome.timed_out) {
@@ -147,7 +224,7 @@ std::string format_run_groups(const ToolTestOptions& options, const std::vector<
       groups[{{sim::Severity::permanent, {}},
               run.outcome.timed_out ? "unknown: timeout" : "unknown"}]
           .push_back(&run);
-    } else if (!is_clean(run.outcome)) {
+    } else if (!is_clean(run.outcome) && !is_accepted_run(options, run.outcome)) {
       const auto& worst =
           *std::ranges::max_element(run.outcome.violations, {}, &properties::Violation::rank);
       groups[{worst.rank(), fmt::format("{}: {} ({})", outcome_name(worst.outcome()),
@@ -171,17 +248,40 @@ std::string format_run_groups(const ToolTestOptions& options, const std::vector<
          "Details    " + format_replay_command(options, worst) + "\n";
 }
 
-// Lists the commands of the program's first invocation, without the middle of a long list.
+// Returns the faults at the command with this number, as a suffix of its line, or "".
+std::string mark_faults(const TestRun& run, std::uint64_t number) {
+  std::vector<std::string> actions;
+  for (const test::TestFault& fault : run.request.faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers) {
+      constexpr const char* kTimings[] = {"", " midway", " after"};
+      if (trigger.command != number) continue;
+      actions.push_back(serve::format_action(trigger.action) +
+                        kTimings[static_cast<std::size_t>(trigger.timing)]);
+    }
+  }
+  return actions.empty() ? "" : red("  <- fault: " + join(actions, ", "));
+}
+
+// Lists the commands of the program's first invocation. Of the middle of a long list, only those
+// around a fault remain.
 std::string format_command_log(const TestRun& run) {
   const std::size_t count = run.faultable_commands().size();
-  const std::size_t omitted = count > kMaxCommandsShown ? count - kMaxCommandsShown : 0;
   std::string text;
-  for (std::size_t i = 0; i < count; ++i) {
-    if (omitted > 0 && i == kMaxCommandsShown / 2) {
-      text += fmt::format("      ({}; see --json)\n", format_count(omitted, "other command"));
-      i += omitted;
+  std::size_t omitted = 0;
+  for (std::size_t number = 1; number <= count; ++number) {
+    const auto is_near = [&](const test::TestFault& fault) {
+      return fault.command() <= number + 2 && number <= fault.command() + 2;
+    };
+    if (std::min(number - 1, count - number) >= kMaxCommandsShown / 2 &&
+        std::ranges::none_of(run.request.faults, is_near)) {
+      ++omitted;
+      continue;
     }
-    text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
+    if (omitted > 0)
+      text += fmt::format("      ({}; see --json)\n",
+                          format_count(std::exchange(omitted, 0), "other command"));
+    text += fmt::format("{:>4}  {}{}\n", number, run.commands[number - 1].describe(),
+                        mark_faults(run, number));
   }
   return text.empty() ? text : "Commands:\n" + text;
 }
@@ -227,12 +327,14 @@ std::string describe_missing_runs(const CampaignResult& result) {
   return "the default budget does not cover every group of fault points; choose one with --budget";
 }
 
-std::string format_run_totals(const std::vector<TestRun>& runs) {
+std::string format_run_totals(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
   std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};  // Always shown.
   for (const TestRun& run : runs) {
     const auto severity = run.outcome.severity();
     if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
       ++counts["inconclusive"];
+    } else if (is_accepted_run(options, run.outcome)) {
+      ++counts["accepted"];
     } else if (severity) {
       ++counts[sim::severity_name(*severity)];
     } else {
@@ -240,8 +342,8 @@ std::string format_run_totals(const std::vector<TestRun>& runs) {
     }
   }
   std::vector<std::string> parts;
-  for (const char* name :
-       {"permanent", "documented", "transient", "clean", "inconclusive", "inapplicable"}) {
+  for (const char* name : {"permanent", "accepted", "documented", "transient", "clean",
+                           "inconclusive", "inapplicable"}) {
     if (counts.contains(name)) parts.push_back(format_number(counts[name]) + " " + name);
   }
   return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
@@ -354,6 +456,8 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
     violations.push_back({{"property", each.property},
                           {"severity", sim::severity_name(each.severity)},
                           {"text", format_test_violation(each)},
+                          {"name", text_or_null(each.name)},
+                          {"documented_steps", each.is_of_protocol},
                           {"excuse", text_or_null(format_excuse(each.excuse))}});
   }
   return {{"seed", run.request.seed},
@@ -364,6 +468,7 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"termination", outcome.termination},
           {"client_writes", outcome.client_writes},
           {"violations", std::move(violations)},
+          {"accepted", map_to_vector(outcome.accepted, &test::TestViolation::name)},
           {"violated", list_violated_properties(outcome, sim::Severity::documented)},
           {"inconclusive", outcome.inconclusive},
           {"inapplicable", outcome.inapplicable},
@@ -397,9 +502,21 @@ std::string format_test_banner(const ToolTestOptions& options, const CampaignRes
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
   std::vector<test::TestViolation> all;
-  for (const TestRun* run : list_all_runs(result)) append_range(all, run->outcome.violations);
-  if (report.findings.empty())
-    return format_sample_banner(result.status, find_documented_damage(all), clauses);
+  for (const TestRun* run : list_all_runs(result)) {
+    if (!is_accepted_run(options, run->outcome)) append_range(all, run->outcome.violations);
+  }
+  const std::optional<properties::Violation> documented = find_documented_damage(all);
+  const std::string accepted = describe_accepted(result);
+  if (!accepted.empty() && result.status == Status::passed) {
+    clauses.insert(clauses.begin(), accepted);
+    if (documented) {
+      clauses.push_back(fmt::format("documented {}: {}", outcome_name(documented->outcome()),
+                                    format_with_excuse(*documented)));
+    }
+    return format_banner(yellow("NO NEW FAILURE"), join(clauses, "\n"));
+  }
+  if (!accepted.empty()) clauses.push_back(accepted);
+  if (report.findings.empty()) return format_sample_banner(result.status, documented, clauses);
   const test::TestViolation worst = std::ranges::max(all, {}, &properties::Violation::rank);
   return format_sample_banner(result.status, worst, clauses, format_test_violation(worst));
 }
@@ -417,12 +534,14 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
     if (!result.runs.empty()) text += "\n" + format_test_run(options, result.runs.front());
     text += format_command_log(select_listed_run(options, result)) + "\n";
   } else if (!result.runs.empty()) {
-    text += "\n" + format_run_totals(result.runs) + format_run_groups(options, result.runs);
+    text +=
+        "\n" + format_run_totals(options, result.runs) + format_run_groups(options, result.runs);
   }
   text += format_test_coverage(options, result);
   const std::vector<std::string> unchecked = list_unchecked(options, result);
   if (!unchecked.empty()) text += wrap_list("Unchecked  ", unchecked);
-  return text + format_answer_line("More", "--json has every run and the assumptions.");
+  return text + format_answer_line("More", "--json has every run and the assumptions.") +
+         format_accept_advice(options, result);
 }
 
 Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
@@ -441,6 +560,9 @@ Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResu
             {"groups", result.coverage.groups},
             {"groups_run", result.coverage.groups_run},
             {"shortened_runs", count_shortened_runs(result)}}},
+          {"accepted", list_failure_names(result, &TestOutcome::accepted)},
+          {"unaccepted", list_failure_names(result, &TestOutcome::violations)},
+          {"unused", list_unused_names(options, result)},
           {"real_time_runs", count_real_time_runs(result)},
           {"commands", std::move(commands)},
           {"baselines", map_to_vector(result.baselines, run_to_json)},
@@ -469,6 +591,7 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
         strip_colours(format_outcome(options, run->outcome)) + format_run_causes(*run) +
             format_program_output(options, *run) + format_replay_command(options, *run));
     if (status == ExitStatus::failure) cases.back().severity = run->outcome.severity();
+    if (is_accepted_run(options, run->outcome)) cases.back().note = "accepted";
   }
   if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
     add("remaining runs", ExitStatus::inconclusive, reason);

@@ -112,8 +112,8 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(new_epoch, import, "bumps its config epoch to {epoch} without a vote"),
   ROW(new_epoch, takeover, "bumps its config epoch to {epoch} without a vote"),
   ROW(new_epoch, command, "bumps its config epoch to {epoch} on BUMPEPOCH"),
-  ROW(new_epoch, collision, "resolves a collision of config epoch {rival_epoch} by moving to "
-      "{epoch}"),
+  ROW(new_epoch, collision, "collides{with_peer} on config epoch {rival_epoch}, and takes epoch "
+      "{epoch} because its node ID is smaller"),
   ROW(new_epoch, successor, "changes its own config epoch from {rival_epoch} to {epoch}, which it "
       "reads in a heartbeat of its former master"),
   ROW(new_epoch, lower_epoch, "lowers its config epoch from {rival_epoch} to {epoch}"),
@@ -347,6 +347,7 @@ std::string expand_reason_member(std::string_view name, const Reason& reason,
   };
   if (name == "peer") return node(reason.peer);
   if (name == "to_peer") return reason.peer.empty() ? "" : " to " + node(reason.peer);
+  if (name == "with_peer") return reason.peer.empty() ? "" : " with " + node(reason.peer);
   if (name == "former") return node(reason.former);
   if (name == "sender") return node(reason.sender);
   if (name == "slots") return describe_slots(reason.slots);
@@ -427,6 +428,11 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
     text += words;
   }
   return text + ".";
+}
+
+bool names_epoch(const Reason& reason) {
+  return std::string_view(find_reason_text(reason)).find("epoch}") != std::string_view::npos &&
+         reason.trigger != Trigger::record;  // That is the version of a slot.
 }
 
 std::string name_reason(const Reason& reason) {

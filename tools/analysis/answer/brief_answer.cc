@@ -65,7 +65,7 @@ BriefAnswer make_brief_answer(const SearchResult& result) {
   const auto reported = find_reported_property(result);
   const bool has_counterexample =
       result.answer == Answer::fail && reported && result.violations[*reported];
-  BriefAnswer brief;
+  BriefAnswer brief{.headline = result.witness_event};
   if (is_documented(result.answer)) brief = make_brief_answer(*result.documented);
   if (has_counterexample) {
     brief = make_brief_answer(*result.violations[*reported]);
@@ -167,7 +167,8 @@ std::string describe_answer(const BriefAnswer& brief) {
     return brief.unchecked.empty() ? "it has no answer" : brief.unchecked;
   const std::string sizes =
       brief.scope.masters == 0 ? "" : " on " + describe_sizes(brief.scope, brief.delays);
-  if (brief.answer == Answer::found) return "a run reaches the goal";
+  if (brief.answer == Answer::found)
+    return brief.headline.empty() ? "a run reaches the goal" : brief.headline;
   if (brief.answer == Answer::pass) return "all runs were searched" + sizes;
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {

@@ -74,6 +74,8 @@ struct SearchResult : SearchFindings {
   std::vector<std::optional<Timeline>> timelines;  // Its counterexample or witness, for display.
   std::vector<std::optional<ViolationSummary>> violations;
 
+  std::string witness_event;  // How the reported run reaches its goal, as a clause, if known.
+
   // The violations that are milder than SearchOptions::fail_on.
   std::vector<properties::Violation> tolerated;
   // The worst of them that is an outage or a loss of data, with its property and its run.

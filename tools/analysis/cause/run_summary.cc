@@ -34,7 +34,20 @@ ViolationSummary::Link make_chain_link(const RunHistory& history,
     if (!history.scenario().operators[op].tool)
       text.insert(0, "In " + history.format_step(op, step) + ", ");
   }
-  return {event, 0, reasons.front().node, name_reason(reasons.front()), text};
+  ViolationSummary::Link link{event, 0, reasons.front().node, name_reason(reasons.front()), text};
+  for (const protocol::Reason& reason : filter_to_vector(reasons, protocol::names_epoch))
+    append_range(link.epoch_nodes, std::array{reason.node, reason.peer, reason.former});
+  return link;
+}
+
+// If the last event of a run resolves a collision, says who takes which config epoch, and why.
+std::string describe_final_collision(const CheckTarget& target, const sim::Run& run) {
+  sim::World world(target.system);
+  cause::History last;
+  for (const sim::Action action : run.actions)
+    last = cause::list_event_reasons(*target.system, world.take(action, sim::TraceLevel::notes), 0);
+  const auto* const change = find_by(last, &protocol::Reason::effect, protocol::Effect::new_epoch);
+  return change && change->trigger == protocol::Trigger::collision ? describe_change(*change) : "";
 }
 
 // Returns the line of the scenario file with the first step among the causes, or 0.
@@ -154,6 +167,12 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget,
     });
     if (stop) summary.delays = {kNotAnalyzed};
   }
+  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
+  if (result.answer != Answer::found || !shown || !target.scenario) return;
+  sim::finish_within(budget, [&] {
+    result.witness_event = describe_final_collision(find_run_target(target, result, *shown),
+                                                    *result.search.properties[*shown].run);
+  });
 }
 
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {

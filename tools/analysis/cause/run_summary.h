@@ -9,7 +9,8 @@
 
 namespace slotlab {
 
-// Completes result.violations for a report, with the causes. This replays each run many times.
+// Adds the causes to result.violations, and sets result.witness_event. This replays each run many
+// times.
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, SearchResult& result);
 
 // Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.

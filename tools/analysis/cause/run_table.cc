@@ -74,8 +74,38 @@ ColumnRank rate_column(const RunHistory& history, std::size_t node) {
 
 struct ViewColumns {
   std::set<std::size_t> nodes;
-  bool shows_keys = false, shows_epochs = false;
+  bool shows_keys = false;
+  std::set<std::size_t> epoch_nodes;  // If there are any, a last column has their config epochs.
 };
+
+// Returns the nodes whose config epochs a cause names or, without causes, that have a collision.
+std::set<std::size_t> select_epoch_nodes(const RunHistory& history, const Causes& causes) {
+  std::vector<std::string> names;
+  for (const ViolationSummary::Link& cause : causes) append_range(names, cause.epoch_nodes);
+  for (std::size_t position = 1; causes.empty() && position <= history.size(); ++position) {
+    for (std::size_t node = 0; node < history.node_count(); ++node) {
+      if (history.resolves_collision(position, node))
+        append_range(names, std::array{history.name(node), history.event(position).label.from});
+    }
+  }
+  std::set<std::size_t> nodes;
+  for (const std::string& name : names) {
+    if (const auto node = history.find_node(name)) nodes.insert(*node);
+  }
+  return nodes;
+}
+
+// Returns "A=3 B=2". A replica has no config epoch of its own.
+std::string format_epoch_cell(const RunHistory& history, const ViewColumns& columns,
+                              std::size_t position) {
+  std::vector<std::string> parts;
+  for (const std::size_t node : columns.epoch_nodes) {
+    const RunHistory::NodeState& state = history.state(position, node);
+    if (state.is_master())
+      parts.push_back(fmt::format("{}={}", history.name(node), state.self().config_epoch));
+  }
+  return parts.empty() ? "-" : join_with_spaces(parts);
+}
 
 ViewColumns select_view_columns(const RunHistory& history, const Causes& causes) {
   ViewColumns columns;
@@ -95,23 +125,17 @@ ViewColumns select_view_columns(const RunHistory& history, const Causes& causes)
                            (outcome.unowned_slots.empty() && outcome.damages_slots_or_keys()) ||
                            has_clients || !history.result().is_violation;
   columns.shows_keys = keys_matter && !history.key().empty();
-  for (std::size_t position = 1; causes.empty() && position <= history.size(); ++position) {
-    for (std::size_t node = 0; node < history.node_count(); ++node) {
-      if (history.resolves_collision(position, node)) columns.shows_epochs = true;
-    }
-  }
+  columns.epoch_nodes = select_epoch_nodes(history, causes);
   return columns;
 }
 
 std::vector<std::string> format_view_cells(const RunHistory& history, const ViewColumns& columns,
                                            std::size_t position) {
   const protocol::SlotClass slot = history.slot();
-  return map_to_vector(columns.nodes, [&](std::size_t node) -> std::string {
+  auto cells = map_to_vector(columns.nodes, [&](std::size_t node) -> std::string {
     const RunHistory::NodeState& state = history.state(position, node);
     if (!state.is_live()) return "down";
-    const std::string epoch = state.is_master() ? std::to_string(state.self().config_epoch) : "-";
-    std::string cell = columns.shows_epochs ? epoch + " " : "";
-    cell += history.name(state.config.owner[slot]);
+    std::string cell = history.name(state.config.owner[slot]);
     if (state.config.migrating_to[slot] != protocol::kNoNode) cell += " migrating";
     if (state.config.importing_from[slot] != protocol::kNoNode) cell += " importing";
     if (state.config.migrating_to[slot] == state.config.me) cell += " to itself";
@@ -120,6 +144,17 @@ std::vector<std::string> format_view_cells(const RunHistory& history, const View
       cell += fmt::format(" ({})", state.keys[slot].size());
     return cell;
   });
+  if (!columns.epoch_nodes.empty()) cells.push_back(format_epoch_cell(history, columns, position));
+  return cells;
+}
+
+bool has_changing_view(const RunHistory& history, ViewColumns columns) {
+  columns.epoch_nodes.clear();
+  const std::vector<std::string> initial = format_view_cells(history, columns, 0);
+  const auto differs = [&](std::size_t p) {
+    return format_view_cells(history, columns, p) != initial;
+  };
+  return RunHistory::find_last(history.size(), differs) > 0;
 }
 
 // Returns "MOVED 7 B", with names instead of IDs and addresses.
@@ -393,12 +428,15 @@ std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunT
 
 RunTable make_run_table(const RunHistory& history, const Causes& causes) {
   if (!history.has_slots()) return {};
-  const ViewColumns columns = select_view_columns(history, causes);
+  ViewColumns columns = select_view_columns(history, causes);
+  if (!columns.epoch_nodes.empty() && !has_changing_view(history, columns)) columns.nodes.clear();
   RunTable table;
-  table.heading = fmt::format("owner of {}{} according to", history.slot_name(),
-                              columns.shows_keys ? " (and keys held)" : "");
-  if (columns.shows_epochs) table.heading = "own config epoch, and " + table.heading;
-  for (const std::size_t node : columns.nodes) table.nodes.push_back(history.name(node));
+  if (!columns.nodes.empty()) {
+    table.heading = fmt::format("owner of {}{} according to", history.slot_name(),
+                                columns.shows_keys ? " (and keys held)" : "");
+  }
+  for (const std::size_t node : columns.nodes) table.columns.push_back(history.name(node));
+  if (!columns.epoch_nodes.empty()) table.columns.emplace_back("epochs");
   table.rows.push_back({"start", "", format_view_cells(history, columns, 0), {0}});
   for (const RowEvents& row : group_into_rows(history, columns, causes)) {
     RunTable::Row& added = table.rows.emplace_back(make_row_caption(history, row));

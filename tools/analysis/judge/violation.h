@@ -18,6 +18,7 @@ struct ViolationSummary {
   struct Link {
     std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state
     std::string node = {}, kind = {}, text = {};
+    std::vector<std::string> epoch_nodes = {};  // those whose config epochs it concerns
   };
   std::string reason = {};    // For the severity.
   std::string headline = {};  // The worst lasting damage, as a clause for a user.

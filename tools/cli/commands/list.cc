@@ -44,8 +44,8 @@ std::string format_featured_scenarios() {
        {"demo/wrong-order", "demo/right-order", "demo/unannounced-claim", "demo/undone-failover",
         "operations/add-a-shard", "operations/remove-a-shard", "operations/rolling-failover",
         "operations/zone-loss", "redirections/moved-ask-tryagain", "epochs/collision",
-        "network/split-brain", "atomic/one-command-and-a-crash", "failover/guarded",
-        "findings/two-reshards-at-once", "findings/fix-deletes-keys"}) {
+        "epochs/collision-loses-a-slot", "network/split-brain", "atomic/one-command-and-a-crash",
+        "failover/guarded", "findings/two-reshards-at-once", "findings/fix-deletes-keys"}) {
     items.push_back({name, scenario::load_file(name).title});
   }
   const std::string total = std::to_string(scenario::builtin_scenarios().size());

@@ -149,7 +149,11 @@ std::string describe_shown_violation(const CheckTarget& target, const SearchResu
 
 std::string describe_reached_goal(const CheckTarget& target, const SearchResult& result) {
   const auto& goal = result.search.properties[*find_reported_property_or_witness(result)];
-  const auto text = fmt::format("A run reaches {}{}.", goal.name, format_version(target));
+  const std::string text =
+      result.witness_event.empty()
+          ? fmt::format("A run reaches {}{}.", goal.name, format_version(target))
+          : fmt::format("{}{}. This reaches the goal {}.", result.witness_event,
+                        format_version(target), goal.name);
   const bool is_scenario_goal = target.scenario && !result.selected_property;  // not from an option
   return is_scenario_goal ? join_answer_parts({text, target.scenario->description}) : text;
 }

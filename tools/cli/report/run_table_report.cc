@@ -45,19 +45,19 @@ std::string format_run_table(const RunTable& table) {
   };
   const auto kind_width = std::min(measure(std::mem_fn(&RunTable::Row::kind)), kMaxRunKindWidth);
   std::size_t used = 0;
-  for (std::size_t i = 0; i < table.nodes.size(); ++i)
-    used +=
-        2 + std::max(table.nodes[i].size(), measure([&](const auto& row) { return row.cells[i]; }));
+  for (std::size_t i = 0; i < table.columns.size(); ++i)
+    used += 2 + std::max(table.columns[i].size(),
+                         measure([&](const auto& row) { return row.cells[i]; }));
   const std::size_t width = std::max(count_columns(), used + kind_width + kMinEventWidth) - used;
 
   std::vector<TableRow> lines = {{""}};
-  append_range(lines[0], table.nodes);
+  append_range(lines[0], table.columns);
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const std::string event =
         wrap_text(fmt::format("  {0:<{1}.{1}} ", rows[i].kind, kind_width), rows[i].event, width);
     const auto event_lines = split(event, '\n');
     TableRow& line = lines.emplace_back(TableRow{std::string(event_lines.front())});
-    for (std::size_t node = 0; node < table.nodes.size(); ++node) {
+    for (std::size_t node = 0; node < table.columns.size(); ++node) {
       const bool is_same = i > 0 && rows[i].cells[node] == rows[i - 1].cells[node];
       line.push_back(is_same ? "." : rows[i].cells[node]);
     }
@@ -65,6 +65,7 @@ std::string format_run_table(const RunTable& table) {
       lines.push_back({std::string(event_lines[next]), ""});
   }
   const std::string text = format_table(lines);
+  if (table.heading.empty()) return "\n" + text;
   // The heading starts above the name of the first node, or further left if it would not fit.
   const std::size_t max_indent = count_columns() - std::min(table.heading.size(), count_columns());
   const std::size_t heading_indent = std::min(text.find_first_not_of(' '), max_indent);

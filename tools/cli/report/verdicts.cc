@@ -86,7 +86,7 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
   json["extent"] = violation ? extent_to_json(violation->outcome) : Json();
   json["chain"] = violation ? Json::array() : Json();
   for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
-    const auto& [event, row, node, kind, text] = violation->chain[i];
+    const auto& [event, row, node, kind, text, epoch_nodes] = violation->chain[i];
     json["chain"].push_back(
         {{"event", event}, {"row", row}, {"node", node}, {"reason", kind}, {"text", text}});
   }

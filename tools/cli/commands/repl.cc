@@ -112,10 +112,9 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
                                  const learn::EventRecord& record) {
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   if (!record.is_visible && !shows_all) return "";  // a routine event
-  sim::World::Event event = record.event;
+  const sim::World::Event& event = record.event;
   std::vector<std::string> lines;
   if (!shows_all) {
-    event.gained = event.lost = {};
     for (const learn::Narration& each : learn::narrate_event(record.event, *driver.model().roles))
       lines.push_back(describe_reasons(each.reasons));
   }
@@ -123,10 +122,10 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
   std::string text, indent = "  ";
   if (!std::holds_alternative<learn::RedisCommand>(line.request)) {
     const double seconds = static_cast<double>(driver.now().us) / 1e6;
-    text = fmt::format("{:8.3f} s  {}\n", seconds, learn::format_event(event.label));
+    text = wrap_text(fmt::format("{:8.3f} s  ", seconds), learn::format_event(event.label));
     indent += std::string(12, ' ');  // the width of the time column
   }
-  for (const std::string& each : lines) text += indent + each + "\n";
+  for (const std::string& each : lines) text += wrap_text(indent, each);
   return text;
 }
 
@@ -165,13 +164,13 @@ std::string Repl::format_state() {
     if (driver.held().contains({link.from, link.to})) status = "held";
     const sim::EventLabel delivery =
         world.system().describe_delivery(pending.link, world.actor(link.to), *pending.message);
-    text += fmt::format("  {}: {}\n", status, delivery.text());
+    text += wrap_text(fmt::format("  {}: ", status), delivery.text());
   }
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
     const bool is_node = index(action.actor()) < driver.model().roles->nodes.size();
     if (is_node) continue;  // Lists operators and clients, which are numbered after the nodes.
-    text += fmt::format("  next step: {}\n", learn::format_event(world.describe(action)));
+    text += wrap_text("  next step: ", learn::format_event(world.describe(action)));
   }
   return text;
 }
@@ -181,11 +180,18 @@ std::string Repl::format_views(const std::string& actor) const {
     throw InputError("unknown node " + quote_input(actor));
   }
   std::string text, current;
-  for (const sim::Fact& fact : sim::collect_local_views(session_.driver().world())) {
-    if (!actor.empty() && fact.actor != actor) continue;
-    if (fact.actor != current) text += fact.actor + "\n";
-    current = fact.actor;
-    text += fmt::format("    {}\n", fact.text);
+  const std::vector<sim::Fact> facts = sim::collect_local_views(session_.driver().world());
+  for (auto fact = facts.begin(); fact != facts.end(); ++fact) {
+    if (!actor.empty() && fact->actor != actor) continue;
+    if (fact->actor != current) text += fact->actor + "\n";
+    current = fact->actor;
+    // If a tool can move any slot, each slot has a fact of its own.
+    constexpr std::ptrdiff_t kMaxRepetitions = scenario::kMaxNodes;
+    const auto end =
+        std::find_if(fact, facts.end(), [&](auto& next) { return next.value != fact->value; });
+    const std::string first =
+        end - fact > kMaxRepetitions ? std::exchange(fact, end - 1)->subject + " ... " : "";
+    text += wrap_text("    ", first + fact->text);
   }
   return text;
 }
@@ -215,7 +221,10 @@ std::string Repl::run_session_line(const std::string& text, std::string& events)
   const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
     events += format_session_event(line, driver, record);
   };
-  for (const auto& answer : session_.execute(line, {sim::TraceLevel::local_views, on_event})) {
+  const sim::TraceLevel level = std::holds_alternative<learn::TakeEvent>(line.request)
+                                    ? sim::TraceLevel::local_views
+                                    : sim::TraceLevel::notes;
+  for (const auto& answer : session_.execute(line, {level, on_event})) {
     if (answer.line == line.text) {
       replies += answer.reply + "\n";
     } else {  // The line has let the reply to an earlier command arrive.

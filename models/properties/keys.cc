@@ -26,15 +26,6 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
   return std::nullopt;
 }
 
-bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
-                const std::string& key) {
-  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
-    return status(view, id) != sim::Status::permanently_down &&
-           node_state(view, id).keys[slot].contains(key) &&
-           !is_left_on_replica(roles, view, id, slot);
-  });
-}
-
 // The copy of a replica does not count once its live master has given up the slot, because no
 // failover makes it readable.
 std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
@@ -45,6 +36,15 @@ std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::Syste
 }
 
 }  // namespace
+
+bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
+                const std::string& key) {
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
+    return status(view, id) != sim::Status::permanently_down &&
+           node_state(view, id).keys[slot].contains(key) &&
+           !is_left_on_replica(roles, view, id, slot);
+  });
+}
 
 bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
                         SlotClass slot) {

@@ -37,5 +37,8 @@ bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view);
 // keys. Before Redis 7.2, a master that loses a slot deletes them without informing its replicas.
 bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
                         protocol::SlotClass slot);
+// Whether a node that is live or can restart stores the key, other than such a replica.
+bool key_exists(const ActorRoles& roles, const sim::SystemView& view, protocol::SlotClass slot,
+                const std::string& key);
 
 }  // namespace slotlab::properties

@@ -40,7 +40,7 @@ ExitStatus run_learn(const LearnOptions& options) {
   }
   if (options.out) {
     require_writable("--out", *options.out, kPageFile);
-    write_file("--out", *options.out, kPageFile, render_learn_page(/*is_served=*/false));
+    write_file("--out", *options.out, kPageFile, render_learn_page());
     return ExitStatus::success;
   }
   // The browser holds all the state, so a signal may end the server at once, even during a search.

@@ -3,6 +3,7 @@
 #include "tools/cli/web/cluster_json.h"
 
 #include "models/node/migration/jobs.h"
+#include "models/properties/predicates.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/reason_text.h"
@@ -50,6 +51,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
   Json json;
   json["name"] = driver.world().system().name(id);
+  json["id"] = roles.directory[state.config.me].id;
   json["status"] = cluster::format_status(driver.world().environment().status[index(id)]);
   json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
   json["epoch"] = mine.config_epoch;
@@ -156,7 +158,8 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
 
 // Returns what a client gets for the first keys of `slot`. The client first asks the slot's initial
 // owner, or another running node if that owner is down.
-Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
+Json probes_to_json(const learn::Driver& driver, protocol::Slot slot,
+                    const std::set<std::string>& expected) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
   Json json = Json::array();
@@ -168,9 +171,9 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   const sim::ActorId* first = find_first_if(entries, [&](sim::ActorId id) {
     return driver.world().system().is_up(driver.world().environment(), id);
   });
-  std::set<std::string> keys;  // includes the initial keys, even if no node has them now
-  for (const auto& [key_class, key] : roles.initial_keys) {
-    if (key_class == *slot_class) keys.insert(key);
+  std::set<std::string> keys;  // includes those that are lost
+  for (const std::string& key : expected) {
+    if (roles.slots.find_class(protocol::key_slot(key)) == slot_class) keys.insert(key);
   }
   for (const sim::ActorId id : roles.nodes) {
     for (const auto& [key, value] : driver.get_node(id).state().keys[*slot_class]) keys.insert(key);
@@ -182,15 +185,29 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   return json;
 }
 
+// Returns their "count", and the first "names".
+Json lost_keys_to_json(const learn::Driver& driver, const std::set<std::string>& expected) {
+  const properties::ActorRoles& roles = *driver.model().roles;
+  std::vector<std::string> lost = filter_to_vector(expected, [&](const std::string& key) {
+    const auto slot = roles.slots.find_class(protocol::key_slot(key));
+    return slot && !properties::key_exists(roles, driver.world(), *slot, key);
+  });
+  const std::size_t count = lost.size();
+  lost.resize(std::min(count, kMaxProbedKeys));
+  return {{"count", count}, {"names", lost}};
+}
+
 }  // namespace
 
-Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) {
+Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot,
+                     const std::set<std::string>& keys) {
   const sim::System& system = driver.world().system();
   const std::vector<sim::ActorId>& nodes = driver.model().roles->nodes;
   Json json;
   json["ms"] = driver.now().us / 1000;
   json["slot"] = value_or_null(slot);
-  json["probes"] = slot ? probes_to_json(driver, *slot) : Json::array();
+  json["probes"] = slot ? probes_to_json(driver, *slot, keys) : Json::array();
+  json["lost_keys"] = lost_keys_to_json(driver, keys);
   for (const char* key : {"nodes", "messages", "partitions", "held", "violations"}) {
     json[key] = Json::array();
   }

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "models/protocol/reason.h"
 #include "models/scenario/build.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "sim/parallel/budget.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/crash_points/crash_analysis.h"
 #include "tools/analysis/judge/trace_replay.h"
@@ -165,12 +167,13 @@ class PageApi::Attempt {
         session_(make_setup(request)),
         slot_(level_ ? level_->slot
                      : find_first_single_slot(scenario::named_slots(session_.scenario()))) {
+    for (const auto& [slot, key] : session_.driver().model().roles->initial_keys) keys_.insert(key);
     const PageLines setup = level_ ? level_->setup : PageLines();
     PageLines all = read_page_lines(request);
     append_range(all, setup);
     session_.prepare(all);  // rebuilds the model once, rather than for each new kind of command
     for (const std::string& text : setup) {
-      const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));
+      const std::vector<learn::Answer> answers = execute_and_track_keys(session_.parse(text), {});
       make_referee().update_steps(session_.driver(), answers, progress_);
       for (const learn::Answer& each : answers) setup_commands_.push_back(each.line);
     }
@@ -193,9 +196,9 @@ class PageApi::Attempt {
       if (frames.size() >= kMaxFrames && record.answers.empty()) return;
       Json& frame =
           frames.emplace_back(session_event_to_json(record, *driver.model().roles, shows_epochs));
-      frame["cluster"] = cluster_to_json(driver, choose_slot(line));
+      frame["cluster"] = cluster_to_json(driver, choose_slot(line), keys_);
     };
-    execute(line, {sim::TraceLevel::notes, add_frame});
+    execute(line, add_frame);
     // Most events of a trace (`take` lines) are invisible, and their entries omit the state.
     const bool is_silent = frames.empty() && std::holds_alternative<learn::TakeEvent>(line.request);
     Json entry = is_silent ? Json::object() : describe_state();
@@ -209,7 +212,7 @@ class PageApi::Attempt {
     learn::Driver& driver = session_.driver();
     const sim::World& world = driver.world();
     Json json;
-    json["cluster"] = cluster_to_json(driver, slot_);
+    json["cluster"] = cluster_to_json(driver, slot_, keys_);
     const std::optional<sim::Duration> wait = driver.find_next_change();
     json["next_ms"] = wait ? Json(wait->us / 1000) : Json();
     json["unanswered"] = driver.list_unanswered();
@@ -273,9 +276,41 @@ class PageApi::Attempt {
   }
 
  private:
-  void execute(const learn::Line& line, const learn::Driver::Observer& observer) {
+  using EventHandler = decltype(learn::Driver::Observer::on_event);
+
+  // A key should exist from when it is stored until a client deletes it or it expires.
+  void track_keys(const sim::World::Event& event) {
+    using protocol::Effect, protocol::Trigger;
+    for (const sim::Note& note : event.notes) {
+      const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
+      if (!reason || (reason->trigger != Trigger::command && reason->trigger != Trigger::expiry))
+        continue;
+      for (const std::string& key : reason->keys) {
+        if (reason->effect == Effect::store_key) keys_.insert(key);
+        if (reason->effect == Effect::remove_key) keys_.erase(key);
+      }
+    }
+  }
+
+  // As in the session, a line that fails changes nothing.
+  std::vector<learn::Answer> execute_and_track_keys(const learn::Line& line,
+                                                    const EventHandler& on_event) {
+    const std::set<std::string> before = keys_;
+    const auto observe = [&](learn::Driver& driver, const learn::EventRecord& record) {
+      track_keys(record.event);
+      if (on_event) on_event(driver, record);
+    };
+    try {
+      return session_.execute(line, {sim::TraceLevel::notes, observe});
+    } catch (const InputError&) {
+      keys_ = before;
+      throw;
+    }
+  }
+
+  void execute(const learn::Line& line, const EventHandler& on_event) {
     if (level_) make_referee().require_allowed(line, progress_);
-    const std::vector<learn::Answer> answers = session_.execute(line, observer);
+    const std::vector<learn::Answer> answers = execute_and_track_keys(line, on_event);
     slot_ = choose_slot(line);
     lines_.push_back(line.text);
     if (level_) make_referee().update(session_.driver(), answers, progress_);
@@ -306,6 +341,7 @@ class PageApi::Attempt {
   PageLines lines_;                     // without the level's setup
   std::optional<protocol::Slot> slot_;  // see choose_slot()
   PageLines setup_commands_;
+  std::set<std::string> keys_;  // see track_keys()
 };
 
 PageApi::PageApi() = default;
@@ -363,6 +399,9 @@ std::string PageApi::handle(const std::string& request) {
     response = make_page_error(error.message(), error.at());
   } catch (const Json::exception& error) {
     response = make_page_error(fmt::format("malformed request: {}", error.what()));
+  } catch (const sim::BudgetExceeded& stop) {
+    attempt_.reset();
+    response = make_page_error("this is too large for the page: " + format_stop_cause(stop.reason));
   } catch (const std::exception& error) {
     attempt_.reset();  // the exception may have left the session half updated
     response = make_page_error(fmt::format("internal error: {}", error.what()));

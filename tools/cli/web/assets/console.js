@@ -4,6 +4,7 @@
 import { goTo, runLine, selectNode } from "./actions.js";
 import { byId, el, hues, setChildren } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
+import { openLink } from "./links.js";
 import { logUnrecorded } from "./log.js";
 import { splitLine } from "./narration.js";
 import { app, listPath, shows } from "./state.js";
@@ -129,5 +130,6 @@ byId("prompt").onsubmit = (event) => {
   if (line.toLowerCase() === "help") showHelp();
   else if (Object.hasOwn(moves, line)) goTo(moves[line]);
   else if (listNodeNames().includes(nodeOnly)) selectNode(nodeOnly);
+  else if (/^https?:\S*#/.test(line)) openLink(line);
   else runLine(line);
 };

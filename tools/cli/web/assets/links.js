@@ -8,7 +8,7 @@
 
 import { giveFeedback } from "./actions.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
-import { app, enqueue, listLines, listPath, listSolved, notify, select,
+import { app, enqueue, findLast, listLines, listPath, listSolved, notify, select,
   startSession } from "./state.js";
 
 const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
@@ -98,3 +98,16 @@ export function makeLink() {
   if (run?.isInVariant) return { ...options, ...input, scenario: run.scenario };
   return { ...place, ...input };
 }
+
+// Returns the URL of "Copy link". A level can show a run of the checker, which has its own scenario.
+export function makeSharedLink() {
+  const { scenario, dialect = "" } = app.source;
+  const link = app.level && scenario
+    ? { scenario, dialect, do: listLines(findLast()).join("\n"), at: listLines().length }
+    : makeLink();
+  return new URL(`#${new URLSearchParams(link)}`, catalog.url || location.href).href;
+}
+
+// Uses only the fragment, so the link may come from a server on another port.
+export const openLink = (url) =>
+  openPlace(Object.fromEntries(new URLSearchParams(url.replace(/^[^#]*#?/, ""))));

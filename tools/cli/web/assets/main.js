@@ -6,7 +6,7 @@ import { animateEntry, drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
 import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { makeLink, openPlace } from "./links.js";
+import { makeLink, makeSharedLink, openLink, openPlace } from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
 import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
@@ -89,7 +89,7 @@ byId("dialect").onchange = ({ target: { value: dialect } }) =>
   openPlace({ ...app.place, dialect, do: listLines(getOwnEntry()).join("\n") });
 
 byId("copy-link").onclick = async ({ target }) => {
-  const copy = async () => navigator.clipboard.writeText(location.href);
+  const copy = async () => navigator.clipboard.writeText(makeSharedLink());
   target.textContent = await copy().then(() => "Copied", () => "Copy the address bar");
   setTimeout(() => (target.textContent = "Copy link"), 1500);
 };
@@ -106,7 +106,6 @@ document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
 addEventListener("resize", () => shrinkToFit(byId("task-body")));
 addEventListener("resize", drawReport);
-const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
-addEventListener("hashchange", openLink);
+addEventListener("hashchange", () => openLink(location.href));
 if (catalog.map) drawMap();
-openLink();
+openLink(location.href);

@@ -7,6 +7,7 @@ import { app } from "./state.js";
 const COMMAND_RESULTS = ["served", "redirected", "failed"];
 // Sizes in pixels.
 const PLOT = { left: 52, gap: 22, label: 16, slots: 80, commands: 130, title: 24, letter: 7.2 };
+const MIN_PLOT_WIDTH = 300; // A narrower plot is scaled down.
 
 const sumOf = (numbers) => numbers.reduce((a, b) => a + b, 0);
 const formatCount = (count) => count.toLocaleString("en");
@@ -15,7 +16,7 @@ const formatMicroseconds = (us) =>
 
 // Returns at most about `count` round numbers in a range.
 function listTicks(from, to, count) {
-  const least = Math.max(1, (to - from) / count);
+  const least = Math.max(1, (to - from) / Math.max(1, count));
   const unit = 10 ** Math.floor(Math.log10(least));
   const step = unit * [1, 2, 5, 10].find((factor) => factor * unit >= least);
   const first = Math.ceil(from / step);
@@ -91,7 +92,8 @@ function drawPlot(plot, width) {
   };
   const centred = { "text-anchor": "middle" };
   const label = "Slots moved and commands per second over time";
-  return svg("svg", { id: "plot", height: bottom + 22, role: "img", "aria-label": label },
+  const viewBox = `0 0 ${width} ${bottom + 22}`;
+  return svg("svg", { id: "plot", viewBox, role: "img", "aria-label": label },
     drawMovedSlots(plot, spans, top), drawCommands(plot, spans, middle),
     spans.map((span) => listTicks(span.from, span.to, (span.right - span.left) / 70).map((tick) =>
       svg("text", { x: span.x(tick), y: bottom + 16, ...centred }, formatMicroseconds(tick)))),
@@ -125,6 +127,6 @@ export function drawReport() {
     el("h2", {}, `One of the ${formatCount(plot.runs)} timed runs: ${plot.outcome} `,
       el("small", { class: "soft" }, `(seed ${plot.seed}${scale})`)),
     plot.damage && el("p", {}, `In the end, ${plot.damage}.`),
-    drawLegend(plot), drawPlot(plot, report.clientWidth - 32),
+    drawLegend(plot), drawPlot(plot, Math.max(MIN_PLOT_WIDTH, report.clientWidth - 32)),
     drawTerms(selectMarks(plot, "cause").map((m) => [formatMicroseconds(m.time), m.text]))));
 }

@@ -17,7 +17,7 @@ import { splitLine } from "./narration.js";
 import { animateDeparture, drawRoutes, identifyMessage } from "./routes.js";
 import { findNode, formatRange, hasPair, listSegments, listShownSlots, lookUp,
   summarizeSlot } from "./slots.js";
-import { app, shows } from "./state.js";
+import { app, findLast, listPath, shows } from "./state.js";
 
 const MAX_CARD_KEYS = 4;
 const MIN_PIN_DISTANCE = 2400; // in slots; closer keys share a label
@@ -119,11 +119,24 @@ function drawKeys(node, was, cluster) {
     node.key_count === 0 && softText("no keys"));
 }
 
+// Returns the nodes with a greater ID with which `node` collides, now or at any time of the run.
+function listCollisions(node, cluster) {
+  const isCollision = ({ reasons }) => reasons.includes("new-epoch/collision");
+  const senders = listPath(findLast()).flatMap((entry) => entry.frames)
+    .filter(({ to, narration }) => to === node.name && narration.some(isCollision))
+    .map(({ from }) => from);
+  const isTied = (peer) => !node.master && !peer.master && peer.epoch === node.epoch;
+  return cluster.nodes.filter((peer) => senders.includes(peer.name) || isTied(peer))
+    .filter((peer) => node.id < peer.id).map((peer) => peer.name);
+}
+
 // Returns [kind, text] for each warning on a node's card.
 function listFlags(node, cluster) {
   if (node.status === "down") return [];
   const cutOff = cluster.partitions.filter(([from]) => from === node.name).map(([, to]) => to);
+  const rivals = shows("epochs") && !node.slot_version ? listCollisions(node, cluster) : [];
   return [
+    rivals.length > 0 && ["", `smaller ID than ${rivals.join(", ")}`],
     cutOff.length > 0 && ["bad", `no link to ${cutOff.join(", ")}`],
     !node.master && node.suspects.length > 0 && ["warn", `suspects ${node.suspects.join(", ")}`],
     !node.master && !node.ok && ["bad", "refuses clients"],
@@ -256,22 +269,30 @@ function findWorstSlot(cluster) {
     slots.find(({ kind }) => kind !== "owned") ?? slots[0];
 }
 
-// Draws the text below the cards: a violated property, or the state of the slot. A level shows only
-// the violation that the state of the slot does not reveal, which is a lost key.
+function describeLostKeys({ count, names }) {
+  const [first, second] = names.map((name) => shorten(name, 24));
+  if (count > 2) return `${count} keys are lost, such as ${first}`;
+  return ["", `the key ${first} is lost`, `the keys ${first} and ${second} are lost`][count];
+}
+
+// Draws the text below the cards: the damage, or else the state of the slot. In a level, that state
+// stands for the properties.
 function drawOutcome(cluster) {
   const isShown = shows("state") && shows("views") && cluster.slot != null;
   const summary = isShown ? findWorstSlot(cluster) : null;
-  const loss = isShown && cluster.violations.find(({ property }) => property === "no-key-loss");
-  const violation = app.level ? loss && `the key ${loss.text}` : cluster.violations[0]?.text;
-  const text = violation ? capitalize(violation)
-    : summary && `Slot ${summary.slot} ${stripMarkup(summary.text)}`;
-  const kinds = { owned: "good", unowned: "bad", unserved: "bad" };
-  byId("slot-status").className = violation ? "bad" : (kinds[summary?.kind] ?? "warn");
-  byId("slot-status").textContent = text ?? "";
+  const state = summary && `Slot ${summary.slot} ${stripMarkup(summary.text)}`;
+  const kind = { owned: "good", unowned: "bad", unserved: "bad" }[summary?.kind] ?? "warn";
+  const loss = shows("state") && describeLostKeys(cluster.lost_keys);
+  const isCovered = ({ property }) =>
+    property === "no-key-loss" || (loss && property === "no-lost-writes");
+  const violation = !app.level && cluster.violations.find((each) => !isCovered(each))?.text;
+  const damage = [violation || (kind === "bad" && state), loss].filter(Boolean).join(", and ");
+  byId("slot-status").className = damage ? "bad" : kind;
+  byId("slot-status").textContent = damage ? capitalize(damage) : (state ?? "");
   setChildren(byId("probes"), isShown && cluster.probes.length > 0 && [
     softText("A client gets now"),
     el("div", {}, cluster.probes.map(drawProbe))]);
-  byId("outcome").hidden = !isShown && !violation;
+  byId("outcome").hidden = !isShown && !damage;
 }
 
 // Highlights what differs from `before`. `answer` is the last {line, reply}, if there is one.

@@ -105,7 +105,7 @@ function drawCause({ event, text }, i) {
 // which can be that of a timed run or of a binary.
 function drawCheckResult({ violation, severity, origin, causes, assumptions, answer }) {
   const result = answer ?? (violation && { word: "FAIL", text: violation, severity });
-  const isClear = /^(PASS|NO FAILURE)/.test(result.word);
+  const isClear = /^(PASS|NO FAILURE|FOUND)/.test(result.word);
   const isBad = result.word === "FAIL" && ["", "permanent"].includes(result.severity);
   const kind = isBad ? "bad" : isClear ? "good" : "warn";
   return [result && el("p", { class: `result ${kind}` }, `${result.word}: ${result.text}`,

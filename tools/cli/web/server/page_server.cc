@@ -2,8 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <openssl/crypto.h>
-#include <openssl/rand.h>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -15,6 +13,7 @@
 #include <deque>
 
 #include "sim/base/input_error.h"
+#include "sim/parallel/budget.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/server/render_page.h"
 
@@ -25,22 +24,25 @@ constexpr std::uint16_t kDefaultPagePort = 16384;
 constexpr std::size_t kMaxPageRequestBytes = 4 << 20;
 constexpr std::size_t kMaxPageConnections = 64;  // beyond this, the oldest connection is closed
 
+// A link is untrusted, and can describe a run of any size.
+constexpr double kMaxRequestSeconds = 60;
+constexpr std::uint64_t kMaxServerBytes = std::uint64_t{2} << 30;
+
+std::string format_url(std::uint16_t port) { return fmt::format("http://127.0.0.1:{}/", port); }
+
 class PageServer {
  public:
+  // A port that was merely free is of no use in a link.
   explicit PageServer(std::optional<std::uint16_t> port)
-      : page_(render_learn_page(/*is_served=*/true)) {
+      : page_(render_learn_page(format_url(port > 0 ? *port : kDefaultPagePort))) {
     bool is_listening = listen(port.value_or(kDefaultPagePort));
     if (!is_listening && !port) is_listening = listen(0);  // any free port
     if (!is_listening) {
       throw InputError(fmt::format("--port: cannot listen on port {}", port.value_or(0)));
     }
-    unsigned char secret[16];
-    if (RAND_bytes(secret, sizeof secret) != 1) throw InputError("cannot generate a token");
-    for (const unsigned char byte : secret) root_ += fmt::format("{:02x}", byte);
-    root_ += '/';
   }
 
-  std::string url() const { return fmt::format("http://127.0.0.1:{}{}", port_, root_); }
+  std::string url() const { return format_url(port_); }
   void run() {
     accept();
     io_.run();
@@ -110,6 +112,7 @@ class PageServer {
   std::string respond(const Parser::value_type& request) {
     namespace http = boost::beast::http;
     // A foreign Host means DNS rebinding: another site has pointed its name at this address.
+    // A browser sends Origin with every POST, and only a POST makes the server do any work.
     const std::string host(request[http::field::host]);
     const std::string origin(request[http::field::origin]);
     const bool is_own_host =
@@ -120,22 +123,17 @@ class PageServer {
       return format_response("403 Forbidden", "Requests from other origins are refused.\n");
     }
     const std::string path(request.target());
-    const bool has_token = path.size() >= root_.size() &&  // The comparison takes constant time.
-                           CRYPTO_memcmp(path.data(), root_.data(), root_.size()) == 0;
-    if (!has_token) {
-      return format_response("403 Forbidden", "Open the address that 'slotlab learn' printed.\n");
-    }
-    if (path == root_ && request.method() == http::verb::get) {
+    if (path == "/" && request.method() == http::verb::get) {
       return format_response("200 OK", page_, "text/html");
     }
-    if (path == root_ + "api" && request.method() == http::verb::post) {
+    if (path == "/api" && request.method() == http::verb::post) {
+      const sim::BudgetScope limits({kMaxServerBytes, kMaxRequestSeconds});
       return format_response("200 OK", api_.handle(request.body()), "application/json");
     }
     return format_response("404 Not Found", "No such page.\n");
   }
 
   std::string page_;
-  std::string root_ = "/";  // "/TOKEN/", the secret prefix of every valid path
   PageApi api_;
   boost::asio::io_context io_;
   Tcp::acceptor acceptor_{io_};

@@ -1,5 +1,6 @@
 // Serves the page and its JSON interface over HTTP, on the loopback interface only. A request must
-// have the secret token in its path and this server in Host, and must not name another Origin.
+// have this server in Host, and must not name another Origin. The address has no secret, so that a
+// link to a run works in any such server.
 #pragma once
 
 #include <cstdint>

@@ -114,15 +114,16 @@ Json make_answer_page_data(const CheckResult& check) {
   data["run"]["title"] = check.target().whole().title;
   BriefAnswer verdict = check.verdict;
   if (verdict.answer == Answer::fail) verdict.delays.reset();
-  data["run"]["answer"] = {{"word", answer_name(verdict.answer)},
-                           {"text", describe_answer(verdict)},
-                           {"severity", verdict.violation && !verdict.names_outcome
-                                            ? severity_name(verdict.violation->severity)
-                                            : ""},
-                           {"is_of_run", verdict.violation && !verdict.seed &&
-                                             !(check.server && check.server->shows_runs)},
-                           {"outcomes", list_outcome_rows(check)},
-                           {"lines", list_closing_lines(check)}};
+  data["run"]["answer"] = {
+      {"word", answer_name(verdict.answer)},
+      {"text", describe_answer(verdict)},
+      {"severity", verdict.violation && !verdict.names_outcome
+                       ? severity_name(verdict.violation->severity)
+                       : ""},
+      {"is_of_run", (verdict.violation || verdict.answer == Answer::found) && !verdict.seed &&
+                        !(check.server && check.server->shows_runs)},
+      {"outcomes", list_outcome_rows(check)},
+      {"lines", list_closing_lines(check)}};
   if (check.example && !check.example->plot.bins.empty())
     data["run"]["plot"] = plot_to_json(*check.example, *check.estimate);
   return data;
@@ -136,12 +137,14 @@ std::string render_file(Json data) {
 
 }  // namespace
 
-std::string render_learn_page(bool is_served) {
+std::string render_learn_page(const std::string& url) {
+  const bool is_served = !url.empty();
   if (!is_served && page_engine().empty()) {
     throw InputError("this program was built without the WebAssembly engine; run ./dev site");
   }
   Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
   data["served"] = is_served;
+  data["url"] = url;
   return fill_template(data, is_served ? "" : page_engine());
 }
 

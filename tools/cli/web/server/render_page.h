@@ -8,10 +8,10 @@
 
 namespace slotlab::cli {
 
-// Returns the page of `slotlab learn`. With `is_served`, it posts its requests to the relative URL
-// "api". Otherwise it contains the WebAssembly engine.
+// Returns the page of `slotlab learn`. With a `url`, which starts the links that it copies, it
+// posts its requests to its server. Otherwise it contains the WebAssembly engine.
 // ERRORS: throws InputError if that engine is needed and the program was built without it.
-std::string render_learn_page(bool is_served);
+std::string render_learn_page(const std::string& url = {});
 
 // Returns a page that replays `run`. The user can continue the run only if the program has
 // the WebAssembly engine.

@@ -75,6 +75,7 @@ CHECK_KEYS = [
     "outcome",
     "extent",
     "counterexamples",
+    "unowned_slot",
     "unsearched",
     "recovery",
     "searched",

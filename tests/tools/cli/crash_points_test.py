@@ -169,7 +169,7 @@ def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     """Observed on Redis 8.6.2 and 8.8.0, Valkey 9.0.3 and 9.1.0: docs/findings.md."""
     path = tmp_path / "mine.yaml"
     args = ("reshard", "--process", "operator", "--dialect", dialect, "--repair", "fix")
-    assert list_failures(slotlab, *args, "--out", path)["stops 2,3"] == "possibly data loss"
+    assert "possibly data loss" in list_failures(slotlab, *args, "--out", path)["stops 2,3"]
     report = slotlab.json("check", path, "--abort", "--between", "2,3", status=1)
     assert report["extent"]["keys_lost"] == 1
 

@@ -110,7 +110,9 @@ std::optional<sim::StopCause> find_cancellation(JobResults results) {
 
 Failures list_failures(const Question& question, JobResults results) {
   const auto rank = [](const KeptRun& run) {  // The greater is the better example.
-    const bool is_typical = run.result->job.outcome != kUnownedSlot;  // No timed run has that.
+    // A slot without an owner is searched for only if no timed run has one.
+    const std::optional<WantedOutcome>& wanted = run.result->job.outcome;
+    const bool is_typical = !wanted || wanted->permanent == run.found->end->outcome.permanent;
     return std::tuple(is_typical, kOutageOfData.accepts(run.found->end->outcome), run.found->rank(),
                       run.has_exact_delays, run.found->result.modality == sim::Modality::always);
   };

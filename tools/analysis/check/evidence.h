@@ -92,7 +92,6 @@ const KeptRun& select_failure(const Failures& failures, JobResults results);
 
 // An outage of slots or keys is a better example than one of mere errors.
 inline constexpr WantedOutcome kOutageOfData{OutcomeKind::outage, /*damages_slots_or_keys=*/true};
-inline constexpr WantedOutcome kUnownedSlot{.permanent = OutcomeKind::outage,
-                                            .has_unowned_slot = true};
+inline constexpr WantedOutcome kUnownedSlot{.permanent = std::nullopt, .or_unowned_slot = true};
 
 }  // namespace slotlab

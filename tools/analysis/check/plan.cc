@@ -62,6 +62,14 @@ bool can_wait_forever(const scenario::Scenario& scenario) {
   });
 }
 
+// Whether a violation of the property can be such a run. Only one about keys shows a loss of data.
+bool can_show(const std::string& property, const WantedOutcome& wanted) {
+  if (wanted.or_unowned_slot && property == properties::kSlotHasOwner) return true;
+  return wanted.permanent == OutcomeKind::data_loss
+             ? find_scope(property) == properties::Scope::data
+             : wanted.permanent.has_value();
+}
+
 class Planner {
  public:
   Planner(const Question& question, JobResults results)
@@ -252,7 +260,9 @@ class Planner {
     const std::vector<client::Args> writes = list_writes_to_moving_slots(scenario);
     std::uint64_t work = 0;
     for (const JobResult* each : gather(model.variant).results) {
-      if (each->job.outcome == model.outcome) work += each->search.work / 10;
+      const std::optional<WantedOutcome>& wanted = each->job.outcome;
+      if (wanted == model.outcome || (wanted && model.outcome && wanted->includes(*model.outcome)))
+        work += each->search.work / 10;
     }
     job.max_faults = UINT32_MAX;
     for (const client::Args& command : writes) {
@@ -323,8 +333,11 @@ class Planner {
       if (failures_.contains(kind) || kind == OutcomeKind::done ||
           (kind < failures_.rbegin()->first && kind != usual))
         continue;
-      model.outcome = {kind};
+      // A level has the same states whatever it looks for, so one pass serves two questions.
+      model.outcome = {.permanent = kind,
+                       .or_unowned_slot = kind == OutcomeKind::data_loss && lacks_unowned_slot()};
       if (auto job = search_or_sample_levels(model, usual_delays())) return job;
+      model.outcome = {kind};
       if (auto job = sample_clients(model)) return job;
     }
     const KeptRun& shown = select_failure(failures_, results_);
@@ -336,11 +349,17 @@ class Planner {
 
   // Another failure must not hide that a slot can lose its owner.
   std::optional<Job> search_unowned_slot() const {
-    if (failures_.empty() || question_.property || find_unowned_slot(question_, results_))
-      return std::nullopt;
+    if (failures_.empty() || question_.property || !lacks_unowned_slot()) return std::nullopt;
+    // The search for data loss has done this too, unless a loss has ended it.
+    const JobResult* const shared = find_last_if(results_, [](const JobResult& each) {
+      return each.job.outcome ==
+             WantedOutcome{.permanent = OutcomeKind::data_loss, .or_unowned_slot = true};
+    });
+    const auto has_failed = [](const auto& property) {
+      return property.run && property.run->result.severity == sim::Severity::permanent;
+    };
+    if (shared && std::ranges::none_of(shared->search.properties, has_failed)) return std::nullopt;
     Job job = make_job_after_failure();
-    const auto timed = find_estimate(results_, job.variant.has_more_masters);
-    if (timed && timed->max(frequency::Measure::unowned_slots) > 0) return std::nullopt;
     job.outcome = kUnownedSlot;
     return search_or_sample_levels(job, usual_delays());
   }
@@ -409,6 +428,13 @@ class Planner {
             .max_work = bound_ ? 4 * unit_ : unit_ / 3};
     job.variant.added_command.clear();
     return job;
+  }
+
+  // Whether no failure or timed run has a slot without an owner. REQUIRES: there is a failure.
+  bool lacks_unowned_slot() const {
+    const auto timed = find_estimate(results_, make_job_after_failure().variant.has_more_masters);
+    return !find_unowned_slot(question_, results_) &&
+           !(timed && timed->max(frequency::Measure::unowned_slots) > 0);
   }
 
   // Whether no further run of the variant can change the verdict.
@@ -481,12 +507,9 @@ class Planner {
     for (std::size_t p = 0; p < evidence.properties.size(); ++p) {
       const PropertyEvidence& property = evidence.properties[p];
       bool is_ignored = property.is_final();
-      if (job.outcome == kUnownedSlot) {
-        is_ignored = property.name != properties::kSlotHasOwner;
-      } else if (job.outcome) {  // Only a property about keys can show a loss of data.
-        is_ignored = is_goal(property) || (job.outcome->permanent == OutcomeKind::data_loss &&
-                                           !job.simplified_property &&
-                                           find_scope(property.name) != properties::Scope::data);
+      if (job.outcome) {
+        is_ignored = is_goal(property) ||
+                     !(job.simplified_property || can_show(property.name, *job.outcome));
       } else if (job.simplified_property) {
         is_ignored = p != job.simplified_property;
       }

@@ -63,7 +63,8 @@ bool has_failure(const Question& question, JobResults results) {
 std::string describe_incomplete_search(JobResults results, const WantedOutcome& wanted) {
   // Unless the levels are complete, a sample follows them.
   const JobResult* const last = find_last_if(results, [&](const JobResult& each) {
-    return each.job.outcome == wanted && each.job.variant.added_command.empty();
+    return each.job.outcome && each.job.outcome->includes(wanted) &&
+           each.job.variant.added_command.empty();
   });
   if (!last || (!last->job.is_sparse && last->search.is_complete)) return {};
   return fmt::format(

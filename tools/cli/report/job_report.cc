@@ -44,7 +44,7 @@ std::string describe_job_scope(const JobResult& result) {
   if (job.simplified_property) {
     parts.emplace_back("to find a simpler run");
   } else if (job.outcome) {
-    parts.push_back(std::string("to find ") + job.outcome->name());
+    parts.push_back("to find " + job.outcome->name());
   }
   return join(parts, ", ");
 }

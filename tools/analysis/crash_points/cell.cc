@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
-#include <thread>
+#include <mutex>
 
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
@@ -105,11 +105,11 @@ std::vector<Cell> check_cells(std::size_t count,
   // Much of a small check is sequential, so each thread takes whole cells. MPI ranks share each.
   const frequency::TimedScenario timed(make_question(0).target.value());
   const sim::Workers workers{context.communicator ? 1 : limit_threads(options.search, timed)};
-  const std::thread::id caller = std::this_thread::get_id();
+  std::mutex progress_mutex;
   std::atomic<std::size_t> done = 0;
   const auto show_progress = [&](const auto&) {
-    if (std::this_thread::get_id() == caller)
-      context.on_progress(fmt::format("checked {} of {} cells", done.load(), count));
+    const std::lock_guard lock(progress_mutex);
+    context.on_progress(fmt::format("checked {} of {} cells", done.load(), count));
   };
   return sim::run_local_batch(workers, count, [&](std::size_t i) -> Cell {
     // The ranks would reach a limit in different cells, so they leave that to the searches.

@@ -226,9 +226,7 @@ std::string format_labelled_lines(const CheckTarget& target, const SearchResult&
   // A counterexample is valid whatever the bounds are.
   if (!shows_violation(result) || result.status == Status::inconclusive) {
     text += format_answer_line("Searched", describe_scope(result.scope));
-    if (!parts.verbose)
-      text += format_answer_line(
-          "Assumes", join_assumptions(filter_to_vector(result.assumptions, is_about_input)));
+    if (!parts.verbose) text += format_unchecked_assumptions(result.assumptions);
   }
   return text + format_answer_line("Expected", compare_with_expectation(target, result, parts));
 }
@@ -242,6 +240,11 @@ std::string format_verdicts_and_run(const CheckTarget& target, const SearchResul
 
 std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10} ", label), text);
+}
+
+std::string format_unchecked_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+  return format_answer_line("Assumes",
+                            join_assumptions(filter_to_vector(assumptions, is_about_input)));
 }
 
 std::string format_banner(const std::string& word, const std::string& text) {

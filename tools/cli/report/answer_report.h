@@ -37,6 +37,8 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
 
 std::string format_causes(const std::vector<std::string>& causes);  // a blank line and a list
 std::string format_answer_line(const char* label, const std::string& text);  // "" without a text
+// Returns the line "Assumes", with only those that leave a part of this scenario unchecked, or "".
+std::string format_unchecked_assumptions(const std::vector<scenario::Assumption>& assumptions);
 std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
 
 // Returns the first lines of a report: the verdict `word`, such as green("PASS"), and then `text`.

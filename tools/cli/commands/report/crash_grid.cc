@@ -120,8 +120,10 @@ std::string name_window(const std::optional<crash_points::StepWindow>& window) {
 }
 
 std::string name_fault(const CrashPoint& point) {
-  return fmt::format("{} {} {}", point.kind == CrashKind::abort ? "the operator" : point.process,
-                     crash_kind_name(point.kind), name_window(point.window));
+  return fmt::format("{} {}{} {}", point.kind == CrashKind::abort ? "the operator" : point.process,
+                     crash_kind_name(point.kind),
+                     point.kind == CrashKind::failover ? " manually" : "",
+                     name_window(point.window));
 }
 
 std::string name_with_role(const CrashGrid& grid, const std::string& node) {
@@ -315,7 +317,10 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   Report report = add_cell_tables(
       make_target_report(target, "slotlab-crash-points/4", Status::inconclusive), layout, cells);
   report.text += format_example_command(layout, cells);
-  if (!verbose) return report;
+  if (!verbose) {
+    report.text += format_unchecked_assumptions(report.assumptions);
+    return report;
+  }
   report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
                  format_cell_answers(layout, cells) + "\n" +
                  format_labelled_paragraph("Setting:", describe_setting(target)) +

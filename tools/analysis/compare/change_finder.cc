@@ -1,5 +1,12 @@
-// There are two kinds of run. A replayed run inspects the nodes after every message and timer. A
-// timed run lets the servers run freely, and inspects them only now and then.
+// attribute_run() asks these questions about each mismatch of a run, and stops at the first yes:
+//
+//   1. Is it an event that one side does not support?      The run is incomplete.
+//   2. Can an earlier mismatch of the run have caused it?  It is an effect of that change.
+//   3. Does it vanish with other seeds?                    It is no change.
+//   4. Does a known change look alike, or have its rule?   It is that change again.
+//
+// Otherwise it is a new change. Questions 2 and 4 are heuristics. A wrong answer merges two changes
+// or splits one, but the mismatch is still reported.
 #include "tools/analysis/compare/change_finder.h"
 
 #include <fmt/format.h>
@@ -9,57 +16,11 @@
 
 #include "sim/base/assert.h"
 #include "sim/parallel/batch.h"
+#include "tools/analysis/compare/effect_tracker.h"
+#include "tools/analysis/compare/explaining_rule.h"
 
 namespace slotlab::compare {
 namespace {
-
-// Follows the mismatches of one run in their order, and finds the change that can have caused each.
-class EffectTracker {
- public:
-  using Origin = ChangeGroup::Origin;
-  struct Cause {
-    ChangeGroup* group;
-    Origin origin;
-  };
-
-  // Tries the closest relation to an earlier mismatch first. Returns nullopt for a primary one.
-  std::optional<Cause> find_cause(const Mismatch& mismatch) {
-    if (mismatch.is_crash()) return std::nullopt;  // A crash must not be hidden among effects.
-    const std::map<replay::Field, ChangeGroup*>& differing = differing_fields_[mismatch.node];
-    if (differing.contains(mismatch.field))
-      return Cause{differing.at(mismatch.field), Origin::later_effect};
-    if (primary_by_event_.contains(mismatch.event))
-      return Cause{primary_by_event_.at(mismatch.event), Origin::immediate_effect};
-    // Once the states of the nodes differ, anything can follow.
-    if (last_state_group_ != nullptr) return Cause{last_state_group_, Origin::later_effect};
-    // A restart turns a difference in nodes.conf into one of the field that was saved there.
-    for (const auto& [field, group] : differing) {
-      if (field.saved_name == mismatch.field.name) return Cause{group, Origin::later_effect};
-    }
-    return std::nullopt;
-  }
-
-  void add_to_group(const TestCasePtr& run, const Mismatch& mismatch, const Cause& cause) {
-    cause.group->add({run, mismatch}, cause.origin);
-    const bool starts_to_differ =
-        differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
-    // A difference in the initial state is in every run, and must not explain all others.
-    if (starts_to_differ && mismatch.affects_state() && !mismatch.is_in_initial_state())
-      last_state_group_ = cause.group;
-    if (cause.origin == Origin::primary) primary_by_event_[mismatch.event] = cause.group;
-  }
-
- private:
-  std::map<std::string, std::map<replay::Field, ChangeGroup*>> differing_fields_;  // by node
-  std::map<std::size_t, ChangeGroup*> primary_by_event_;
-  ChangeGroup* last_state_group_ = nullptr;  // of the latest new difference in a node's state
-};
-
-EarlyEnd describe_random_end(const Mismatch& end) {
-  return {.place = fmt::format("event {}, {}", end.event, end.node),
-          .reason = fmt::format("only with some seeds, {}; old: {}; new: {}", end.field.name,
-                                end.old_value, end.new_value)};
-}
 
 // A binary, the model and a recording do not support the same events. An event that only one side
 // can execute is therefore a change only between two binaries or two dialects of the model.
@@ -69,42 +30,21 @@ bool is_unsupported_event(const Comparison& sides, const Mismatch& mismatch) {
   return mismatch.field.kind == FieldKind::impossible_event;
 }
 
-// A probe is a run that is designed to depend on one rule. Its mismatches are due to that rule,
-// except in the initial state and, between two binaries, in mere output such as CLUSTER SHARDS.
-bool is_due_to_probed_rule(const Comparison& sides, const Mismatch& mismatch) {
-  const bool is_mere_output = sides.has_two_binaries() && !mismatch.affects_state();
-  return !mismatch.is_in_initial_state() && !is_mere_output;
-}
+bool is_own_run(const TestCase& run) { return run.group() == "own"; }  // from --run
 
-// Whether a binary may show a difference at a later event than the model does. Suppose that a rule
-// makes event 3 impossible, which ends the model's run. A binary goes on, and may differ only at
-// event 5. In a timed run, a binary's timers can also fire later.
-bool may_show_later(const TestCase& run, const Mismatch& in_model) {
-  return !in_model.is_in_initial_state() && (in_model.ends_run() || run.is_timed());
-}
-
-// Returns the rule that explains the mismatch, among those that only one side has. In order of
-// preference, it is the probed rule, one that changes the same event in the model, or one that
-// changes an earlier event there.
-std::optional<protocol::Rule> find_explaining_rule(const SideRunner& runner, const TestCase& run,
-                                                   const Mismatch& mismatch) {
-  const std::set<protocol::Rule> changed = runner.comparison().list_changed_rules();
-  if (changed.empty() || mismatch.is_crash()) return std::nullopt;
-  const bool probes_change = run.probed_rule && changed.contains(*run.probed_rule);
-  if (probes_change && is_due_to_probed_rule(runner.comparison(), mismatch)) return run.probed_rule;
-
-  const RunOptions options{.seed = runner.options().seed, .last_event = mismatch.event};
-  const protocol::Dialect dialect = *protocol::find_dialect(run.dialect);
-  const Record original = run.execute_model(dialect.name, options);
-  std::optional<protocol::Rule> earlier;
-  for (const protocol::Rule rule : changed) {
-    const Record toggled = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, options);
-    for (const Mismatch& in_model : compare_records(original, toggled).mismatches) {
-      if (in_model.event == mismatch.event) return rule;
-      if (!earlier && may_show_later(run, in_model)) earlier = rule;
-    }
+// A mismatch that depends on the seed is usually noise. Returns why this one leaves a part of the
+// run unchecked, if it does.
+std::optional<EarlyEnd> describe_unchecked_rest(const TestCase& run, const Mismatch& mismatch) {
+  const std::string place = fmt::format("event {}, {}", mismatch.event, mismatch.node);
+  if (mismatch.ends_run()) {
+    return EarlyEnd{place,
+                    fmt::format("only with some seeds, {}; old: {}; new: {}", mismatch.field.name,
+                                mismatch.old_value, mismatch.new_value)};
   }
-  return earlier;
+  // The author has asked for this very reply, and a random part may hide a change in the rest.
+  if (is_own_run(run) && mismatch.field.kind == FieldKind::reply)
+    return EarlyEnd{place, "the " + mismatch.field.name + " varies with the seed"};
+  return std::nullopt;
 }
 
 }  // namespace
@@ -133,72 +73,79 @@ void ChangeFinder::attribute_runs(std::span<const TestCasePtr> runs,
   sim::run_pinned([&] {
     ClusterCache cache;
     for (const std::size_t i : order) {
-      if (!should_stop()) attribute_run(runs[i], results[i], cache);
+      if (should_stop()) break;
+      count_run(*runs[i], results[i]);
+      attribute_run(runs[i], results[i].mismatches, cache);
     }
   });
 }
 
-void ChangeFinder::attribute_run(const TestCasePtr& run, const RunComparison& result,
-                                 ClusterCache& cache) {
-  ++result_.runs[run->group()];
+void ChangeFinder::count_run(const TestCase& run, const RunComparison& result) {
+  ++result_.runs[run.group()];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
-  if (result.why_incomplete) result_.incomplete_runs[run->name] = *result.why_incomplete;
-  if (result.shared_crash) result_.shared_crashes[run->name] = *result.shared_crash;
-  if (result.shared_error && run->group() == "own")
-    result_.own_errors[run->name] = *result.shared_error;
-
-  Repetitions repetitions;
-  EffectTracker effects;
-  bool is_unstable = false;
-  for (std::size_t i = 0; i < result.mismatches.size(); ++i) {
-    const Mismatch& mismatch = result.mismatches[i];
-    const auto later = std::span(result.mismatches).subspan(i + 1);
-    if (is_unsupported_event(result_, mismatch)) {  // It ends the run.
-      const std::string& reason = mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value;
-      result_.incomplete_runs[run->name] = {.reason = reason};
-    } else if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
-      effects.add_to_group(run, mismatch, *cause);
-    } else if (ChangeGroup* group = find_or_add_group(*run, mismatch, later, repetitions, cache)) {
-      effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
-    } else {  // It occurs only with some seeds.
-      is_unstable = true;
-      // The author has asked for this very reply, and a random part may hide a change in the rest.
-      const bool is_asked = run->group() == "own" && mismatch.field.kind == FieldKind::reply;
-      if (is_asked) {
-        result_.incomplete_runs[run->name] = {
-            describe_random_end(mismatch).place,
-            "the " + mismatch.field.name + " varies with the seed"};
-      }
-      if (mismatch.ends_run()) result_.incomplete_runs[run->name] = describe_random_end(mismatch);
-    }
-  }
-  if (is_unstable) ++result_.unstable_runs;
+  if (result.why_incomplete) result_.incomplete_runs[run.name] = *result.why_incomplete;
+  if (result.shared_crash) result_.shared_crashes[run.name] = *result.shared_crash;
+  if (result.shared_error && is_own_run(run)) result_.own_errors[run.name] = *result.shared_error;
 }
 
-// Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
-ChangeGroup* ChangeFinder::find_or_add_group(const TestCase& run, const Mismatch& primary,
-                                             std::span<const Mismatch> later,
-                                             Repetitions& repetitions, ClusterCache& cache) {
-  std::optional<protocol::Rule> rule = find_explaining_rule(runner_, run, primary);
-  if (rule) rule = result_.find_reported_rule(*rule);
-  const auto is_similar = [&](const auto& each) { return each.resembles(run, primary, later); };
-  ChangeGroup* const known = rule ? find_group(*rule) : find_first_if(groups_, is_similar);
-
-  // Repeating a run is slow, so a change that has shown before is no reason to start that.
-  const bool has_shown_before = known != nullptr && known->change.has_example();
-  const bool was_run_repeated = !repetitions.empty();
-  if (has_shown_before && !was_run_repeated) return known;
-  if (!runner_.is_repeatable(run, primary, cache, &repetitions)) return nullptr;
-
-  if (known != nullptr) return known;
-  if (rule) return &add_group(*rule);
-  // The mismatch resembles no change. But a timed run can miss one, such as another epoch after
-  // SETSLOT, and see only what follows, such as another slot owner.
-  for (ChangeGroup& group : groups_) {
-    if (group.may_have_late_effect(run, primary)) return &group;
+void ChangeFinder::attribute_run(const TestCasePtr& run, std::span<const Mismatch> mismatches,
+                                 ClusterCache& cache) {
+  EffectTracker effects;
+  const auto add_to_change = [&](const Mismatch& mismatch, const EffectTracker::Cause& cause) {
+    cause.group->add({run, mismatch}, cause.origin);
+    effects.record(mismatch, cause);
+  };
+  Repetitions repetitions;  // of the run with other seeds, made when they are first needed
+  bool depends_on_seed = false;
+  for (std::size_t i = 0; i < mismatches.size(); ++i) {
+    const Mismatch& mismatch = mismatches[i];
+    if (is_unsupported_event(result_, mismatch)) {
+      const std::string& reason = mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value;
+      result_.incomplete_runs[run->name] = {.reason = reason};
+      continue;
+    }
+    if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
+      add_to_change(mismatch, *cause);
+      continue;
+    }
+    const Match match = match_known_changes(*run, mismatch, mismatches.subspan(i + 1));
+    // Repeating a run is slow, so a change that has shown before is no reason to start that.
+    const bool has_shown_before = match.group != nullptr && match.group->change.has_example();
+    const bool skips_repetition = has_shown_before && repetitions.empty();
+    if (!skips_repetition && !runner_.is_repeatable(*run, mismatch, cache, &repetitions)) {
+      depends_on_seed = true;
+      if (const std::optional<EarlyEnd> end = describe_unchecked_rest(*run, mismatch))
+        result_.incomplete_runs[run->name] = *end;
+      continue;
+    }
+    add_to_change(mismatch,
+                  {&find_or_add_group(match, *run, mismatch), ChangeGroup::Origin::primary});
   }
-  return &groups_.emplace_back(primary.name());
+  if (depends_on_seed) ++result_.unstable_runs;
+}
+
+// If a rule explains the mismatch, only the change of that rule matches.
+ChangeFinder::Match ChangeFinder::match_known_changes(const TestCase& run, const Mismatch& primary,
+                                                      std::span<const Mismatch> later) {
+  if (const auto rule = find_explaining_rule(result_, run, runner_.options().seed, primary)) {
+    const protocol::Rule reported = result_.find_reported_rule(*rule);
+    return {.rule = reported, .group = find_group(reported)};
+  }
+  const auto looks_alike = [&](const auto& group) { return group.resembles(run, primary, later); };
+  return {.group = find_first_if(groups_, looks_alike)};
+}
+
+ChangeGroup& ChangeFinder::find_or_add_group(const Match& match, const TestCase& run,
+                                             const Mismatch& primary) {
+  if (match.group != nullptr) return *match.group;
+  if (match.rule) return add_group(*match.rule);
+  // A run in which the servers run freely inspects them only now and then. It can miss a change,
+  // such as another epoch after SETSLOT, and see only what follows, such as another slot owner.
+  for (ChangeGroup& group : groups_) {
+    if (group.may_have_late_effect(run, primary)) return group;
+  }
+  return groups_.emplace_back(primary.name());
 }
 
 }  // namespace slotlab::compare

@@ -35,10 +35,18 @@ class ChangeFinder {
   bool should_stop() const { return stops_early() && !groups_.empty(); }
 
  private:
-  void attribute_run(const TestCasePtr& run, const RunComparison& result, ClusterCache& cache);
-  ChangeGroup* find_or_add_group(const TestCase& run, const Mismatch& primary,
-                                 std::span<const Mismatch> later, Repetitions& repetitions,
-                                 ClusterCache& cache);
+  // What a primary mismatch has in common with the changes so far.
+  struct Match {
+    std::optional<protocol::Rule> rule = {};  // that explains it
+    ChangeGroup* group = nullptr;             // the change that it repeats, if any
+  };
+
+  void count_run(const TestCase& run, const RunComparison& result);
+  void attribute_run(const TestCasePtr& run, std::span<const Mismatch> mismatches,
+                     ClusterCache& cache);
+  Match match_known_changes(const TestCase& run, const Mismatch& primary,
+                            std::span<const Mismatch> later);
+  ChangeGroup& find_or_add_group(const Match& match, const TestCase& run, const Mismatch& primary);
 
   Comparison& result_;
   const SideRunner& runner_;

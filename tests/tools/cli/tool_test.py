@@ -495,7 +495,8 @@ def test_new_cluster_needs_all_slots(slotlab):
 
 def test_values_are_checked(slotlab):
     expect_script(slotlab, 1, "returned 'garbage'", f"{CLI} set {{06S}}1 garbage; {RESHARD}")
-    expect_script(slotlab, 1, "{06S}1 is lost", f"{OPEN_SLOT}; {CLI} del {{06S}}1; {CLOSE_SLOT}")
+    script = f"{OPEN_SLOT}; {CLI} del {{06S}}1; {CLOSE_SLOT}"  # It does not move the other key.
+    expect_script(slotlab, 1, "2 keys are lost, such as {06S}1", script)
 
 
 def test_traffic_exposes_a_stale_copy(slotlab):
@@ -539,9 +540,8 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
     script = f"{OPEN_SLOT}; {MOVE_KEYS} || sleep 10; {CLOSE_SLOT}"
     options = ["--inject", "3 crash A", "--json", *traffic]
     (run,) = json.loads(expect_script(slotlab, 1, "", script, *options, scenario=scenario))["runs"]
-    assert [each["text"] for each in run["violations"] if each["severity"] == "permanent"] == [
-        "{06S}1 is lost"
-    ]
+    (text,) = [each["text"] for each in run["violations"] if each["severity"] == "permanent"]
+    assert text.endswith("keys are lost, such as {06S}1")
 
 
 @pytest.mark.parametrize("command, status", [("ping", 0), ("set {b}1 other", 1)])
@@ -568,7 +568,7 @@ def test_missed_goal_shows_the_final_state(slotlab):
 def test_tool_that_moves_one_batch_fails_on_the_scenario_of_the_guide(slotlab):
     args = ["--goal", "owner(0) = B", "--seeds", 1, "--faults", 0, "--"]
     args += ["sh", "tests/data/field/one-batch-only.sh", "{A.port}", "{B.port}"]
-    slotlab.expect(1, "is lost", "test", "serve/three-nodes", *args)
+    slotlab.expect(1, "20 keys are lost", "test", "serve/three-nodes", *args)
     assert "keys per slot" in slotlab.output("test", THREE_NODES, *args).splitlines()[0]
 
 

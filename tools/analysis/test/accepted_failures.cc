@@ -4,16 +4,11 @@
 #include <set>
 
 #include "sim/base/assert.h"
+#include "tools/analysis/test/command_log.h"
 #include "tools/cluster/serve/syntax/control_syntax.h"
 
 namespace slotlab::test {
 namespace {
-
-bool changes_cluster(const ToolCommand& command) {
-  constexpr std::string_view kNames[] = {"CLUSTER", "MIGRATE", "RESTORE", "RESTORE-ASKING",
-                                         "SHUTDOWN"};
-  return command.is_mutating && contains(kNames, to_upper(command.args[0]));
-}
 
 // A name is pasted into a shell, and its words come from the program.
 std::string make_name_part(std::string text) {
@@ -52,10 +47,11 @@ std::string name_trigger(serve::FaultTrigger trigger, bool is_named) {
 
 std::string name_failure(const TestViolation& violation, const std::vector<TestFault>& faults,
                          const std::set<std::string>& earlier) {
-  // An accepted mild violation must not hide a permanent one.
+  // An accepted mild violation must not hide a permanent one, nor one of the protocol a bug.
   std::string prefix = violation.property + "/";
   if (violation.severity != sim::Severity::permanent)
     prefix.insert(0, std::string(severity_name(violation.severity)) + ":");
+  if (!violation.is_of_protocol) prefix.insert(0, "program:");
   std::vector<std::string> names;
   for (const TestFault& fault : faults) {
     if (earlier.contains(prefix + fault.name)) return prefix + fault.name;

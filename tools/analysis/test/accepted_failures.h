@@ -1,6 +1,7 @@
 // Even a correct program fails under some faults, since the protocol does. Each failure therefore
 // has a name, by which the user can accept it: "slots-served/crash-B/A:migrate-B" is a violation of
-// that property after a crash of B, at the MIGRATE that A gets.
+// that property after a crash of B, at the MIGRATE that A gets. The name starts with "program:"
+// unless the documented steps share the failure.
 #pragma once
 
 #include <span>

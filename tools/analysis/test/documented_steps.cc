@@ -1,5 +1,8 @@
 #include "tools/analysis/test/documented_steps.h"
 
+#include <ranges>
+
+#include "tools/analysis/test/command_log.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::test {
@@ -39,18 +42,29 @@ std::optional<SlotProgress> take_documented_step(SlotProgress move, const ToolCo
 }
 
 bool finds_source_empty(const SlotProgress& move, const ToolCommand& command) {
-  return move.stage == SlotProgress::Stage::migrating && command.node == move.source &&
-         command.is_key_query() && command.args[2] == move.slot && command.has_empty_reply;
+  if (move.stage != SlotProgress::Stage::migrating || command.node != move.source ||
+      !command.is_key_query())
+    return false;
+  const bool asks_for_no_key = command.args.size() > 3 && command.args[3] == "0";
+  return command.args[2] == move.slot && command.has_empty_reply && !asks_for_no_key;
+}
+
+// The command and its key must be those of the fault-free run, but not its value.
+bool is_routine_write(const ToolCommand& command, const TestRun& baseline) {
+  const auto is_similar = [&](const ToolCommand& other) {
+    return std::ranges::equal(command.args | std::views::take(2), other.args | std::views::take(2));
+  };
+  return !changes_cluster(command) && std::ranges::any_of(baseline.commands, is_similar);
 }
 
 }  // namespace
 
-bool follows_documented_steps(std::span<const ToolCommand> commands) {
+bool follows_documented_steps(std::span<const ToolCommand> commands, const TestRun& baseline) {
   std::optional<SlotProgress> move = SlotProgress();
   bool has_failed = false;
   for (const ToolCommand& command : commands) {
     if (finds_source_empty(*move, command)) move->stage = SlotProgress::Stage::drained;
-    if (!command.is_mutating) continue;
+    if (!command.is_mutating || is_routine_write(command, baseline)) continue;
     move = take_documented_step(*move, command);
     if (!move || has_failed) return false;
     has_failed = !command.executed || !command.error.empty();

@@ -224,7 +224,7 @@ struct TestRunner::Execution {
 
   // The documented steps neither recover from a fault nor report a result.
   void attribute_to_protocol() {
-    if (options.requires_recovery() || !follows_documented_steps(run.commands)) return;
+    if (options.requires_recovery() || !follows_documented_steps(run.commands, *baseline)) return;
     for (TestViolation& each : run.outcome.violations)
       each.is_of_protocol = !each.follows_success && each.property != properties::kProgramSucceeds;
   }

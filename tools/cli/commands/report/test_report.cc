@@ -114,35 +114,31 @@ std::vector<std::string> list_unused_names(const ToolTestOptions& options,
   return filter_to_vector(options.accepted, [&](auto& name) { return !used.contains(name); });
 }
 
-// Returns "accepted 17 known failures, in 20 runs", or "" if there are none.
+// Returns "accepted 17 known failures", or "" if there are none.
 std::string describe_accepted(const CampaignResult& result) {
-  const std::size_t runs =
-      count_runs(result, [](const TestOutcome& each) { return !each.accepted.empty(); });
-  if (runs == 0) return {};
-  return fmt::format(
-      "accepted {}, in {}",
-      format_count(list_failure_names(result, &TestOutcome::accepted).size(), "known failure"),
-      format_count(runs, "run"));
+  const std::size_t count = list_failure_names(result, &TestOutcome::accepted).size();
+  return count == 0 ? "" : "accepted " + format_count(count, "known failure");
 }
 
-// Says which of the failures that can be accepted are the protocol's. REQUIRES: there are some.
-std::string format_failure_origins(const CampaignResult& result, std::size_t count) {
-  std::set<std::string> others;
+// Says which of the `count` failures that can be accepted are the protocol's.
+std::string describe_failure_origins(const CampaignResult& result, std::size_t count) {
+  std::set<std::string> shared;
   for (const TestRun& run : result.runs) {
     for (const test::TestViolation& each : run.outcome.violations) {
-      if (!each.name.empty() && !each.is_of_protocol) others.insert(each.name);
+      if (!each.name.empty() && each.is_of_protocol) shared.insert(each.name);
     }
   }
-  if (others.size() == count) return {};
-  std::string text = wrap_text(
-      "", fmt::format("The documented steps share {}: the program has sent no other changes, and "
-                      "has stopped at the first error.{}",
-                      others.empty()
-                          ? (count == 1 ? "this failure" : "all these failures")
-                          : fmt::format("{} of these {} failures", count - others.size(), count),
-                      others.empty() ? "" : " Look for a bug of the program in the others:"));
-  for (const std::string& name : others) text += "  " + name + "\n";
-  return "\n" + text;
+  const std::string reason =
+      ": the program has sent them in their order, each only after the last one had succeeded.";
+  if (shared.size() == count)
+    return std::string("The documented steps share ") +
+           (count == 1 ? "this failure" : "all these failures") + reason;
+  const std::string advice =
+      "A name with 'program:' is of a run in which the program did something else, so look for a "
+      "bug in it first.";
+  if (shared.empty()) return advice;
+  return fmt::format("The documented steps share {} of these {} failures{} {}", shared.size(),
+                     count, reason, advice);
 }
 
 // Says what to remove from --accept, and what to add. The option is one line, to be copied.
@@ -156,7 +152,9 @@ std::string format_accept_advice(const ToolTestOptions& options, const CampaignR
   }
   const std::set<std::string> names = list_failure_names(result, &TestOutcome::violations);
   if (names.empty()) return text;
-  return text + format_failure_origins(result, names.size()) +
+  if (!options.requires_recovery())
+    text += "\n" + wrap_text("", describe_failure_origins(result, names.size()));
+  return text +
          fmt::format("\nIf the program cannot avoid {}, add this before '--':\n--accept {}\n",
                      names.size() == 1 ? "this failure" : "these failures", fmt::join(names, ","));
 }

@@ -130,7 +130,7 @@ class PageServer:
 
     def __init__(self, url):
         self.url = url
-        self.address, self.root = urllib.parse.urlsplit(url)[1:3]
+        self.address = urllib.parse.urlsplit(url).netloc
 
     def fetch(self, path, body=None, **headers):
         """Returns the status and the body. Sends POST if there is a body."""
@@ -141,7 +141,7 @@ class PageServer:
             return response.status, response.read().decode()
 
     def call(self, op, **request):
-        return json.loads(self.fetch(self.root + "api", json.dumps({"op": op, **request}))[1])
+        return json.loads(self.fetch("/api", json.dumps({"op": op, **request}))[1])
 
 
 @contextlib.contextmanager

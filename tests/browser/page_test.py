@@ -348,6 +348,90 @@ def test_migrate_with_copy_deletes_nothing(page):
     assert "replies OK" in page.text("#narration") and "moves" not in page.text("#narration")
 
 
+def copy_link(page):
+    page.execute_script("navigator.clipboard.writeText = async (text) => (window.copied = text)")
+    page.click("#copy-link")
+    return urllib.parse.urlsplit(page.evaluate("window.copied"))
+
+
+@pytest.mark.parametrize("button", [None, "#check"])
+def test_a_link_opens_the_same_run_in_another_server(browser, slotlab, server, button):
+    """In level 14, the run is a counterexample of the learner's procedure."""
+    with serve_page(slotlab) as teacher:
+        browser.open(teacher.url)
+        if button:
+            go_to(browser, level=14)
+            browser.click(button)
+            browser.press(Keys.END)
+        else:
+            go_to(browser, level=8)
+            enter(browser, STEP_4, "crash B", "settle", "A> CLUSTER SETSLOT 749 NODE B")
+        seen = browser.text("#slot-status"), browser.text("#clock")
+        link = copy_link(browser)
+    assert "has no owner" in seen[0]
+    assert link[:4] == ("http", "127.0.0.1:16384", "/", "")  # the default address, and no secret
+    browser.open(f"{server.url}#{link.fragment}")
+    assert (browser.text("#slot-status"), browser.text("#clock")) == seen
+    go_to(browser, level=1)
+    enter(browser, link.geturl())  # if the port is another
+    assert browser.text("#slot-status") == seen[0]
+
+
+def test_a_link_to_the_start_of_a_finding_stays_there(page):
+    go_to(page, finding="fix-deletes-keys", do="crash S")
+    page.click("#undo")
+    seen, link = page.text("#slot-status"), copy_link(page)
+    page.open(page.current_url.split("#")[0] + "#" + link.fragment)
+    assert page.text("#slot-status") == seen and "lost" not in seen
+
+
+def test_a_link_from_the_page_of_check_opens_in_learn(browser, slotlab, server, tmp_path):
+    open_answer(browser, slotlab, tmp_path, *"--crash B --between 4,5 --no-frequency".split())
+    seen, link = (browser.text("#slot-status"), browser.text("#clock")), copy_link(browser)
+    assert link.netloc == "127.0.0.1:16384" and seen[0] == "Slot 7 has no owner"
+    browser.open(f"{server.url}#{link.fragment}")
+    assert (browser.text("#slot-status"), browser.text("#clock")) == seen
+
+
+def test_a_link_is_untrusted(page, tmp_path):
+    markup = "<img src=x onerror=alert(1)>"
+    cluster = "cluster: {masters: 3}"
+    go_to(page, scenario=f'title: "{markup}"\ndescription: "[a](javascript:a) {markup}"\n{cluster}')
+    assert page.text("#title") == markup and not page.find_all("img, #task a")
+    go_to(page, level="sandbox", do=f"save {tmp_path}/run.trace")
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_level_10_shows_the_loss_and_the_smaller_id(page):
+    go_to(page, level=10)
+    assert "smaller ID than B" in page.text("[data-node=A]")
+    assert "smaller ID" not in page.text("[data-node=B]")
+    page.click("#run-step")
+    page.click("#settle")
+    assert page.text("#slot-status.bad") == "The keys alice and {alice}:cart are lost"
+    assert "GET alice" in page.text("#probes")
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "A> SET {alice}x 1; A> DEL {alice}x; A> DEL alice",
+        "hold A A1; A> SET {alice}x 1 PX 500; crash A; release A A1; settle; restart A",
+    ],
+)
+def test_a_key_that_is_deleted_or_expires_is_not_lost(page, lines):
+    go_to(page, level="sandbox", do=lines.replace("; ", "\n") + "\nsettle")
+    assert "lost" not in page.text("#slot-status")
+
+
+def test_half_of_a_laptop_screen_shows_the_nodes(page):
+    page.emulate(683, 768)
+    for number in range(1, 16):
+        go_to(page, level=number)
+        cards = "[...document.querySelectorAll('.card')].map((e) => e.getBoundingClientRect())"
+        assert page.evaluate(f"{cards}.every((r) => r.top >= 0 && r.bottom <= innerHeight)"), number
+
+
 def test_a_damaged_engine_is_reported(browser, slotlab, tmp_path):
     path = tmp_path / "page.html"
     page = slotlab.output("show", WRONG_ORDER, "--format", "html")
@@ -387,7 +471,7 @@ def test_last_frame_is_the_state_of_the_headline(browser, slotlab, tmp_path):
     open_answer(browser, slotlab, tmp_path, *"--crash A --between 1,2 --runs 3".split())
     assert "clients of B get CLUSTERDOWN" in browser.text(".result")
     assert browser.text("#shards").count("refuses clients") == 1
-    assert "outage3" in browser.text("#task #outcomes")
+    assert "outage3 of 3 runs" in browser.text("#task #outcomes")
     assert "until someone acts" in browser.text("#plot text.damage")
 
 
@@ -405,6 +489,22 @@ def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
     for number, event in (1, "B takes slot 7"), (3, "B1 is promoted"), (2, "B crashes"):
         browser.click(f"#causes li:nth-child({number}) button")
         assert event in browser.text("#causes .current") and event in browser.text("#narration")
+
+
+def test_the_page_of_a_collision_agrees_with_the_report(browser, slotlab, tmp_path):
+    open_answer(browser, slotlab, tmp_path, "epochs/collision")
+    answer = browser.text(".result").removeprefix("FOUND: ")
+    assert "takes epoch 3" in answer
+    assert answer in " ".join(slotlab.output("check", "epochs/collision").split())
+    assert "smaller ID than B" in browser.text("[data-node=A]")
+
+
+def test_no_window_is_too_small_for_the_plot(browser, slotlab, tmp_path):
+    open_answer(browser, slotlab, tmp_path, *"--slots 0-99 --crash A --delays 0 --runs 2".split())
+    for size in 400, 250, 200, 100, 1, 1366:
+        browser.emulate(size, size)
+        browser.execute_script("dispatchEvent(new Event('resize'))")
+        assert 0 < len(browser.find_all("#plot text")) < 100, size
 
 
 def test_a_cell_of_the_map_has_the_cause_of_check(browser, timed, tmp_path):

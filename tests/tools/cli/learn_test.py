@@ -312,7 +312,7 @@ def test_a_run_survives_export_and_import(server):
 
 
 def test_each_finding_opens_as_a_replay(server):
-    page = server.fetch(server.root)[1]
+    page = server.fetch("/")[1]
     findings = json.loads(page.split('id="data">')[1].split("</script>")[0])["findings"]
     texts = {finding["name"]: finding["text"] for finding in findings}
     for line in (ROOT / "docs/findings.md").read_text().splitlines():
@@ -327,17 +327,16 @@ def test_each_finding_opens_as_a_replay(server):
     assert violation == {"property": "no-key-loss", "text": "{foo}1 is lost"}
 
 
-def test_requests_need_the_token_and_this_origin(server):
-    api, body = server.root + "api", "{}"
+def test_requests_need_this_origin(server):
+    api, body = "/api", "{}"
     port = server.address.split(":")[1]
     assert server.fetch(api, body, Origin=f"http://{server.address}")[0] == 200
-    assert server.fetch(server.root, Host=f"localhost:{port}")[0] == 200
+    assert server.fetch("/", Host=f"localhost:{port}")[0] == 200
     for origin in ("http://example.com", "null", "", f"http://127.0.0.1:{port}0"):
         assert server.fetch(api, body, Origin=origin)[0] == 403
     assert server.fetch(api, body, Host=f"example.com:{port}")[0] == 403
-    for path in ("/", "/api", server.root[:-2] + "x/api"):
-        assert server.fetch(path, body)[0] == 403
-    assert server.fetch(server.root + "../../etc/passwd")[0] == 404
+    assert server.fetch(api)[0] == 404  # Another site can send a GET without an Origin.
+    assert server.fetch("/../../etc/passwd")[0] == 404
     with pytest.raises(ConnectionError):
         socket.create_connection(("127.0.0.2", port))
 
@@ -354,7 +353,7 @@ def test_malformed_and_idle_connections_are_harmless(server):
             connection.sendall(data)
             assert connection.recv(12) == b"HTTP/1.1 400"
     for body in ("", "[]", "[" * 100000, '{"op": 1}', '{"op": "run", "lines": [1]}'):
-        text = json.loads(server.fetch(server.root + "api", body)[1])["error"]["text"]
+        text = json.loads(server.fetch("/api", body)[1])["error"]["text"]
         assert "internal" not in text
     for connection in idle:
         connection.close()
@@ -422,7 +421,7 @@ def test_random_requests_get_an_answer(server):
         body = json.dumps(request)
         if rng.random() < 0.1:
             body = body[: rng.randrange(len(body))]
-        status, text = server.fetch(server.root + "api", body)
+        status, text = server.fetch("/api", body)
         assert status == 200, body
         assert "internal" not in json.loads(text).get("error", {}).get("text", ""), body
 

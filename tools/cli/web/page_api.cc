@@ -278,17 +278,20 @@ class PageApi::Attempt {
  private:
   using EventHandler = decltype(learn::Driver::Observer::on_event);
 
-  // A key should exist from when it is stored until a client deletes it or it expires.
-  void track_keys(const sim::World::Event& event) {
+  // A key should exist from when it is stored until a client deletes it. One with a TTL need not,
+  // since it can expire while its node is down.
+  void track_keys(const learn::Driver& driver, const sim::World::Event& event) {
     using protocol::Effect, protocol::Trigger;
     for (const sim::Note& note : event.notes) {
       const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
-      if (!reason || (reason->trigger != Trigger::command && reason->trigger != Trigger::expiry))
-        continue;
+      if (!reason || reason->trigger != Trigger::command) continue;
       for (const std::string& key : reason->keys) {
         if (reason->effect == Effect::store_key) keys_.insert(key);
         if (reason->effect == Effect::remove_key) keys_.erase(key);
       }
+    }
+    for (const sim::ActorId id : driver.model().roles->nodes) {
+      for (const auto& [key, expiry] : driver.get_node(id).state().expires) keys_.erase(key);
     }
   }
 
@@ -297,7 +300,7 @@ class PageApi::Attempt {
                                                     const EventHandler& on_event) {
     const std::set<std::string> before = keys_;
     const auto observe = [&](learn::Driver& driver, const learn::EventRecord& record) {
-      track_keys(record.event);
+      track_keys(driver, record.event);
       if (on_event) on_event(driver, record);
     };
     try {

@@ -91,7 +91,7 @@ export function makeLink() {
   // The link to a finding or to the embedded run implies the run, so a position in it suffices.
   const followsRun = run && !place.scenario && lines.every((line, i) => line === run.lines[i]);
   if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
-  if (lines.length === 0) return place;
+  if (lines.length === 0) return place.finding ? { ...place, at: 0 } : place;
   const { finding, ...options } = place;
   const input = { do: lines.join("\n") };
   // The lines need the epochs and node IDs of a variant, so the link carries its text.
@@ -99,13 +99,17 @@ export function makeLink() {
   return { ...place, ...input };
 }
 
-// Returns the URL of "Copy link". A level can show a run of the checker, which has its own scenario.
+// Returns the URL of "Copy link". Nobody else has this file, so a link from a file leads to
+// `slotlab learn`, and has the whole run. So does a link to a run of the checker in a level.
 export function makeSharedLink() {
   const { scenario, dialect = "" } = app.source;
-  const link = app.level && scenario
+  const isFile = location.protocol === "file:";
+  const needsRun = app.level ? scenario : isFile && !app.place.finding;
+  const link = needsRun
     ? { scenario, dialect, do: listLines(findLast()).join("\n"), at: listLines().length }
     : makeLink();
-  return new URL(`#${new URLSearchParams(link)}`, catalog.url || location.href).href;
+  const base = isFile || catalog.served ? catalog.url : location.href;
+  return new URL(`#${new URLSearchParams(link)}`, base).href;
 }
 
 // Uses only the fragment, so the link may come from a server on another port.

@@ -20,7 +20,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint16_t kDefaultPagePort = 16384;
 constexpr std::size_t kMaxPageRequestBytes = 4 << 20;
 constexpr std::size_t kMaxPageConnections = 64;  // beyond this, the oldest connection is closed
 
@@ -28,13 +27,11 @@ constexpr std::size_t kMaxPageConnections = 64;  // beyond this, the oldest conn
 constexpr double kMaxRequestSeconds = 60;
 constexpr std::uint64_t kMaxServerBytes = std::uint64_t{2} << 30;
 
-std::string format_url(std::uint16_t port) { return fmt::format("http://127.0.0.1:{}/", port); }
-
 class PageServer {
  public:
   // A port that was merely free is of no use in a link.
   explicit PageServer(std::optional<std::uint16_t> port)
-      : page_(render_learn_page(format_url(port > 0 ? *port : kDefaultPagePort))) {
+      : page_(render_learn_page(port > 0 ? *port : kDefaultPagePort)) {
     bool is_listening = listen(port.value_or(kDefaultPagePort));
     if (!is_listening && !port) is_listening = listen(0);  // any free port
     if (!is_listening) {
@@ -42,7 +39,7 @@ class PageServer {
     }
   }
 
-  std::string url() const { return format_url(port_); }
+  std::string url() const { return format_page_url(port_); }
   void run() {
     accept();
     io_.run();

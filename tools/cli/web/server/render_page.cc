@@ -132,19 +132,24 @@ Json make_answer_page_data(const CheckResult& check) {
 // Returns a page that needs no server.
 std::string render_file(Json data) {
   data.update(make_page_catalog(!page_engine().empty()));
+  data["url"] = format_page_url(kDefaultPagePort);
   return fill_template(data, page_engine());
 }
 
 }  // namespace
 
-std::string render_learn_page(const std::string& url) {
-  const bool is_served = !url.empty();
+std::string format_page_url(std::uint16_t port) {
+  return fmt::format("http://127.0.0.1:{}/", port);
+}
+
+std::string render_learn_page(std::optional<std::uint16_t> port) {
+  const bool is_served = port.has_value();
   if (!is_served && page_engine().empty()) {
     throw InputError("this program was built without the WebAssembly engine; run ./dev site");
   }
   Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
   data["served"] = is_served;
-  data["url"] = url;
+  data["url"] = format_page_url(port.value_or(kDefaultPagePort));
   return fill_template(data, is_served ? "" : page_engine());
 }
 

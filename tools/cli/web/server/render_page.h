@@ -1,6 +1,8 @@
 // Generates the page as one self-contained HTML file.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "tools/analysis/show/run_selection.h"
@@ -8,10 +10,13 @@
 
 namespace slotlab::cli {
 
-// Returns the page of `slotlab learn`. With a `url`, which starts the links that it copies, it
-// posts its requests to its server. Otherwise it contains the WebAssembly engine.
+inline constexpr std::uint16_t kDefaultPagePort = 16384;
+std::string format_page_url(std::uint16_t port);  // of `slotlab learn`
+
+// Returns the page of `slotlab learn`. With a `port`, which the links that it copies have, it posts
+// its requests to its server. Otherwise it contains the WebAssembly engine.
 // ERRORS: throws InputError if that engine is needed and the program was built without it.
-std::string render_learn_page(const std::string& url = {});
+std::string render_learn_page(std::optional<std::uint16_t> port = {});
 
 // Returns a page that replays `run`. The user can continue the run only if the program has
 // the WebAssembly engine.

@@ -202,3 +202,14 @@ def test_unreadable_input(slotlab, tmp_path, request):
     descriptor = os.open(tmp_path, os.O_RDONLY)
     request.addfinalizer(lambda: os.close(descriptor))
     slotlab.expect(2, "cannot read", "step", RIGHT_ORDER, stdin=descriptor)
+
+
+def test_the_slots_of_a_tool_are_printed_as_ranges(slotlab, write_file):
+    path = write_file(
+        "title: t\ncluster: {A: {slots: [0-8191]}, B: {slots: [8192-16383]}, C: {}}\n"
+        "operator: {tool: rebalance 7.0, use-empty-masters: true}\n"
+    )
+    outputs, _ = step(slotlab, "crash C", "settle", "state", "view A", target=path)
+    lines = "".join(outputs).splitlines()
+    assert max(map(len, lines)) <= 80 and len(lines) < 100
+    assert re.search(r"owner of \d+-16383: B\n", outputs[2]) and "8192 to 16383: B" in outputs[3]

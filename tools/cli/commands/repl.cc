@@ -82,9 +82,37 @@ std::string format_history(const std::vector<std::string>& lines, std::size_t po
 std::string format_enabled_events(const sim::World& world) {
   std::string text;
   for (const sim::Action action : world.enabled_actions()) {
-    text += fmt::format("  {}\n", learn::format_event(world.describe(action)));
+    text += wrap_text("  ", learn::format_event(world.describe(action)));
   }
   return text;
+}
+
+// Returns "owner of " and "7" for the fact "owner of 7: A".
+std::pair<std::string, std::string> split_subject(const sim::Fact& fact) {
+  const std::size_t start = fact.subject.rfind(' ') + 1;  // 0 if it has one word
+  return {fact.subject.substr(0, start), fact.subject.substr(start)};
+}
+
+// If a tool can move any slot, each slot has facts of its own. Of so many of one kind, those with
+// the same value form a range, and only the first of the remaining lines are kept.
+std::string format_facts_of_one_kind(std::span<const sim::Fact> facts) {
+  constexpr std::size_t kMaxLines = scenario::kMaxNodes, kKeptLines = 5;
+  std::vector<std::string> lines;
+  for (std::size_t first = 0, last = 0; first < facts.size(); first = ++last) {
+    while (facts.size() > kMaxLines && last + 1 < facts.size() &&
+           facts[last + 1].value == facts[first].value)
+      ++last;
+    const std::string end = split_subject(facts[last]).second;
+    lines.push_back(
+        first == last ? facts[first].text
+                      : fmt::format("{} to {}: {}", facts[first].subject, end, facts[first].value));
+  }
+  if (lines.size() > kMaxLines) {
+    lines[kKeptLines] =
+        fmt::format("... and {} more; see 'state'", format_number(lines.size() - kKeptLines));
+    lines.resize(kKeptLines + 1);
+  }
+  return wrap_text("    ", join(lines, "\n"));
 }
 
 std::vector<bool> evaluate_session_properties(const learn::Driver& driver) {
@@ -148,8 +176,9 @@ Repl::Repl(learn::Setup setup, std::vector<std::string> future)
 
 std::string Repl::format_banner() {
   std::string text =
-      fmt::format("{}, {}. 'help' lists the commands.\n{}", session_.scenario().title,
-                  session_.driver().model().dialect, format_state());
+      wrap_text("", fmt::format("{}, {}. 'help' lists the commands.", session_.scenario().title,
+                                session_.driver().model().dialect)) +
+      format_state();
   if (history_.empty()) return text;
   return text + fmt::format("Use 'redo', or 'goto N' with N up to {}.\n", history_.size());
 }
@@ -181,17 +210,13 @@ std::string Repl::format_views(const std::string& actor) const {
   }
   std::string text, current;
   const std::vector<sim::Fact> facts = sim::collect_local_views(session_.driver().world());
-  for (auto fact = facts.begin(); fact != facts.end(); ++fact) {
+  for (auto fact = facts.begin(), end = fact; fact != facts.end(); fact = end) {
+    end = std::find_if(fact, facts.end(), [&](const sim::Fact& next) {
+      return next.actor != fact->actor || split_subject(next).first != split_subject(*fact).first;
+    });
     if (!actor.empty() && fact->actor != actor) continue;
-    if (fact->actor != current) text += fact->actor + "\n";
-    current = fact->actor;
-    // If a tool can move any slot, each slot has a fact of its own.
-    constexpr std::ptrdiff_t kMaxRepetitions = scenario::kMaxNodes;
-    const auto end =
-        std::find_if(fact, facts.end(), [&](auto& next) { return next.value != fact->value; });
-    const std::string first =
-        end - fact > kMaxRepetitions ? std::exchange(fact, end - 1)->subject + " ... " : "";
-    text += wrap_text("    ", first + fact->text);
+    if (std::exchange(current, fact->actor) != fact->actor) text += current + "\n";
+    text += format_facts_of_one_kind({fact, end});
   }
   return text;
 }

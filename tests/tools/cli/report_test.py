@@ -429,7 +429,7 @@ def test_wrong_order_is_named(slotlab):
         ("left-out/without-step-1-destination-older", "because it is not importing"),
         ("hazards/h03-stale-migrating-state", "nothing clears that state"),
         ("hazards/h01-import-aborted", "B stops importing slot 7 on SETSLOT STABLE"),
-        ("epochs/source-and-destination-equal", "resolves a collision of config epoch"),
+        ("epochs/source-and-destination-equal", "A collides with B on config epoch 1"),
         ("demo/unannounced-claim", "B crashes permanently, before"),
         ("demo/undone-failover", "without a vote"),
         ("lessons/08-failover-does-not-help", "on FAILOVER TAKEOVER, but without slot 7"),
@@ -534,7 +534,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
 def test_the_report_lists_the_commands(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(timed.output(*args, status=1).split())
-    assert "Of 3 affected runs, resuming repairs 3 (docs" in text
+    assert "Of 3 runs in need of repair, resuming repairs 3 (docs" in text
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
@@ -554,14 +554,28 @@ def test_report_names_the_saved_scenario(slotlab, tmp_path):
     assert text.endswith(f"Saved      slotlab check {tmp_path}/mine.yaml\n")
 
 
+def test_a_collision_says_who_takes_which_epoch_and_why(slotlab):
+    """SOURCE: "configEpoch conflicts resolution algorithm" in the Redis Cluster specification."""
+    text = flatten(slotlab.output("check", "epochs/collision"))
+    assert text.startswith("FOUND A collides with B on config epoch 2, and takes epoch 3 because")
+    assert "its node ID is smaller" in text and re.search("A=2 B=2 .* A=3 B=2", text)
+
+
+def test_the_table_has_the_epochs_only_if_a_cause_names_them(slotlab):
+    assert "epochs/collision-loses-a-slot" in slotlab.output("list")
+    text = flatten(slotlab.output("check", "epochs/collision-loses-a-slot"))
+    assert "Redis 8" in text and re.search("epochs .* A=2 B=2 .* A=3 B=2", text)
+    assert "epochs" not in slotlab.output("check", *BETWEEN, status=1)
+
+
 # Timed runs.
 
 
-def test_a_failure_that_no_run_has_gets_an_upper_bound(timed, write_file):
+def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = timed.expect(1, "data loss 0 of 2 under 85 %", *args)
+    text = timed.expect(1, "outage none in 2 runs; the search found the run above", *args)
     assert text.startswith("FAIL  Outage in the search, but in no timed run: slot 7 has no")
     assert "Outcomes" not in timed.output(*args[:-4], "--no-frequency", status=1)
 
@@ -585,9 +599,9 @@ def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(timed, wr
 def test_a_large_operation_says_what_its_few_runs_are_worth(timed):
     args = "check --slots 0-999 --keys 100 --crash none --masters 3 --delays 0".split()
     text = " ".join(timed.output(*args).split())
-    runs = int(re.search(r"data loss 0 of (\d+)", text)[1])
+    runs = int(re.search(r"data loss none in (\d+)", text)[1])
     assert 3 <= runs < 20 and "100,000 keys" in text
-    assert f"can miss an outcome of up to {math.ceil(100 - 100 * 0.025 ** (1 / runs))} %" in text
+    assert f"with a share of up to {math.ceil(100 - 100 * 0.025 ** (1 / runs))} %" in text
 
 
 def test_failing_timed_run_replaces_an_inconclusive_search(timed):

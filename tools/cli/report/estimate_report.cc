@@ -72,15 +72,18 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   if (runs > 0 && kind >= OutcomeKind::outage) {
     parts = {describe_greatest_extent(estimate, kind)};
     if (failed < runs && verdict.names_outcome)
-      parts.push_back(failed == 0 ? "documented" : format_number(runs - failed) + " documented");
+      parts.push_back(std::string("a documented risk") +
+                      (failed == 0 ? "" : " in " + format_number(runs - failed)));
   } else if (runs > 0 && kind == OutcomeKind::unfinished) {
     parts = {describe_stops(estimate, runs)};
     if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " with a defect");
   } else if (runs > 0 && !estimate.scenario.operators.empty()) {
-    parts = {"in " + format_time({estimate.median(Measure::duration, kind)})};
+    parts = {"typically takes " + format_time({estimate.median(Measure::duration, kind)})};
     const std::uint64_t stopped = estimate.count(
         [&](const OrdinaryRun& run) { return run.outcome.kind() == kind && !run.stop.empty(); });
-    if (stopped > 0) parts.push_back(format_number(stopped) + " stopped, with nothing left to do");
+    if (stopped > 0)
+      parts.push_back(
+          fmt::format("in {}, it stops early with its work done", format_number(stopped)));
   }
   const std::uint64_t above = estimate.count(
       [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });
@@ -89,19 +92,12 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   const BriefAnswer* const found = find_or_null(check.counterexamples, kind);
   if (verdict.violation && verdict.names_outcome && kind != OutcomeKind::done && !verdict.seed &&
       kind == verdict.kind() && runs == 0 && !verdict.failed_runs.contains(kind)) {
-    parts.emplace_back("only in the search, as above");
+    parts.emplace_back("the search found the run above");
   } else if (found && kind != verdict.kind() && !verdict.failed_runs.contains(kind) &&
              (kind != OutcomeKind::unfinished || found->outcome.kind() <= kind)) {
-    parts.push_back((check.server ? "only in the model: " : "only in the search: ") +
+    parts.push_back((check.server ? "in a run of the model, " : "in a run of the search, ") +
                     found->headline);
   }
-  // With few runs, no empty row may suggest that its outcome is rare.
-  if (runs == 0 &&
-      (kind == OutcomeKind::data_loss || (!parts.empty() && estimate.runs.size() < 20)))
-    parts.insert(
-        parts.begin(),
-        "under " + format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
-                                     Rounding::up));
   return join(parts, "; ");
 }
 
@@ -157,10 +153,10 @@ std::string describe_timed_runs(const CheckResult& check) {
   std::vector<std::string> notes;
   constexpr std::size_t kFewRuns = 20;
   if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
-    notes.push_back(
-        fmt::format("these few runs can miss an outcome of up to {} of all runs; see --runs",
-                    format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
-                                      Rounding::up)));
+    notes.push_back(fmt::format(
+        "they are too few to rule out an outcome with a share of up to {}; use --runs for more",
+        format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
+                          Rounding::up)));
   if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
     notes.push_back(describe_slow_command(estimate));
   if (!verdict.names_outcome && !estimate.runs.empty())
@@ -311,7 +307,7 @@ std::string describe_safer_choice(const CheckResult& check) {
                                   each.estimate.unchecked));
   }
   if (!best) return join(lines, "\n");
-  std::string price = "That is safer, not safe.";
+  std::string price = "Rare failures can remain.";
   if (best->estimate.max(Measure::lost_keys) > check.estimate->max(Measure::lost_keys))
     price = "But it has " + describe_greatest_extent(best->estimate, OutcomeKind::data_loss) + ".";
   if (best->can_hit_all_slots)
@@ -475,7 +471,7 @@ std::string describe_real_nodes(const scenario::Scenario& scenario) {
   }
   return join(lines, "\n") +
          "\nCLUSTER NODES does not show the version, the settings or the keys, so these are "
-         "Slotlab's. The current epoch is taken to be the greatest config epoch.";
+         "Slotlab's. The current epoch is taken to be the greatest epoch in the file.";
 }
 
 std::string describe_size(const frequency::OperationSize& size) {
@@ -544,16 +540,14 @@ std::string describe_alternative(const Alternative& alternative) {
 
 std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
   if (check.verdict.runs.empty()) return {};
-  const std::string total = format_number(check.verdict.count_runs());
+  const std::string total = format_count(check.verdict.count_runs(), "run");
   std::vector<TableRow> rows;
   for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
     const std::uint64_t runs = find_or_default(check.verdict.runs, kind);
     const std::string remark = describe_outcome(check, kind);
-    if (runs == 0 && remark.empty()) continue;
-    rows.push_back({outcome_name(kind),
-                    fmt::format("{:>{}}{}", format_number(runs), total.size(),
-                                rows.empty() ? " of " + total : ""),
-                    remark});
+    if (runs == 0 && remark.empty() && kind != OutcomeKind::data_loss) continue;
+    const std::string count = (runs == 0 ? "none in " : format_number(runs) + " of ") + total;
+    rows.push_back({outcome_name(kind), remark.empty() ? count : count + "; " + remark});
   }
   return rows;
 }

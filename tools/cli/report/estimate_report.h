@@ -18,8 +18,8 @@ std::string describe_setting(const CheckTarget& target,
 // Says which name each address of --nodes has, with a line for each shard. Otherwise returns "".
 std::string describe_real_nodes(const scenario::Scenario& scenario);
 
-// Returns the rows of "Outcomes": the word, the number of runs and a remark. None without such
-// runs.
+// Returns the rows of "Outcomes": the outcome, and how many timed runs have it, with a remark.
+// Without timed runs, there are no rows.
 std::vector<TableRow> list_outcome_rows(const CheckResult& check);
 // Returns the labels and texts of the lines that follow them. A line that does not apply has no
 // text. REQUIRES: the question has a target.

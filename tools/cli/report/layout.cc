@@ -19,6 +19,7 @@ std::string finish_line(const std::string& line) {
 // Whether the words are a number with its unit or noun, such as "5 %" or "slot 7".
 bool belong_together(std::string_view word, std::string_view next) {
   constexpr std::string_view kNouns[] = {"slot", "step", "epoch", "Redis", "Valkey"};
+  if (word.starts_with('(')) word.remove_prefix(1);
   return next.starts_with('%') || (contains(kNouns, word) && next.find_first_of("0123456789") == 0);
 }
 

@@ -88,10 +88,11 @@ std::string describe_recoveries(const Recoveries& recoveries) {
                        fix = count_recovered_runs(recoveries, &Recoveries::Run::fix);
   const bool is_timed = recoveries.first_seed.has_value();
   const std::size_t count = recoveries.runs.size();
-  std::string subject = !is_timed ? "After the run above"
-                        : count < recoveries.interrupted
-                            ? "Of " + format_count(count, "sampled run")
-                            : "Of " + format_count(count, "affected run");
+  std::string subject =
+      is_timed
+          ? fmt::format("Of {} in need of repair",
+                        format_count(count, count < recoveries.interrupted ? "sampled run" : "run"))
+          : "After the run above";
   if (is_timed && resume.lost_before > 0)
     subject += fmt::format(" ({} with data loss)", resume.lost_before);
   return fmt::format(

@@ -2,7 +2,7 @@
 title: Two masters resolve a config epoch collision
 description: >-
   If two masters claim a slot, the one with the greater config epoch wins, so no two may have the
-  same. The one with the smaller ID ends a tie by taking the next unused epoch, without a vote.
+  same. The one with the smaller ID ends a tie by taking a greater epoch, without a vote.
 dialect: redis-8
 
 cluster:

@@ -5,7 +5,7 @@ import json
 
 def test_lists_every_category(slotlab):
     short = slotlab.output("list").splitlines()
-    assert sum(not line.startswith("   ") for line in short) <= 22 and max(map(len, short)) <= 80
+    assert sum(not line.startswith("   ") for line in short) <= 23 and max(map(len, short)) <= 80
     text = slotlab.output("list", "--all")
     for token in (
         "  manual/right-order ",

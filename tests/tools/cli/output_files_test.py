@@ -37,7 +37,8 @@ WRITERS = {
 }
 # These need a directory, the WebAssembly engine and a certain extension.
 OTHER_WRITERS = [FUZZ + "--out OUT", "learn --out OUT", "step --do 'save OUT.yaml'"]
-READERS = {("compare", "--run"), ("route", "--nodes")}
+READERS = {("compare", "--run")}
+READERS |= {(command, "--nodes") for command in ("check", "crash-points", "route")}
 FOREIGN = [
     (ROOT / WRONG_ORDER).read_text() + "# edited\n",
     '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n  <testsuite name="pytest" tests="1">',

@@ -1,8 +1,9 @@
-// A wrong excuse hides a loss. So each has a row here, with a history that it excuses and the
+// A wrong excuse hides a loss. So each has a test here, with a history that it excuses and the
 // nearest ones that it must not. The expected ratings are those of docs/reference/results.md.
 #include <gtest/gtest.h>
 
 #include "models/properties/registry.h"
+#include "sim/base/text.h"
 #include "tests/properties/judged_run.h"
 #include "tools/cluster/monitor/server_checks.h"
 
@@ -62,17 +63,31 @@ TEST(Excuses, NewAddress) {
             Severity::permanent);
 }
 
-// A run that needs a bug gets it from a command that no client has asked for, such as DEL b.
-struct Row {
-  const char* name;
-  std::string property;  // or kData
-  Excuse::Kind excuse;
-  History excused;
-  std::vector<History> unexcused;
-};
-void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
+// The histories below use these parts. judged_run.h describes the cluster and the events. A history
+// that needs a bug gets it from a command that no client has asked for, such as DEL b.
 
-const std::string kData = "any property of keys or replies";
+template <typename... Events>
+std::string in_order(const Events&... events) {
+  return join(std::vector<std::string>{events...}, "; ");
+}
+std::string send_to_b_and_c(const std::string& command) {
+  return in_order("B: " + command, "C: " + command);
+}
+// The node claims slot 3300 with the greatest epoch, without a migration. A then deletes the key.
+std::string take_slot_by_force(const std::string& node) {
+  return in_order(node + ": CLUSTER SETSLOT 3300 NODE " + node, node + ": CLUSTER BUMPEPOCH");
+}
+
+const std::string kOpenSlot =
+    "B: CLUSTER SETSLOT 3300 IMPORTING A; A: CLUSTER SETSLOT 3300 MIGRATING B";
+const std::string kMoveKeyToB = in_order(kOpenSlot, "A: MIGRATE B b 0 1000");
+const std::string kCloseSlot = "A: CLUSTER SETSLOT 3300 STABLE; B: CLUSTER SETSLOT 3300 STABLE";
+// In Redis 7.0, the default, A deletes the key without informing A1.
+const std::string kLoseKeyToB = in_order(take_slot_by_force("B"), "wait");
+const std::string kDropSlotsOfC = "C: CLUSTER DELSLOTSRANGE 10923 16383";
+const std::string kDisableFailover = "A1: CONFIG SET cluster-replica-no-failover yes";
+
+// Sections of the scenario. Their clients and operators act at the event "start".
 
 std::string make_clients(const std::string& sessions) {
   return "clients: {sessions: {" + sessions + "}}\n";
@@ -86,326 +101,489 @@ std::string make_writer_and_reader(const std::string& owner) {
       "w: {program: [SET b new], map: {3300: " + owner +
       "}}, r: {program: [GET b, GET b, GET b, GET b, GET b, GET b, GET b], map: {3300: A}}");
 }
+// A client writes on `owner`, and then reads on A1.
 std::string make_replica_reader(const std::string& owner) {
   return make_clients("c: {program: [SET b new, GET b], reads-from: A1, map: {3300: " + owner +
                       "}}");
 }
-// Makes the node claim slot 3300 with the greatest epoch, without a migration.
-std::string seize(const std::string& node) {
-  return node + ": CLUSTER SETSLOT 3300 NODE " + node + ";" + node + ": CLUSTER BUMPEPOCH;";
-}
-std::string send_to_b_and_c(const std::string& command) {
-  return "B: CLUSTER " + command + "; C: CLUSTER " + command + ";";
-}
 
+const std::string kValkey = "dialect: valkey-9\n";
 const std::string kWriter = make_clients("c: {program: [SET b new], map: {3300: A}}");
-const std::string kOpen =
-    "B: CLUSTER SETSLOT 3300 IMPORTING A; A: CLUSTER SETSLOT 3300 MIGRATING B;";
-const std::string kMoveKey = kOpen + "A: MIGRATE B b 0 1000;";
-const std::string kCloseSlot = "A: CLUSTER SETSLOT 3300 STABLE; B: CLUSTER SETSLOT 3300 STABLE;";
-const std::string kDropSlotsOfC = "C: CLUSTER DELSLOTSRANGE 10923 16383;";
-// In Redis 7.0, the default, A deletes the key without informing A1.
-const std::string kLeaveKeyOnReplica = seize("B") + "wait;";
-const std::string kNoFailover = "A1: CONFIG SET cluster-replica-no-failover yes;";
-// This operator reports success after step 3 of a migration, and the next one is stopped there.
-const std::string kFinished = R"(operator:
+const std::string kMigration = "operator: {migrate: 3300, from: A, to: B}\n";
+const std::string kAbortedAfterStep3 = kMigration + "faults: [{abort: operator, after-step: 3}]\n";
+const std::string kEndsAfterStep3 = R"(operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 3300 MIGRATING B}
     - {step: 3, migrate-keys: 3300, from: A, to: B}
 )";
-const std::string kMigration = "operator: {migrate: 3300, from: A, to: B}\n";
-const std::string kAborted = kMigration + "faults: [{abort: operator, after-step: 3}]\n";
-const std::string kRecovered = R"(operators:
+const std::string kUselessRecovery = R"(operators:
   first: {migrate: 3300, from: A, to: B}
   second: {wait-for: first, steps: [{step: fix, to: C, send: CLUSTER SETSLOT 3300 STABLE}]}
 faults: [{abort: first, after-step: 3}]
 )";
 
-// B takes the slot without its key, and A does not live to see that.
-const std::string kSeizeAfterCrash = "crash A;" + seize("B") + "wait;";
-const std::string kValkey = "dialect: valkey-9\n";
+const std::string kData = "any property of keys or replies";
 
-const Row kRows[] = {
-    {"MigratedKeyWhileClusterIsDown",
-     kData,
-     volatile_write,
-     {kMoveKey + "crash B; restart B; wait; crash C", "", "", false},
-     {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; crash C"},
-      {kMoveKey + "crash B; wait; crash C"},
-      {"start; A: SET b other;" + kMoveKey + "crash C", kWriter}}},
-    {"WriteInSlotThatIsTakenWithoutKeys",
-     kData,
-     unreplicated_write,
-     {"cut A A1; start; crash A", kValkey + kWriter},
-     {{kSeizeAfterCrash, kValkey},
-      {kSeizeAfterCrash, kValkey, "A1", false},
-      {"cut A A1; start;" + kSeizeAfterCrash, kWriter},
-      {kNoFailover + "cut A A1; start;" + kSeizeAfterCrash, kWriter},
-      {kOpen + "crash A; B: CLUSTER SETSLOT 3300 NODE B; wait 1; B1: CLUSTER FAILOVER TAKEOVER", "",
-       "A1 B1", true, 3}}},
-    {"CopyOnGoneSuccessor",
-     kData,
-     only_copy,
-     {"start; crash A; wait; crash A1;" + seize("B"), kWriter},
-     {{"cut A A1; start;" + kLeaveKeyOnReplica + "crash A; wait; crash A1", kWriter},
-      {"cut A A1; start;" + kLeaveKeyOnReplica + "crash B; crash A", kWriter, "A1"}}},
-    {"WriteBeforeFailure",
-     kData,
-     unreplicated_write,
-     {"cut A A1; start; crash A", kWriter},
-     {{"start; cut A A1; crash A; wait; A1: SET b other", kWriter},
-      {"cut A A1; start; crash A; wait; A1: SET b new; A1: SET b other", kWriter},
-      {"cut A A1; start; A: SET b other; crash A", kWriter},
-      {"cut A A1; start; crash A; wait; A1: DEL b", kWriter}}},
-    {"MigratedKeyBeforeFailure",
-     kData,
-     unreplicated_write,
-     {"cut B B1;" + kMoveKey + "crash B"},
-     {{kMoveKey + "cut B B1; crash B"}}},
-    {"ForcedFailover",
-     kData,
-     unreplicated_write,
-     {"cut A A1; start; A1: CLUSTER FAILOVER TAKEOVER; heal A A1", kWriter},
-     // The restart ends the pause of writes, while A1 still waits for its votes.
-     {{"cut A1 B; cut A1 C; A1: CLUSTER FAILOVER; cut A A1; crash A; restart A; wait 3; start; "
-       "heal A1 B; heal A1 C; wait 1; heal A A1",
-       kWriter}}},
-    {"WriteToReplacedMaster",
-     kData,
-     unreplicated_write,
-     {"cut A; A1: CLUSTER FAILOVER TAKEOVER; start; heal A", kWriter},
-     {{"cut A;" + seize("B") + "start; heal A", kWriter},
-      // A keeps the slot, and has learned of the failover before the write.
-      {"cut A1; A1: CLUSTER DELSLOTS 3300; A1: CLUSTER FAILOVER TAKEOVER; heal A1; wait; cut A;" +
-           seize("B") + "B: SET b v0; start; heal A",
-       kWriter},
-      {"crash A1;" + seize("B") + "wait; restart A1; wait; crash A; wait; restart A"}}},
-    {"ReadFromReplacedMaster",
-     kData,
-     stale_master,
-     {"cut A; A1: CLUSTER FAILOVER TAKEOVER; start; heal A", make_writer_and_reader("A1")},
-     {{"cut A;" + seize("B") + "start; heal A", make_writer_and_reader("B")},
-      {"cut A; cut B; B1: CLUSTER FAILOVER TAKEOVER;" + seize("C") + "start; heal A; heal B",
-       make_writer_and_reader("C")}}},
-    {"ReadFromReplica",
-     kData,
-     stale_replica,
-     {"cut A A1; start; heal A A1", make_replica_reader("A")},
-     {{"cut A; cut A1; heal A A1;" + seize("B") + "start; heal A; heal A1",
-       make_replica_reader("B")},
-      {"cut A; cut B B1;" + seize("B") + "start; heal A; heal B B1", make_writer_and_reader("B")}}},
-    {"CrashWithoutPersistence",
-     kData,
-     volatile_write,
-     {"crash A; restart A", "", "", false},
-     {{"crash A; restart A; wait; A: DEL b", "", ""},
-      {"A: DEL b; crash A; restart A", "", "", false},
-      {"crash A; wait; A1: DEL b", "", "A1", false},
-      {kMoveKey + "crash B", "", "B1", false},
-      {kMoveKey + kCloseSlot + "crash B1", "", "B1", false},
-      {"crash A; restart A; wait; A: SET b v0; A: DEL b", "", "", false}}},
-    {"RestartFromOlderDump",
-     kData,
-     volatile_write,
-     {"start; crash A; wait; crash A1; restart A1", kWriter, "A1", false},
-     {{"start; crash A; wait; crash A1; restart A1; wait; A1: SET b v0", kWriter, "A1"},
-      {"start;" + kLeaveKeyOnReplica + "crash A; wait; crash A1; restart A1", kWriter, "A1",
-       false}}},
-    {"KeyOfGoneMaster",
-     kData,
-     only_copy,
-     {kMoveKey + "crash B; A: CLUSTER SETSLOT 3300 STABLE", "", ""},
-     {{kMoveKey + kCloseSlot, "", ""},
-      {kMoveKey + kCloseSlot + "crash C; crash B", "", "B1"},
-      {seize("B") + "wait; crash A", "", ""},
-      {"start;" + kLeaveKeyOnReplica + "crash B", kWriter, "A1"}}},
-    {"SlotsOfGoneMaster",
-     "slot-has-owner",
-     only_copy,
-     {"crash A", "", ""},
-     {{kNoFailover + "crash A"},
-      {"crash A;" + kDropSlotsOfC, "", ""},
-      {"A: DEL b; cut A;" + send_to_b_and_c("SETSLOT 3300 NODE C") +
-           "C: CLUSTER SETSLOT 3300 NODE B; crash A",
-       "", ""}}},
-    {"SlotsOfGoneShard",
-     "slot-has-owner",
-     only_copy,
-     {"crash A; cut A1; A1: CLUSTER FAILOVER TAKEOVER; crash A1"},
-     {{"A2: CONFIG SET cluster-replica-no-failover yes; crash A; cut A1; A1: CLUSTER FAILOVER "
-       "TAKEOVER; crash A1",
-       "", "A1 A2"}}},
-    {"SlotsOfShardThatIsGoneAfterFailover",
-     "slot-has-owner",
-     only_copy,
-     {"cut B1; start; crash B; heal B1; wait; crash B1", kMigration},
-     {{"cut B1; start; crash B; B1: CLUSTER FAILOVER TAKEOVER", kMigration}}},
-    // B, which imports a slot, does not learn that A1 has taken it over.
-    {"OpenSlotOfGoneShard",
-     "slot-has-owner",
-     only_copy,
-     {"start; crash A; wait; crash C; crash B1; crash A1", kAborted},
-     {{"start; crash A; wait; A1: CLUSTER DELSLOTS 3300; crash C; crash B1", kAborted}}},
-    {"SlotsThatNoRepairLeavesOut",
-     "slot-has-owner",
-     only_copy,
-     {"crash A; wait;" + send_to_b_and_c("FORGET A"), "", ""},
-     {{"crash A; wait;" + send_to_b_and_c("FORGET A") + "C: CLUSTER ADDSLOTS 3300", "", ""},
-      {"crash A;" + seize("C") + "wait;" + send_to_b_and_c("FORGET A"), "", ""},
-      {"crash A; wait;" + send_to_b_and_c("DELSLOTS 3300") + "C: CLUSTER ADDSLOTS 3300", "", ""},
-      {"crash A; wait;" + send_to_b_and_c("DELSLOTSRANGE 0 5460") + seize("C"), "", ""}}},
-    {"SlotsOfGoneMasterDuringPartition",
-     "slot-has-owner",
-     only_copy,
-     {"cut A B; crash C"},
-     {{"cut A B;" + kDropSlotsOfC}}},
-    {"SlotsOfGoneMasterBesideOpenSlot",
-     "slot-has-owner",
-     only_copy,
-     {"start; crash A; wait; crash C", kAborted},
-     {{"start; crash A; wait;" + kDropSlotsOfC, kAborted}}},
-    {"ViewsOfSlotOfGoneMaster",
-     "views-agree",
-     only_copy,
-     {seize("B") + "wait; crash B", "", ""},
-     {{"crash A;" + seize("B") + "wait; crash B; restart A", "", ""}}},
-    {"OutageAfterLossOfMaster",
-     "state-ok",
-     only_copy,
-     {"crash A", make_check("state-ok"), ""},
-     {{kNoFailover + "crash A", make_check("state-ok")}}},
-    {"ReplicaOfEmptyMaster",
-     "replicas-have-master",
-     empty_master,
-     {kNoFailover + "A: CLUSTER DELSLOTSRANGE 0 5460; crash A"},
-     {{kNoFailover + "crash A"}, {kNoFailover + "start; crash A", kAborted}}},
-    {"LastingPartition",
-     "views-agree",
-     partition,
-     {"cut C; C: CLUSTER SETSLOT 3300 NODE B"},
-     {{"cut C; start; heal C; wait; A1: CLUSTER FAILOVER", kFinished},
-      {"cut A C; start; crash A", kFinished}}},
-    {"OpenSlotAfterInterruption",
-     "no-open-slots",
-     interruption,
-     {"start", kAborted + make_check("no-open-slots")},
-     {{"start", kFinished},
-      {"start", kRecovered},
-      {"start", kFinished + "    - {step: refused, to: C, send: CLUSTER ADDSLOTS 3300}\n" +
-                    make_check("no-open-slots")}}},
-    {"KeyInOpenSlot",
-     "no-orphaned-keys",
-     interruption,
-     {"start", kAborted + make_check("no-orphaned-keys")},
-     {{"start", kFinished + make_check("no-orphaned-keys")},
-      {"start;" + kCloseSlot, kAborted + make_check("no-orphaned-keys")}}},
-    {"ViewsOfOpenSlot",
-     "views-agree",
-     interruption,
-     {"start; crash A", kAborted},
-     {{"start; crash A", kFinished},
-      {"start;" + kCloseSlot + kNoFailover + "pause A; C: CLUSTER SETSLOT 3300 NODE B", kAborted}}},
-    {"UnmovedSlotAfterFault",
-     "slots-moved",
-     interruption,
-     {"pause C; resume C; start; wait;" + seize("A"), kMigration},
-     {{"start; wait;" + seize("A"), kMigration}}},
-    {"UnmovedSlotAfterAbort",
-     "slots-moved",
-     interruption,
-     {"start", kAborted + make_check("slots-moved")},
-     {{"start; wait;" + seize("A"), kMigration + make_check("slots-moved")}}},
+// Requires that both judges rate the violations of one property, or of kData, in a certain way.
+struct Judges {
+  std::string property;
+
+  void expect_permanent(const History& history) const { expect_excuse(none, history); }
+  void expect_excuse(Excuse::Kind excuse, const History& history) const {
+    const JudgedRun run = run_and_judge(history);
+    SCOPED_TRACE(testing::Message() << history << "\n" << run);
+    EXPECT_TRUE(run.do_judges_agree);
+    for (std::vector<Violation> violations : {run.search, run.monitor}) {
+      std::erase_if(violations, [&](const Violation& each) {
+        const auto scope = properties::find_property(each.detected_by())->scope;
+        return each.kind == Violation::Kind::lost_shard ||  // It has its own excuse.
+               (scope == properties::Scope::data ? kData : each.detected_by()) != property;
+      });
+      const Severity severity = excuse == none ? Severity::permanent : Severity::documented;
+      EXPECT_EQ(find_worst_severity(violations), severity);
+      // The search also lists the slots that are lost with an excuse.
+      if (excuse == none && property == "slot-has-owner") continue;
+      for (const Violation& each : violations) EXPECT_EQ(each.excuse.kind, excuse);
+    }
+  }
 };
 
-void expect_rating(const History& history, const std::string& property, Excuse::Kind excuse) {
-  const JudgedRun run = run_and_judge(history);
-  SCOPED_TRACE(testing::Message() << history << "\n" << run);
-  EXPECT_TRUE(run.do_judges_agree);
-  for (std::vector<Violation> violations : {run.search, run.monitor}) {
-    std::erase_if(violations, [&](const Violation& each) {
-      const auto scope = properties::find_property(each.detected_by())->scope;
-      return each.kind == Violation::Kind::lost_shard ||  // It has its own excuse.
-             (scope == properties::Scope::data ? kData : each.detected_by()) != property;
-    });
-    const Severity severity = excuse == none ? Severity::permanent : Severity::documented;
-    EXPECT_EQ(find_worst_severity(violations), severity);
-    // The search also lists the slots that are lost with an excuse.
-    if (excuse == none && property == "slot-has-owner") continue;
-    for (const Violation& each : violations) EXPECT_EQ(each.excuse.kind, excuse);
-  }
+// Keys and replies.
+
+TEST(Excuses, WriteThatTheReplicaLacks) {
+  const Judges judges{kData};
+  // A acknowledges a write that cannot reach A1, and crashes.
+  judges.expect_excuse(unreplicated_write,
+                       {.events = "cut A A1; start; crash A", .sections = kWriter});
+  // A1 had received the write, and overwrites it.
+  judges.expect_permanent(
+      {.events = "start; cut A A1; crash A; wait; A1: SET b other", .sections = kWriter});
+  // A1 gets the value after the crash, and then overwrites it.
+  judges.expect_permanent(
+      {.events = "cut A A1; start; crash A; wait; A1: SET b new; A1: SET b other",
+       .sections = kWriter});
+  // A had overwritten it before the crash.
+  judges.expect_permanent(
+      {.events = "cut A A1; start; A: SET b other; crash A", .sections = kWriter});
+  // The crash explains an old value, but not a missing key.
+  judges.expect_permanent(
+      {.events = "cut A A1; start; crash A; wait; A1: DEL b", .sections = kWriter});
 }
 
-class BothJudges : public testing::TestWithParam<Row> {};
-
-TEST_P(BothJudges, ExcuseTheHistory) {
-  expect_rating(GetParam().excused, GetParam().property, GetParam().excuse);
+TEST(Excuses, MigratedKeyThatTheReplicaLacks) {
+  const Judges judges{kData};
+  judges.expect_excuse(unreplicated_write, {in_order("cut B B1", kMoveKeyToB, "crash B")});
+  // B1 has the key, and only does not serve it.
+  judges.expect_permanent({in_order(kMoveKeyToB, "cut B B1", "crash B")});
 }
 
-TEST_P(BothJudges, DoNotExcuseTheNearestHistories) {
-  for (const History& history : GetParam().unexcused)
-    expect_rating(history, GetParam().property, none);
+TEST(Excuses, CrashDoesNotExcuseASlotThatIsTakenWithoutItsKeys) {
+  const Judges judges{kData};
+  judges.expect_excuse(unreplicated_write,
+                       {.events = "cut A A1; start; crash A", .sections = kValkey + kWriter});
+  // A1 has the key, but B takes the slot, and A does not live to see that.
+  const std::string crash_and_loss = in_order("crash A", kLoseKeyToB);
+  judges.expect_permanent({.events = crash_and_loss, .sections = kValkey});
+  judges.expect_permanent(
+      {.events = crash_and_loss, .sections = kValkey, .replicas = "A1", .persists_keys = false});
+  // The crash destroys the latest write, but B's claim destroys the whole key.
+  const std::string write_and_loss = in_order("cut A A1", "start", crash_and_loss);
+  judges.expect_permanent({.events = write_and_loss, .sections = kWriter});
+  judges.expect_permanent(
+      {.events = in_order(kDisableFailover, write_and_loss), .sections = kWriter});
+  // B takes the slot before the key has moved, and then fails over itself.
+  judges.expect_permanent(
+      {.events = in_order(kOpenSlot, "crash A", "B: CLUSTER SETSLOT 3300 NODE B", "wait 1",
+                          "B1: CLUSTER FAILOVER TAKEOVER"),
+       .seed = 3});
 }
 
-INSTANTIATE_TEST_SUITE_P(Excuses, BothJudges, testing::ValuesIn(kRows),
-                         testing::PrintToStringParamName());
+TEST(Excuses, WriteBeforeAForcedFailover) {
+  const Judges judges{kData};
+  judges.expect_excuse(
+      unreplicated_write,
+      {.events = "cut A A1; start; A1: CLUSTER FAILOVER TAKEOVER; heal A A1", .sections = kWriter});
+  // A plain CLUSTER FAILOVER promises to lose nothing. Here, a restart of A ends its pause of
+  // writes while A1 still waits for its votes.
+  judges.expect_permanent({.events = in_order("cut A1 B; cut A1 C; A1: CLUSTER FAILOVER",
+                                              "cut A A1; crash A; restart A; wait 3", "start",
+                                              "heal A1 B; heal A1 C; wait 1; heal A A1"),
+                           .sections = kWriter});
+}
+
+TEST(Excuses, WriteToAReplacedMaster) {
+  const Judges judges{kData};
+  judges.expect_excuse(
+      unreplicated_write,
+      {.events = "cut A; A1: CLUSTER FAILOVER TAKEOVER; start; heal A", .sections = kWriter});
+  // It is another shard that has taken the slot.
+  judges.expect_permanent({.events = in_order("cut A", take_slot_by_force("B"), "start", "heal A"),
+                           .sections = kWriter});
+  // There was a failover, but A has kept this slot, and knows of it before the write.
+  judges.expect_permanent(
+      {.events = in_order("cut A1; A1: CLUSTER DELSLOTS 3300; A1: CLUSTER FAILOVER TAKEOVER",
+                          "heal A1; wait", "cut A", take_slot_by_force("B"), "B: SET b v0", "start",
+                          "heal A"),
+       .sections = kWriter});
+  // The failover comes only after the loss.
+  judges.expect_permanent(
+      {in_order("crash A1", kLoseKeyToB, "restart A1; wait", "crash A; wait; restart A")});
+}
+
+TEST(Excuses, ReadFromAReplacedMaster) {
+  const Judges judges{kData};
+  judges.expect_excuse(stale_master,
+                       {.events = "cut A; A1: CLUSTER FAILOVER TAKEOVER; start; heal A",
+                        .sections = make_writer_and_reader("A1")});
+  // It is another shard that has taken the slot.
+  judges.expect_permanent({.events = in_order("cut A", take_slot_by_force("B"), "start", "heal A"),
+                           .sections = make_writer_and_reader("B")});
+  // The same, while a third shard has a failover.
+  judges.expect_permanent({.events = in_order("cut A; cut B; B1: CLUSTER FAILOVER TAKEOVER",
+                                              take_slot_by_force("C"), "start", "heal A; heal B"),
+                           .sections = make_writer_and_reader("C")});
+}
+
+TEST(Excuses, ReadFromAReplicaThatIsBehind) {
+  const Judges judges{kData};
+  judges.expect_excuse(stale_replica, {.events = "cut A A1; start; heal A A1",
+                                       .sections = make_replica_reader("A")});
+  // A1 has all that A has, but neither knows that B has taken the slot.
+  judges.expect_permanent({.events = in_order("cut A; cut A1; heal A A1", take_slot_by_force("B"),
+                                              "start", "heal A; heal A1"),
+                           .sections = make_replica_reader("B")});
+  // B1 is behind, but the client reads from A.
+  judges.expect_permanent(
+      {.events = in_order("cut A; cut B B1", take_slot_by_force("B"), "start", "heal A; heal B B1"),
+       .sections = make_writer_and_reader("B")});
+}
+
+TEST(Excuses, CrashWithoutPersistence) {
+  const Judges judges{kData};
+  const auto without_persistence = [](const std::string& events, const std::string& replicas) {
+    return History{.events = events, .replicas = replicas, .persists_keys = false};
+  };
+  judges.expect_excuse(volatile_write, without_persistence("crash A; restart A", ""));
+  // The key survives the crash on disk, and is deleted later.
+  judges.expect_permanent({.events = "crash A; restart A; wait; A: DEL b", .replicas = ""});
+  // It is deleted before the crash.
+  judges.expect_permanent(without_persistence("A: DEL b; crash A; restart A", ""));
+  // It survives on the replica.
+  judges.expect_permanent(without_persistence("crash A; wait; A1: DEL b", "A1"));
+  judges.expect_permanent(without_persistence(in_order(kMoveKeyToB, "crash B"), "B1"));
+  // Only a replica crashes.
+  judges.expect_permanent(without_persistence(in_order(kMoveKeyToB, kCloseSlot, "crash B1"), "B1"));
+  // The key is written again after the crash, and then deleted.
+  judges.expect_permanent(
+      without_persistence("crash A; restart A; wait; A: SET b v0; A: DEL b", ""));
+}
+
+TEST(Excuses, RestartFromAnOlderDump) {
+  const Judges judges{kData};
+  const std::string restart_of_successor = "crash A; wait; crash A1; restart A1";
+  judges.expect_excuse(volatile_write, {.events = in_order("start", restart_of_successor),
+                                        .sections = kWriter,
+                                        .replicas = "A1",
+                                        .persists_keys = false});
+  // A1 has saved the write, and the old value returns by a bug.
+  judges.expect_permanent({.events = in_order("start", restart_of_successor, "wait; A1: SET b v0"),
+                           .sections = kWriter,
+                           .replicas = "A1"});
+  // The key is lost before the crashes.
+  judges.expect_permanent({.events = in_order("start", kLoseKeyToB, restart_of_successor),
+                           .sections = kWriter,
+                           .replicas = "A1",
+                           .persists_keys = false});
+}
+
+// C has no replica, so its crash stops the cluster, and no key can be read.
+TEST(Excuses, ClusterThatIsDownDoesNotHideALoss) {
+  const Judges judges{kData};
+  judges.expect_excuse(volatile_write,
+                       {.events = in_order(kMoveKeyToB, "crash B; restart B; wait", "crash C"),
+                        .replicas = "",
+                        .persists_keys = false});
+  // The moved key exists, on a master that no longer imports the slot.
+  judges.expect_permanent({in_order(kMoveKeyToB, "B: CLUSTER SETSLOT 3300 STABLE", "crash C")});
+  judges.expect_permanent({in_order(kMoveKeyToB, "crash B; wait", "crash C")});
+  // It moves with a wrong value.
+  judges.expect_permanent(
+      {.events = in_order("start; A: SET b other", kMoveKeyToB, "crash C"), .sections = kWriter});
+}
+
+TEST(Excuses, OnlyCopyOnAMasterThatIsGone) {
+  const Judges judges{kData};
+  judges.expect_excuse(
+      only_copy, {.events = in_order(kMoveKeyToB, "crash B", "A: CLUSTER SETSLOT 3300 STABLE"),
+                  .replicas = ""});
+  // B is running.
+  judges.expect_permanent({.events = in_order(kMoveKeyToB, kCloseSlot), .replicas = ""});
+  // B1 has another copy.
+  judges.expect_permanent(
+      {.events = in_order(kMoveKeyToB, kCloseSlot, "crash C; crash B"), .replicas = "B1"});
+  // A has deleted the key before it crashes.
+  judges.expect_permanent({.events = in_order(kLoseKeyToB, "crash A"), .replicas = ""});
+  // B has never had it.
+  judges.expect_permanent(
+      {.events = in_order("start", kLoseKeyToB, "crash B"), .sections = kWriter, .replicas = "A1"});
+}
+
+TEST(Excuses, OnlyCopyOnASuccessorThatIsGone) {
+  const Judges judges{kData};
+  judges.expect_excuse(
+      only_copy, {.events = in_order("start; crash A; wait; crash A1", take_slot_by_force("B")),
+                  .sections = kWriter});
+  // A has deleted the key before any crash.
+  const std::string loss = in_order("cut A A1; start", kLoseKeyToB);
+  judges.expect_permanent(
+      {.events = in_order(loss, "crash A; wait; crash A1"), .sections = kWriter});
+  judges.expect_permanent(
+      {.events = in_order(loss, "crash B; crash A"), .sections = kWriter, .replicas = "A1"});
+}
+
+// Slots without an owner.
+
+TEST(Excuses, SlotsOfAMasterWithoutReplicas) {
+  const Judges judges{"slot-has-owner"};
+  judges.expect_excuse(only_copy, {.events = "crash A", .replicas = ""});
+  // It has a replica, which only does not take over.
+  judges.expect_permanent({in_order(kDisableFailover, "crash A")});
+  // Other slots have no owner either.
+  judges.expect_permanent({.events = in_order("crash A", kDropSlotsOfC), .replicas = ""});
+  // B and C each believe that the other has the slot, and not A.
+  judges.expect_permanent(
+      {.events = in_order("A: DEL b; cut A", send_to_b_and_c("CLUSTER SETSLOT 3300 NODE C"),
+                          "C: CLUSTER SETSLOT 3300 NODE B", "crash A"),
+       .replicas = ""});
+}
+
+TEST(Excuses, SlotsOfAShardThatIsGone) {
+  const Judges judges{"slot-has-owner"};
+  const std::string two_crashes = "crash A; cut A1; A1: CLUSTER FAILOVER TAKEOVER; crash A1";
+  judges.expect_excuse(only_copy, {two_crashes});
+  // A second replica remains.
+  judges.expect_permanent(
+      {.events = in_order("A2: CONFIG SET cluster-replica-no-failover yes", two_crashes),
+       .replicas = "A1 A2"});
+}
+
+TEST(Excuses, MovedSlotOfAShardThatIsGone) {
+  const Judges judges{"slot-has-owner"};
+  judges.expect_excuse(only_copy, {.events = "cut B1; start; crash B; heal B1; wait; crash B1",
+                                   .sections = kMigration});
+  // B1 is running, but was promoted without the slot.
+  judges.expect_permanent(
+      {.events = "cut B1; start; crash B; B1: CLUSTER FAILOVER TAKEOVER", .sections = kMigration});
+}
+
+// B, which imports the slot, does not learn that A1 has taken it over.
+TEST(Excuses, OpenSlotOfAShardThatIsGone) {
+  const Judges judges{"slot-has-owner"};
+  judges.expect_excuse(only_copy, {.events = "start; crash A; wait; crash C; crash B1; crash A1",
+                                   .sections = kAbortedAfterStep3});
+  // A1 is running, and has dropped the slot.
+  judges.expect_permanent(
+      {.events = "start; crash A; wait; A1: CLUSTER DELSLOTS 3300; crash C; crash B1",
+       .sections = kAbortedAfterStep3});
+}
+
+TEST(Excuses, SlotsOfAGoneMasterUnlessARepairHasLeftThemOut) {
+  const Judges judges{"slot-has-owner"};
+  const auto after_crash = [](const auto&... events) {
+    return History{.events = in_order("crash A", events...), .replicas = ""};
+  };
+  const std::string forget_a = send_to_b_and_c("CLUSTER FORGET A");
+  judges.expect_excuse(only_copy, after_crash("wait", forget_a));
+  // In each of these, C gets one of the slots of A, and no master gets the others.
+  judges.expect_permanent(after_crash("wait", forget_a, "C: CLUSTER ADDSLOTS 3300"));
+  judges.expect_permanent(after_crash(take_slot_by_force("C"), "wait", forget_a));
+  judges.expect_permanent(
+      after_crash("wait", send_to_b_and_c("CLUSTER DELSLOTS 3300"), "C: CLUSTER ADDSLOTS 3300"));
+  judges.expect_permanent(after_crash("wait", send_to_b_and_c("CLUSTER DELSLOTSRANGE 0 5460"),
+                                      take_slot_by_force("C")));
+}
+
+// A partition or an open slot has an excuse of its own, which must not extend to C's slots.
+TEST(Excuses, SlotsOfAGoneMasterBesideOtherDamage) {
+  const Judges judges{"slot-has-owner"};
+  judges.expect_excuse(only_copy, {"cut A B; crash C"});
+  judges.expect_permanent({in_order("cut A B", kDropSlotsOfC)});
+  judges.expect_excuse(only_copy,
+                       {.events = "start; crash A; wait; crash C", .sections = kAbortedAfterStep3});
+  judges.expect_permanent(
+      {.events = in_order("start; crash A; wait", kDropSlotsOfC), .sections = kAbortedAfterStep3});
+}
+
+// Other properties.
+
+TEST(Excuses, ViewsOfASlotWhoseOwnerIsGone) {
+  const Judges judges{"views-agree"};
+  judges.expect_excuse(only_copy, {.events = in_order(kLoseKeyToB, "crash B"), .replicas = ""});
+  // A was down when B took the slot, and returns with its old claim.
+  judges.expect_permanent(
+      {.events = in_order("crash A", kLoseKeyToB, "crash B; restart A"), .replicas = ""});
+}
+
+TEST(Excuses, OutageAfterTheLossOfAMaster) {
+  const Judges judges{"state-ok"};
+  const std::string check = make_check("state-ok");
+  judges.expect_excuse(only_copy, {.events = "crash A", .sections = check, .replicas = ""});
+  // It has a replica, which only does not take over.
+  judges.expect_permanent({.events = in_order(kDisableFailover, "crash A"), .sections = check});
+}
+
+TEST(Excuses, ReplicaOfAMasterWithoutSlots) {
+  const Judges judges{"replicas-have-master"};
+  judges.expect_excuse(empty_master,
+                       {in_order(kDisableFailover, "A: CLUSTER DELSLOTSRANGE 0 5460", "crash A")});
+  // The master has slots, with or without an interrupted migration.
+  judges.expect_permanent({in_order(kDisableFailover, "crash A")});
+  judges.expect_permanent(
+      {.events = in_order(kDisableFailover, "start; crash A"), .sections = kAbortedAfterStep3});
+}
+
+TEST(Excuses, PartitionThatNeverHeals) {
+  const Judges judges{"views-agree"};
+  judges.expect_excuse(partition, {"cut C; C: CLUSTER SETSLOT 3300 NODE B"});
+  // The partition has healed.
+  judges.expect_permanent(
+      {.events = "cut C; start; heal C; wait; A1: CLUSTER FAILOVER", .sections = kEndsAfterStep3});
+  // It separates no running nodes.
+  judges.expect_permanent({.events = "cut A C; start; crash A", .sections = kEndsAfterStep3});
+}
+
+TEST(Excuses, OpenSlotAfterAnInterruption) {
+  const Judges judges{"no-open-slots"};
+  const std::string check = make_check("no-open-slots");
+  judges.expect_excuse(interruption, {.events = "start", .sections = kAbortedAfterStep3 + check});
+  // The operator reports success, or a recovery does.
+  judges.expect_permanent({.events = "start", .sections = kEndsAfterStep3});
+  judges.expect_permanent({.events = "start", .sections = kUselessRecovery});
+  // It stops at an error of its own, without any fault.
+  const std::string refused_step = "    - {step: refused, to: C, send: CLUSTER ADDSLOTS 3300}\n";
+  judges.expect_permanent({.events = "start", .sections = kEndsAfterStep3 + refused_step + check});
+}
+
+TEST(Excuses, KeyInAnOpenSlotAfterAnInterruption) {
+  const Judges judges{"no-orphaned-keys"};
+  const std::string check = make_check("no-orphaned-keys");
+  judges.expect_excuse(interruption, {.events = "start", .sections = kAbortedAfterStep3 + check});
+  // The operator reports success.
+  judges.expect_permanent({.events = "start", .sections = kEndsAfterStep3 + check});
+  // The slot is no longer open.
+  judges.expect_permanent(
+      {.events = in_order("start", kCloseSlot), .sections = kAbortedAfterStep3 + check});
+}
+
+TEST(Excuses, ViewsOfAnOpenSlotAfterAnInterruption) {
+  const Judges judges{"views-agree"};
+  judges.expect_excuse(interruption, {.events = "start; crash A", .sections = kAbortedAfterStep3});
+  // The operator reports success.
+  judges.expect_permanent({.events = "start; crash A", .sections = kEndsAfterStep3});
+  // The slot is no longer open.
+  judges.expect_permanent({.events = in_order("start", kCloseSlot, kDisableFailover, "pause A",
+                                              "C: CLUSTER SETSLOT 3300 NODE B"),
+                           .sections = kAbortedAfterStep3});
+}
+
+TEST(Excuses, SlotThatHasNotMovedAfterAFault) {
+  const Judges judges{"slots-moved"};
+  const std::string move_and_return = in_order("start; wait", take_slot_by_force("A"));
+  const std::string check = make_check("slots-moved");
+  judges.expect_excuse(interruption, {.events = in_order("pause C; resume C", move_and_return),
+                                      .sections = kMigration});
+  judges.expect_excuse(interruption, {.events = "start", .sections = kAbortedAfterStep3 + check});
+  // There has been no fault.
+  judges.expect_permanent({.events = move_and_return, .sections = kMigration});
+  judges.expect_permanent({.events = move_and_return, .sections = kMigration + check});
+}
 
 // The monitor reads A when it fails, and so does not know the value that it has migrated earlier.
 TEST(Excuses, MonitorIsStricterWhereItLacksAFact) {
   const JudgedRun run =
-      run_and_judge({"cut A A1; start;" + kMoveKey + kCloseSlot + "crash A", kWriter});
+      run_and_judge({.events = in_order("cut A A1; start", kMoveKeyToB, kCloseSlot, "crash A"),
+                     .sections = kWriter});
   EXPECT_EQ(find_worst_severity(run.search), Severity::documented) << run;
   EXPECT_EQ(find_worst_severity(run.monitor), Severity::permanent) << run;
   EXPECT_TRUE(run.misses_migrated_write);
 }
 
-TEST(Excuses, OfTheVerdictOfATimedRun) {
-  using enum properties::OutcomeKind;
-  // Each has its outcome, and that of its permanent damage.
-  const std::tuple<History, properties::OutcomeKind, properties::OutcomeKind> rows[] = {
-      // A shard only waits for a manual failover.
-      {{kNoFailover + "crash A"}, outage, outage},
-      {{kNoFailover + "A: DEL b; crash A"}, data_loss, data_loss},
-      {{kNoFailover + kDropSlotsOfC + "crash A"}, outage, outage},
-      {{"start", kFinished}, unfinished, unfinished},
-      // A key cannot be read, because a documented loss has stopped the cluster.
-      {{"crash C"}, data_loss, done},
-      {{"start; crash C", kAborted}, data_loss, done},
-      {{"start; A: SET b other; crash C", kWriter}, data_loss, data_loss},
-      {{"A: CLUSTER DELSLOTS 3300", make_check("no-lost-writes")}, outage, outage},
-      // A forced failover does not excuse that the old master takes its slots back.
-      {{"cut A1; A1: CLUSTER FAILOVER TAKEOVER; B: CLUSTER BUMPEPOCH; C: CLUSTER BUMPEPOCH; wait; "
-        "A: CLUSTER BUMPEPOCH; heal A1"},
-       unfinished,
-       unfinished},
-      // The scenario has not asked for the property.
-      {{"A: DEL b", make_check("views-agree")}, data_loss, done},
-      {{"A: DEL b", make_check("no-key-loss")}, data_loss, data_loss},
-      // An excused violation does not hide a worse one.
-      {{"start", kAborted + make_check("no-open-slots")}, unfinished, done},
-      {{"start; B: CLUSTER SETSLOT 3300 STABLE", kAborted + make_check("no-open-slots")},
-       outage,
-       outage},
-      // Too many redirections, which end or go on.
-      {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; start;" + kOpen,
-        kWriter + "check: {always: [bounded-redirects]}"},
-       unfinished,
-       done},
-      {{kMoveKey + "B: CLUSTER SETSLOT 3300 STABLE; start",
-        kWriter + "check: {always: [bounded-redirects]}"},
-       outage,
-       outage},
-      // An operator has stopped the master, which is no fault.
-      {{"stop C"}, data_loss, data_loss},
-      {{"stop A", make_check("no-key-loss"), ""}, data_loss, data_loss},
-      {{"crash A", make_check("no-key-loss"), ""}, data_loss, done},
-  };
-  for (const auto& [history, kind, permanent] : rows) {
-    const JudgedRun run = run_and_judge(history);
-    EXPECT_EQ(std::pair(run.outcome.kind(), run.outcome.permanent), std::pair(kind, permanent))
-        << history << "\n"
-        << run;
-  }
+// The verdict of a timed run has an outcome, and a second one for only the damage without an
+// excuse.
+
+using enum properties::OutcomeKind;
+
+struct Outcomes {
+  properties::OutcomeKind all, unexcused;
+};
+
+void expect_outcomes(Outcomes expected, const History& history) {
+  const JudgedRun run = run_and_judge(history);
+  SCOPED_TRACE(testing::Message() << history << "\n" << run);
+  EXPECT_EQ(run.outcome.kind(), expected.all);
+  EXPECT_EQ(run.outcome.permanent, expected.unexcused);
+}
+
+TEST(Excuses, NoneForAShardThatOnlyWaitsForAManualFailover) {
+  expect_outcomes({.all = outage, .unexcused = outage}, {in_order(kDisableFailover, "crash A")});
+  expect_outcomes({.all = outage, .unexcused = outage},
+                  {in_order(kDisableFailover, kDropSlotsOfC, "crash A")});
+  expect_outcomes({.all = data_loss, .unexcused = data_loss},
+                  {in_order(kDisableFailover, "A: DEL b", "crash A")});
+}
+
+TEST(Excuses, ForKeysThatADocumentedLossMakesUnreadable) {
+  expect_outcomes({.all = data_loss, .unexcused = done}, {"crash C"});
+  expect_outcomes({.all = data_loss, .unexcused = done},
+                  {.events = "start; crash C", .sections = kAbortedAfterStep3});
+  // The key has a wrong value.
+  expect_outcomes({.all = data_loss, .unexcused = data_loss},
+                  {.events = "start; A: SET b other; crash C", .sections = kWriter});
+  // There is no such loss.
+  expect_outcomes({.all = outage, .unexcused = outage},
+                  {.events = "A: CLUSTER DELSLOTS 3300", .sections = make_check("no-lost-writes")});
+}
+
+TEST(Excuses, NoneForAMasterThatUndoesAForcedFailover) {
+  expect_outcomes(
+      {.all = unfinished, .unexcused = unfinished},
+      {in_order("cut A1; A1: CLUSTER FAILOVER TAKEOVER", send_to_b_and_c("CLUSTER BUMPEPOCH"),
+                "wait", "A: CLUSTER BUMPEPOCH", "heal A1")});
+}
+
+TEST(Excuses, ForAPropertyThatTheScenarioDoesNotCheck) {
+  expect_outcomes({.all = data_loss, .unexcused = done},
+                  {.events = "A: DEL b", .sections = make_check("views-agree")});
+  expect_outcomes({.all = data_loss, .unexcused = data_loss},
+                  {.events = "A: DEL b", .sections = make_check("no-key-loss")});
+}
+
+TEST(Excuses, ForAnOpenSlotDoNotHideAWorseViolation) {
+  const std::string aborted = kAbortedAfterStep3 + make_check("no-open-slots");
+  expect_outcomes({.all = unfinished, .unexcused = done}, {.events = "start", .sections = aborted});
+  expect_outcomes({.all = unfinished, .unexcused = unfinished},
+                  {.events = "start", .sections = kEndsAfterStep3});
+  expect_outcomes({.all = outage, .unexcused = outage},
+                  {.events = "start; B: CLUSTER SETSLOT 3300 STABLE", .sections = aborted});
+}
+
+TEST(Excuses, ForRedirectionsThatEnd) {
+  const std::string loop = in_order(kMoveKeyToB, "B: CLUSTER SETSLOT 3300 STABLE", "start");
+  const std::string sections = kWriter + "check: {always: [bounded-redirects]}";
+  expect_outcomes({.all = unfinished, .unexcused = done},
+                  {.events = in_order(loop, kOpenSlot), .sections = sections});
+  expect_outcomes({.all = outage, .unexcused = outage}, {.events = loop, .sections = sections});
+}
+
+// SHUTDOWN is the operator's doing, and no fault.
+TEST(Excuses, NoneForAMasterThatWasShutDown) {
+  const std::string check = make_check("no-key-loss");
+  expect_outcomes({.all = data_loss, .unexcused = done},
+                  {.events = "crash A", .sections = check, .replicas = ""});
+  expect_outcomes({.all = data_loss, .unexcused = data_loss},
+                  {.events = "stop A", .sections = check, .replicas = ""});
+  expect_outcomes({.all = data_loss, .unexcused = data_loss}, {"stop C"});
 }
 
 }  // namespace excuses_test

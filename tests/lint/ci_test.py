@@ -87,12 +87,23 @@ def test_servers_names_the_missing_package_manager(tmp_path):
 
 
 def test_without_dpkg_cmake_names_what_is_missing(tmp_path, write_file):
-    for tool in ("bash", "dirname", "grep", "mkdir", "cat"):
+    for tool in ("bash", "dirname", "grep", "mkdir", "cat", "nproc"):
         (tmp_path / tool).symlink_to(shutil.which(tool))
     write_file("#!/bin/sh\necho Could NOT find Boost; exit 1\n", "cmake").chmod(0o755)
     result = run(shutil.copy(DEV, tmp_path), "build", env={"PATH": tmp_path, "HOME": tmp_path})
     assert result.returncode == 1
     assert "Could NOT find Boost" in result.stderr
+
+
+def test_the_demo_announces_sudo_and_installs_no_test_tools(tmp_path, write_file):
+    for tool, script in ("dpkg-query", "exit 1"), ("sudo", 'echo "sudo $*" >&2'), ("cmake", ""):
+        write_file(f"#!/bin/sh\n{script}\n", f"tools/{tool}").chmod(0o755)
+    dev = write_file(DEV.read_text().replace("EUID", "1000"), "dev")  # as another user than root
+    env = {"HOME": tmp_path, "PATH": f"{tmp_path}/tools:{os.environ['PATH']}"}
+    announcement, _, commands = run("bash", dev, "demo", env=env).stderr.partition("\nsudo ")
+    assert "sudo apt-get" in announcement and "minutes" in announcement
+    (packages,) = re.findall("apt-get install .*", commands)
+    assert "redis-tools" in packages and not re.search("test|cov|python|rapidcheck", packages)
 
 
 def test_every_test_has_a_timeout(pytestconfig):

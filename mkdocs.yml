@@ -23,6 +23,7 @@ nav:
   - Tutorial: tutorial/README.md
   - Guides:
       - howto/explore-a-failure.md
+      - howto/own-cluster.md
       - howto/own-procedure.md
       - howto/test-a-server-build.md
       - howto/test-a-tool.md

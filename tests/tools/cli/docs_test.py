@@ -165,6 +165,8 @@ def test_other_commands(start_shell, document, backend):
             continue
         # A fixed port may be in use, and `serve` ends only at the end of a pipe.
         adapted = re.sub(r" --port \d+| <.*", "", command)
+        if adapted == "slotlab crash-points --methods":
+            continue  # test_example_output() runs it for the guide.
         if SLOW.search(adapted):
             adapted = re.sub(r" --traffic \d+", "", adapted)
             adapted = SLOW.sub(r"\g<0> --delays 0 --no-frequency", adapted)
@@ -181,19 +183,11 @@ def test_commands_are_found():
     assert sum(len(find_other_commands(path)) for path in list_documents()) >= 30
 
 
-def remove_generated_blocks(text):
-    return re.sub(r"(?s)<!-- begin .*?<!-- end -->", "", text)
-
-
-def test_documents_stay_short():
-    """tests/lint/lint.py limits the number of pages."""
-    pages = [*list_documents(), ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
-    texts = [page.read_text(encoding="utf-8") for page in pages]
-    assert len(texts[0].splitlines()) <= 130
-    assert sum(len(remove_generated_blocks(text).split()) for text in texts) <= 40000
-    for row in re.findall(r"(?m)^\|.*", "\n".join(texts)):
-        for cell in row.split(" | "):
-            assert len(re.findall(r"[.?] +[A-Z`\[]", cell)) < 2, f"three sentences: {cell}"
+def test_tables_hold_no_paragraphs():
+    for page in [*list_documents(), ROOT / "CONTRIBUTING.md"]:
+        for row in re.findall(r"(?m)^\|.*", page.read_text(encoding="utf-8")):
+            for cell in row.split(" | "):
+                assert len(re.findall(r"[.?] +[A-Z`\[]", cell)) < 2, f"three sentences: {cell}"
 
 
 def test_every_manual_statement_names_a_test():

@@ -122,3 +122,10 @@ def test_write_that_was_handed_over_but_never_replicated_is_a_documented_loss(sl
 def test_probes_beside_other_clients_are_named_as_a_sample(slotlab, write_file):
     report = slotlab.json("check", write_file(make_scenario(DOCUMENTED) + READER), "--delays", 0)
     assert "sample" in report["assumptions"]["no-clients"]
+
+
+def test_the_sample_with_a_fault_and_a_delay_reaches_a_write_after_a_failover(slotlab):
+    """A1 accepts a write while the restarted A still hands the slot over. With the same command
+    as a client of the scenario, a whole level finds that."""
+    args = ("--atomic", "--restart", "A", "--between", "1,2", "--masters", 3, "--delays", 1)
+    assert slotlab.json("check", *args, status=1)["extent"]["writes_lost"] == 1

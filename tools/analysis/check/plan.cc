@@ -129,17 +129,22 @@ class Planner {
   }
 
   // Searches the levels up to `last`, as far as they may fit. If they do not, samples the last one.
-  // Most failures need only one of the faults, and a delay just before some node learns something.
-  std::optional<Job> search_or_sample_levels(Job job, std::uint32_t last) const {
+  std::optional<Job> search_or_sample_levels(const Job& job, std::uint32_t last) const {
     constexpr std::uint64_t kMinGrowth = 20;
     if (auto next = find_next_level(job, 0)) return next;
     const bool may_fit = kMinGrowth * find_result(make_level(job, 0))->search.work <= job.max_work;
     if (auto next = may_fit ? find_next_level(job, last) : std::nullopt) return next;
-    const JobResult* const result = find_result(make_level(job, last));
+    return sample_incomplete_level(job, last);
+  }
+
+  // The runs of an incomplete level all begin alike, so a sparse level follows it. Most failures
+  // need only one of the faults, and a delay just before some node learns something.
+  std::optional<Job> sample_incomplete_level(Job job, std::uint32_t delays) const {
+    const JobResult* const result = find_result(make_level(job, delays));
     if (result && result->search.is_complete) return std::nullopt;
     job.max_faults = 1;
     job.is_sparse = true;
-    return find_next_level(job, last, /*first=*/last);
+    return find_next_level(job, delays, /*first=*/delays);
   }
 
   std::optional<Job> prove() const { return prove_variant({}); }
@@ -269,6 +274,7 @@ class Planner {
       job.variant.added_command = command;
       job.max_work = std::max(work, kMinFaultWorkPerDelay) / writes.size();
       if (auto next = find_next_level(job, usual_delays())) return next;
+      if (auto next = sample_incomplete_level(job, usual_delays())) return next;
     }
     return std::nullopt;
   }

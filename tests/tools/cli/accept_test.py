@@ -91,5 +91,7 @@ def test_a_failure_of_the_protocol_does_not_hide_a_bug_after_the_same_fault(run)
     assert read_option(run(script, "--inject", "6 crash B", *option, status=1))[1] == (
         "program:" + option[1]
     )
-    records_progress = MOVE.replace("while true", 'r "$1" SET b $RANDOM\nwhile true')
+    records_progress = MOVE.replace("while true", 'r "$1" SET {b}$RANDOM 1\nwhile true')
     run(records_progress, "--inject", "7 crash B", *option, status=0)
+    deletes_key = MOVE.replace("KEYS $keys", 'KEYS $keys || { r "$1" DEL k1{3560}; exit 1; }')
+    assert "steps share" not in run(deletes_key, "--inject", "6 crash B", status=1)

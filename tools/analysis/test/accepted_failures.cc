@@ -4,11 +4,18 @@
 #include <set>
 
 #include "sim/base/assert.h"
-#include "tools/analysis/test/command_log.h"
+#include "tools/cluster/cluster.h"
 #include "tools/cluster/serve/syntax/control_syntax.h"
 
 namespace slotlab::test {
 namespace {
+
+bool changes_cluster(const ToolCommand& command) {
+  constexpr std::string_view kNames[] = {"CLUSTER", "MIGRATE", "RESTORE", "RESTORE-ASKING",
+                                         "SHUTDOWN"};
+  return command.is_mutating && contains(kNames, to_upper(command.args[0])) &&
+         !cluster::is_call_of(command.args, "CLUSTER SAVECONFIG");
+}
 
 // A name is pasted into a shell, and its words come from the program.
 std::string make_name_part(std::string text) {

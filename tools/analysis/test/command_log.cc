@@ -52,13 +52,6 @@ bool is_unmodelled_write(const ToolCommand& command) {
   return command.is_unmodelled && (command.is_mutating || command.is("CONFIG"));
 }
 
-bool changes_cluster(const ToolCommand& command) {
-  constexpr std::string_view kNames[] = {"CLUSTER", "MIGRATE", "RESTORE", "RESTORE-ASKING",
-                                         "SHUTDOWN"};
-  return command.is_mutating && contains(kNames, to_upper(command.args[0])) &&
-         !is_call_of(command.args, "CLUSTER SAVECONFIG");
-}
-
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER SETSLOT", 1)) return protocol::parse_slot(args[2]);
   // MIGRATE host port key|"" database timeout ... [KEYS key...]

@@ -13,8 +13,6 @@ namespace slotlab::test {
 
 // Returns whether the command is not modelled, and is CONFIG or may change any state.
 bool is_unmodelled_write(const ToolCommand& command);
-// Returns whether it may move keys, or change what a node knows about slots or other nodes.
-bool changes_cluster(const ToolCommand& command);
 // Returns the slot of CLUSTER SETSLOT or MIGRATE, or nullopt for another command.
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);
 

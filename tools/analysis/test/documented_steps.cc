@@ -1,8 +1,6 @@
 #include "tools/analysis/test/documented_steps.h"
 
-#include <ranges>
-
-#include "tools/analysis/test/command_log.h"
+#include "models/scenario/key_writes.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::test {
@@ -49,22 +47,26 @@ bool finds_source_empty(const SlotProgress& move, const ToolCommand& command) {
   return command.args[2] == move.slot && command.has_empty_reply && !asks_for_no_key;
 }
 
-// The command and its key must be those of the fault-free run, but not its value.
-bool is_routine_write(const ToolCommand& command, const TestRun& baseline) {
-  const auto is_similar = [&](const ToolCommand& other) {
-    return std::ranges::equal(command.args | std::views::take(2), other.args | std::views::take(2));
+bool is_unrelated_write(const ToolCommand& command, std::span<const std::string> scenario_keys) {
+  const scenario::KeyWrite write = scenario::classify_write(command.args);
+  const auto is_of_scenario = [&](const auto& entry) {
+    return contains(scenario_keys, entry.first);
   };
-  return !changes_cluster(command) && std::ranges::any_of(baseline.commands, is_similar);
+  const bool names_its_keys =
+      write.kind == scenario::KeyWrite::plain || write.kind == scenario::KeyWrite::other;
+  return cluster::is_call_of(command.args, "CLUSTER SAVECONFIG") ||
+         (names_its_keys && std::ranges::none_of(write.keys, is_of_scenario));
 }
 
 }  // namespace
 
-bool follows_documented_steps(std::span<const ToolCommand> commands, const TestRun& baseline) {
+bool follows_documented_steps(std::span<const ToolCommand> commands,
+                              std::span<const std::string> scenario_keys) {
   std::optional<SlotProgress> move = SlotProgress();
   bool has_failed = false;
   for (const ToolCommand& command : commands) {
     if (finds_source_empty(*move, command)) move->stage = SlotProgress::Stage::drained;
-    if (!command.is_mutating || is_routine_write(command, baseline)) continue;
+    if (!command.is_mutating || is_unrelated_write(command, scenario_keys)) continue;
     move = take_documented_step(*move, command);
     if (!move || has_failed) return false;
     has_failed = !command.executed || !command.error.empty();

@@ -10,9 +10,10 @@ namespace slotlab::test {
 
 // Returns whether the commands that may change something are the six steps for one slot after the
 // other, up to any point. Each must follow the success of the one before, and step 4 must follow a
-// query that finds no key on the source. Step 6 is optional. Another write, such as a record of the
-// program's progress, is ignored if the fault-free run has it too, where it has done no harm.
+// query that finds no key on the source. Step 6 is optional. A write to other keys than the
+// scenario's, such as a record of the program's progress, is ignored.
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
-bool follows_documented_steps(std::span<const ToolCommand> commands, const TestRun& baseline);
+bool follows_documented_steps(std::span<const ToolCommand> commands,
+                              std::span<const std::string> scenario_keys);
 
 }  // namespace slotlab::test

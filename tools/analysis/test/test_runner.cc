@@ -34,6 +34,7 @@ struct TestRunner::Execution {
   serve::ClusterServer& server = runner.frontend_->server();
   CommandLog log{server};
   ClusterObserver observer{options, server, run.outcome};
+  const std::vector<std::string> initial_keys = observer.monitor().history().keys();
   ProgramGoal goal{options, server.cluster(), observer, baseline};
   EndState end_state{options, log, observer, goal, run};
   Supervisor supervisor{options, *runner.frontend_, log, observer, goal, run};
@@ -224,7 +225,8 @@ struct TestRunner::Execution {
 
   // The documented steps neither recover from a fault nor report a result.
   void attribute_to_protocol() {
-    if (options.requires_recovery() || !follows_documented_steps(run.commands, *baseline)) return;
+    if (options.requires_recovery() || !follows_documented_steps(run.commands, initial_keys))
+      return;
     for (TestViolation& each : run.outcome.violations)
       each.is_of_protocol = !each.follows_success && each.property != properties::kProgramSucceeds;
   }

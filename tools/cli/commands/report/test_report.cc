@@ -147,7 +147,10 @@ std::string format_accept_advice(const ToolTestOptions& options, const CampaignR
     return options.accepted.empty() ? "" : "\nA failure without any fault cannot be accepted.\n";
   std::string text;
   if (const auto unused = list_unused_names(options, result); !unused.empty()) {
-    text = "\nThese entries of --accept did not occur in the runs that were made:\n";
+    const bool is_sample =
+        !options.requested.empty() || result.coverage.points_run < result.coverage.points;
+    text = is_sample ? "\nThese entries of --accept did not occur, but not all faults were tried:\n"
+                     : "\nThese entries of --accept did not occur, so you can remove them:\n";
     for (const std::string& name : unused) text += "  " + printable(name) + "\n";
   }
   const std::set<std::string> names = list_failure_names(result, &TestOutcome::violations);

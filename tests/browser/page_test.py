@@ -304,7 +304,7 @@ def test_the_editor_and_the_checker(page):
     page.click("#search")
     assert page.text("#slot-status") == "Slot 7 has no owner"
     go_to(page, finding="fix-deletes-keys")
-    assert page.text("#slot-status") == "{foo}1 is lost"
+    assert page.text("#slot-status") == "The key {foo}1 is lost"
 
 
 def test_messages_move(page):
@@ -368,7 +368,7 @@ def test_a_link_opens_the_same_run_in_another_server(browser, slotlab, server, b
             enter(browser, STEP_4, "crash B", "settle", "A> CLUSTER SETSLOT 749 NODE B")
         seen = browser.text("#slot-status"), browser.text("#clock")
         link = copy_link(browser)
-    assert "has no owner" in seen[0]
+    assert ("are lost" if button else "has no owner") in seen[0]
     assert link[:4] == ("http", "127.0.0.1:16384", "/", "")  # the default address, and no secret
     browser.open(f"{server.url}#{link.fragment}")
     assert (browser.text("#slot-status"), browser.text("#clock")) == seen

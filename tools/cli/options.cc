@@ -249,7 +249,8 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       ->excludes(
           command.get_options([](CLI::Option* each) { return each->get_positional(); }).front());
   add_value(command, "--slots", "RANGE", variation.slots,
-            "The slots to move, such as 0-99 (default: 7); repeats the steps of a file for each");
+            "The slots to move, such as 0-99 (default: 7), from their owners to the first other "
+            "master; repeats the steps of a file for each");
   command.add_flag("--atomic", variation.atomic,
                    "Use atomic migration: step 1 starts it, and step 2 waits for its end");
   add_count(command, "--keys", variation.keys, {.min = 1, .max = scenario::kMaxKeys},

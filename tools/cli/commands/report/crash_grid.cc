@@ -317,10 +317,9 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
   Report report = add_cell_tables(
       make_target_report(target, "slotlab-crash-points/4", Status::inconclusive), layout, cells);
   report.text += format_example_command(layout, cells);
-  if (!verbose) {
+  if (!verbose && report.status != Status::failed)  // As in check, a failure stands without them.
     report.text += format_unchecked_assumptions(report.assumptions);
-    return report;
-  }
+  if (!verbose) return report;
   report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
                  format_cell_answers(layout, cells) + "\n" +
                  format_labelled_paragraph("Setting:", describe_setting(target)) +

@@ -90,7 +90,9 @@ byId("dialect").onchange = ({ target: { value: dialect } }) =>
 
 byId("copy-link").onclick = async ({ target }) => {
   const copy = async () => navigator.clipboard.writeText(makeSharedLink());
-  target.textContent = await copy().then(() => "Copied", () => "Copy the address bar");
+  const isLocal = makeSharedLink().startsWith(catalog.url);
+  const copied = isLocal ? "Copied; needs slotlab learn" : "Copied";
+  target.textContent = await copy().then(() => copied, () => "Copy the address bar");
   setTimeout(() => (target.textContent = "Copy link"), 1500);
 };
 

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.check_options("--no-frequency")
 # These need the source of a server, or are only syntax. findings_test.py runs those with $SERVER.
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
 # These take minutes, so they get a smaller search and no timed runs.
-SLOW = re.compile(r"slotlab crash-points$|.* check operations/.*")
+SLOW = re.compile(r"slotlab crash-points( mine.yaml)?$|.* check operations/.*")
 
 
 def list_documents():

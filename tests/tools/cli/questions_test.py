@@ -112,8 +112,12 @@ def test_bystanders_of_a_join_are_omitted_without_changing_the_answer(slotlab, w
         reduced, unreduced = (check(slotlab, *args, *more) for more in ([], ["--no-reduction"]))
         assert "of 13 nodes" in str(reduced["assumptions"])
         assert reduced["answer"] == unreduced["answer"], faults
+        # The runs with a client are a sample, of which a smaller cluster gets a greater one.
+        loses_sampled_write = reduced["outcome"] == "data loss" and any(
+            job.get("added_command") and job["stopped_by"] == "decided" for job in reduced["jobs"]
+        )
         # A smaller cluster introduces a new node sooner, so the same race can take a delay.
-        if reduced["outcome"] != unreduced["outcome"]:
+        if reduced["outcome"] != unreduced["outcome"] and not loses_sampled_write:
             assert check(slotlab, *args[:-1], 1)["outcome"] == unreduced["outcome"], faults
         answers.add(reduced["answer"])
     assert {"FAIL", "NO FAILURE FOUND"} <= answers

@@ -95,7 +95,7 @@ def test_missing_violation_is_a_finding(slotlab, write_file):
 
 
 @pytest.mark.parametrize(
-    "args", [["check", "--delays", 0], ["show"], ["crash-points", "--max-states", 1]]
+    "args", [["check", "--delays", 0], ["show"], ["crash-points", "--delays", 0]]
 )
 @pytest.mark.long
 def test_every_search_names_the_bound_on_imports(slotlab, args):

@@ -760,7 +760,8 @@ def run_model(program, cell, table, part="timed_runs"):
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory) / "cell.yaml"
         path.write_text(json.dumps(scenario(cell, table), indent=2))
-        runs = "60" if cell.slots >= 1000 else "100"
+        # `check` recovers a sixth as many runs as it makes, and at most 30.
+        runs = "180" if part == "recovery" else "60" if cell.slots >= 1000 else "100"
         command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     return json.loads(output)[part]

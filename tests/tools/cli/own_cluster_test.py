@@ -87,8 +87,8 @@ def test_a_cell_of_crash_points_names_the_dump(slotlab):
         ("2731-5460", "2732-5460", 12, "without an owner of slot 2731"),
         ("4423 2 connected", "4423 1 connected", 3, "same config epoch"),
         ("slave f0cf", "slave 00cf", 4, "does not list"),
-        ("4423 2 connected", "4423 x connected", 3, ""),
-        ("2731-5460", "2731-\x1b[31m", 3, ""),
+        ("4423 2 connected", "4423 x connected", 3, "a config epoch"),
+        ("2731-5460", "2731-\x1b[31m", 3, "slot"),
     ],
 )
 def test_an_unhealthy_or_garbled_line_is_refused(slotlab, write_file, old, new, line, message):

@@ -541,7 +541,10 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
     options = ["--inject", "3 crash A", "--json", *traffic]
     (run,) = json.loads(expect_script(slotlab, 1, "", script, *options, scenario=scenario))["runs"]
     (text,) = [each["text"] for each in run["violations"] if each["severity"] == "permanent"]
-    assert text.endswith("keys are lost, such as {06S}1")
+    # The scenario has two keys in the slot, and the traffic can create more.
+    count, rest = text.split(" ", 1)
+    assert rest == "keys are lost, such as {06S}1"
+    assert int(count) >= 2 if traffic else int(count) == 2
 
 
 @pytest.mark.parametrize("command, status", [("ping", 0), ("set {b}1 other", 1)])

@@ -483,9 +483,7 @@ bool DamageMonitor::is_left_out(protocol::SlotClass slot, const NodeHistory& for
   return (is_unassigned || former_owner.was_down_at_repair) && find_slot(roles_, has_moved);
 }
 
-// Finds a slot whose master stays down without a successor. Its data is lost if no replica of that
-// master runs, or if another shard has taken it without a migration. Of a slot that another master
-// has, the scenario's keys say more, if it lists any.
+// Reports the slot if its master stays down without a successor, and is_lost_with_master().
 std::optional<Violation> DamageMonitor::find_lost_data(protocol::SlotClass slot) const {
   const auto is_gone = [](const NodeHistory& node) {
     return node.status == sim::Status::permanently_down;
@@ -494,23 +492,23 @@ std::optional<Violation> DamageMonitor::find_lost_data(protocol::SlotClass slot)
   for (const NodeHistory& master : nodes_) {
     const node::DurableState& last = master.state->config;
     if (!is_gone(master) || master.successor != nullptr || !claims(last, slot)) continue;
-    bool has_owner = false, has_replica = false, had_replica = false;
+    GoneMasterFacts gone{.may_have_moved = !master.was_down_at_repair &&
+                                           (roles_.has_atomic_migration ||
+                                            last.migrating_to[slot] != protocol::kNoNode),
+                         .has_known_keys = contains(roles_.initial_keys, slot,
+                                                    [](const auto& key) { return key.first; })};
+    bool had_replica = false;
     for (const NodeHistory& node : nodes_) {
       if (is_gone(node)) continue;
       const node::DurableState& config = node.state->config;
       const node::NodeRecord* const record = find_or_null(last.nodes, config.me);
-      has_owner |= claims(config, slot);
-      has_replica |= config.nodes.at(config.me).master == last.me;
+      gone.has_new_owner |= claims(config, slot);
+      gone.has_replica |= config.nodes.at(config.me).master == last.me;
       had_replica |= record != nullptr && record->master == last.me;
     }
-    const bool has_keys =
-        contains(roles_.initial_keys, slot, [](const auto& key) { return key.first; });
-    const bool may_have_moved =
-        !master.was_down_at_repair &&
-        (roles_.has_atomic_migration || last.migrating_to[slot] != protocol::kNoNode);
-    if (has_owner ? has_keys || may_have_moved : has_replica) continue;
+    if (!is_lost_with_master(gone)) continue;
     LossFacts facts = describe_holder(master, /*key=*/"");
-    facts.is_only_copy = !has_replica && !had_replica;
+    facts.is_only_copy = !gone.has_replica && !had_replica;
     Violation loss{.property = kNoLostWrites,
                    .kind = Violation::Kind::lost_shard,
                    .nodes = {name(master)},

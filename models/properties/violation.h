@@ -91,6 +91,18 @@ struct Rating {
 // SOURCE: Redis Cluster specification, "Write safety" and "Availability".
 Rating classify(const LossFacts& facts);
 
+// A slot of a master that stays down, and that no replica has replaced.
+struct GoneMasterFacts {
+  bool has_replica = false;     // a replica of that master runs
+  bool has_new_owner = false;   // a running master claims the slot
+  bool may_have_moved = false;  // a migration can have given it to the new owner
+  bool has_known_keys = false;  // the scenario lists keys in it
+};
+
+// Whether the slot's data is lost with the master: no replica of it runs, or another shard has
+// taken the slot without a migration. In the second case, known keys are judged one by one instead.
+bool is_lost_with_master(const GoneMasterFacts& facts);
+
 // The message of its kind says which members a violation has, and what they mean.
 struct Violation {
   enum class Kind : std::uint8_t;  // see violation_kinds.h

@@ -85,9 +85,8 @@ struct LostData {
   SlotRanges slots;
   Violation violation;  // with its rating
 };
-// Returns, for each master that stays down without a successor, the slots whose data is lost with
-// it: no replica of it runs, or another shard has taken them without a migration. Of a slot that
-// another master has, the scenario's keys say more, if it lists any.
+// Returns, for each master that stays down without a successor, the slots for which
+// properties::is_lost_with_master() holds.
 std::vector<LostData> list_lost_data(const Evidence& evidence);
 
 }  // namespace slotlab::cluster

@@ -12,6 +12,33 @@ namespace {
 
 using properties::kSlotHasOwner, properties::kViewsAgree;
 
+// REQUIRES: `master` has a view, stays down, and has no successor.
+SlotRanges list_lost_slots(const Evidence& evidence, const NodeSnapshot& master) {
+  const History& history = evidence.history;
+  const protocol::NodeLine& last = master.view->myself();
+  std::vector<bool> is_claimed(protocol::kSlots);
+  bool has_replica = false;
+  for (const NodeSnapshot& node : evidence.members.nodes) {
+    if (!node.view || is_down(node)) continue;
+    for (const protocol::Slot slot : list_slots(node.view->myself().slots)) is_claimed[slot] = true;
+    has_replica |= node.view->myself().master_id == last.id;
+  }
+  const bool was_down_at_repair = history.was_down_at_repair(master.name);
+  const bool has_atomic_migration = scenario::starts_atomic_migration(history.scenario);
+  const auto open_slots = last.open_slots();
+  const auto& keys = history.values.keys.by_slot();
+  const auto is_lost = [&](protocol::Slot slot) {
+    return properties::is_lost_with_master(
+        {.has_replica = has_replica,
+         .has_new_owner = is_claimed[slot],
+         .may_have_moved =
+             !was_down_at_repair && (has_atomic_migration || contains_slot(open_slots, slot)),
+         .has_known_keys = keys.contains(slot)});
+  };
+  return protocol::join_slots(
+      filter_to_vector(list_slots(intersect_ranges(last.slots, evidence.task.slots)), is_lost));
+}
+
 // Whether `master`, which is down, had a replica that is still running or can restart.
 bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& members) {
   const std::string& id = master.view->myself().id;
@@ -164,32 +191,14 @@ bool is_resumable(const Evidence& evidence, protocol::Slot slot) {
 
 std::vector<LostData> list_lost_data(const Evidence& evidence) {
   const History& history = evidence.history;
-  const std::vector<NodeSnapshot>& nodes = evidence.members.nodes;
   std::vector<LostData> losses;
-  for (const NodeSnapshot& master : nodes) {
+  for (const NodeSnapshot& master : evidence.members.nodes) {
     if (!evidence.lost_nodes.contains(master.name) || !master.view) continue;
     const Failover* const last = find_last_if(history.failovers(), [&](const Failover& each) {
       return each.master == master.name || each.successor == master.name;
     });
     if (last != nullptr && last->master == master.name) continue;
-    SlotRanges claimed, with_keys;
-    bool has_replica = false;
-    for (const NodeSnapshot& node : nodes) {
-      if (!node.view || is_down(node)) continue;
-      append_range(claimed, node.view->myself().slots);
-      has_replica |= node.view->myself().master_id == master.view->myself().id;
-    }
-    for (const auto& [slot, keys] : history.values.keys.by_slot())
-      with_keys.push_back({slot, slot});
-    const SlotRanges owned = intersect_ranges(master.view->myself().slots, evidence.task.slots);
-    SlotRanges lost = has_replica ? SlotRanges() : subtract_ranges(owned, claimed);
-    SlotRanges taken = subtract_ranges(intersect_ranges(owned, claimed), with_keys);
-    if (!history.was_down_at_repair(master.name)) {
-      if (scenario::starts_atomic_migration(history.scenario)) taken.clear();
-      for (const auto& open : master.view->myself().open_slots())
-        taken = subtract_ranges(taken, SlotRanges{{open.slot, open.slot}});
-    }
-    append_range(lost, taken);
+    const SlotRanges lost = list_lost_slots(evidence, master);
     if (lost.empty()) continue;
     Violation violation{.property = properties::kNoLostWrites,
                         .kind = Violation::Kind::lost_shard,
@@ -201,7 +210,7 @@ std::vector<LostData> list_lost_data(const Evidence& evidence) {
                               .holder_was_master = true,
                               .holder_is_gone = !history.is_shut_down(master.name),
                               .is_only_copy = !has_surviving_replica(master, evidence.members)}));
-    losses.push_back({intersect_ranges(protocol::kEverySlot, lost), violation});
+    losses.push_back({lost, violation});
   }
   return losses;
 }

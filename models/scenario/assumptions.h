@@ -14,11 +14,6 @@ struct Assumption {
   std::string text;  // short clause without final punctuation
 };
 
-// Returns the masters without keys whose data a fault could destroy while their shard keeps
-// running: they have no persistence, or get a replica that starts empty. Only keys would show that
-// loss.
-std::vector<std::string> list_masters_at_risk(const Scenario& scenario);
-
 // Returns the assumptions that apply to `scenario`, the server version first. An empty `dialect`
 // selects the scenario's first. Fault budgets are not included; see sim::System::bounds().
 // ERRORS: throws InputError if the dialect is unknown.

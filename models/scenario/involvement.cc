@@ -284,6 +284,27 @@ std::set<std::string> list_involved_shards(const Scenario& scenario) {
   return InvolvementFinder(scenario).shards();
 }
 
+std::vector<std::string> list_masters_at_risk(const Scenario& scenario) {
+  std::set<std::string> targets, followed;
+  for (const FaultSpec& fault : scenario.faults) {
+    if (fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause &&
+        fault.kind != sim::FaultKind::partition)
+      continue;
+    for (const std::string& name : list_fault_targets(scenario, fault)) targets.insert(name);
+  }
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.send && find_command_action(*step.send) == "REPLICATE")
+        followed.insert(step.send->args.back().text);
+    }
+  }
+  return filter_to_vector(scenario.node_names(), [&](const std::string& name) {
+    const NodeSpec& node = *scenario.node(name);
+    return targets.contains(name) && !node.slots.empty() && node.keys.empty() &&
+           node.key_ranges.empty() && (followed.contains(name) || !scenario.servers.persist_keys);
+  });
+}
+
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault) {
   const std::vector<std::string> names = map_to_vector(fault.actors, &Sourced<std::string>::value);
   const auto is_listed = [&](const NodeSpec& node) { return contains(fault.actors, node.name); };

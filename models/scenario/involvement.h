@@ -25,6 +25,11 @@ std::vector<Involvement> find_involvement(const Scenario& scenario);
 // initial master. A fault or a notification alone does not, since many shards can get the same.
 std::set<std::string> list_involved_shards(const Scenario& scenario);
 
+// Returns the masters without keys whose data a fault could destroy while their shard keeps
+// running: they have no persistence, or get a replica that starts empty. Only keys would show that
+// loss.
+std::vector<std::string> list_masters_at_risk(const Scenario& scenario);
+
 // Returns the actors that a fault singles out. That is none for 'any', and only the smaller side of
 // a partition that divides the whole cluster.
 std::vector<std::string> list_named_targets(const Scenario& scenario, const FaultSpec& fault);

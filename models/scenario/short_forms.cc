@@ -6,8 +6,8 @@
 
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
-#include "models/scenario/assumptions.h"
 #include "models/scenario/build.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"

@@ -57,7 +57,8 @@ struct TimingSpec {
   // default properties, and otherwise 0.
   std::optional<std::uint32_t> traffic = {};
   std::map<Delay, TimeRange> stated = {};
-  // Set for a run with traffic. Keys with this prefix are small, and have the default Delay::key.
+  // Set for a run with traffic, whose keys alone have this prefix. They are small, and have the
+  // default Delay::key.
   std::string traffic_prefix = {};
 
   TimeRange get(Delay delay) const;  // the stated range, or else the default

@@ -136,8 +136,9 @@ struct SeedSetup {
       : scenario(timed.shuffle(sim::Random(seed).stream("order"))),
         compiled(compile_actors(scenario)),
         restore(backend.start(scenario, seed)),
-        request{.seed = seed,
-                .ordinary = {{.is_model = backend.server.empty(), .traffic = timed.traffic()}}} {}
+        request{
+            .seed = seed,
+            .ordinary = {{.is_model = backend.server.empty(), .traffic = timed.size().traffic}}} {}
 
   cluster::Cluster& prepare_cluster() const {
     cluster::Cluster& nodes = restore();

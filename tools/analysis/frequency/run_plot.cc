@@ -112,15 +112,14 @@ RunPlot PlotContext::make_plot(const run::Traffic& traffic, sim::Duration durati
       plot.marks.push_back({*write->at - start, "lost-write", write->label});
   }
   const std::vector<run::CommandSample>& samples = traffic.report().samples;
-  sim::Duration end = request.ordinary->traffic.rate == 0 ? elapsed() : duration;
+  sim::Duration end = request.ordinary->traffic == 0 ? elapsed() : duration;
   for (const run::CommandSample& each : samples) end = std::max(end, each.time - start);
   for (const RunPlot::Mark& each : plot.marks) end = std::max(end, each.time);
   plot.moved_slots.emplace_back(end, count_moved_slots(*this));
 
   const auto is_short = [&](sim::Duration time) { return time.us > 0 && time.us < end.us / 6; };
   const sim::Duration fault = first_fault.value_or(duration), work = std::max(fault, duration);
-  const std::uint64_t interval_us =
-      sim::seconds(1).us / std::max(1u, request.ordinary->traffic.rate);
+  const std::uint64_t interval_us = sim::seconds(1).us / std::max(1u, request.ordinary->traffic);
   add_bins(fault, 40, interval_us, plot.bins);
   if (is_short(fault)) {
     plot.scale_break.us = (is_short(work) && work.us < 20 * fault.us ? work : fault).us * 5 / 4;

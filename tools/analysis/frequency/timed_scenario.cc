@@ -77,7 +77,6 @@ void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
   }
   if (keys.empty()) return;
   traffic_keys_ = std::move(keys);
-  traffic_ = {rate, prefix};
   scenario_.timing.traffic_prefix = prefix;
   size_.traffic = rate;
 }

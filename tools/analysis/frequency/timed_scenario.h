@@ -17,7 +17,7 @@ struct OperationSize {
   std::uint64_t slots_in_a_row = 1;  // that the first moves one after the other; at least 1
   std::uint64_t keys = 0;            // without those of the traffic
   std::uint64_t keys_per_slot = 0;   // the greatest number
-  std::uint64_t traffic = 0;         // commands per second
+  std::uint32_t traffic = 0;         // commands per second
 };
 
 class TimedScenario {
@@ -30,7 +30,6 @@ class TimedScenario {
   // leaves open.
   scenario::Scenario shuffle(sim::Random random) const;
   const OperationSize& size() const { return size_; }
-  const run::TrafficSpec& traffic() const { return traffic_; }
 
   // Returns the phases in which a window of scenario() is open, for each slot that moves in turn.
   std::vector<sim::Window> resolve(const scenario::WindowSpec& spec) const;
@@ -44,7 +43,6 @@ class TimedScenario {
 
   scenario::Scenario with_ranges_, scenario_;
   OperationSize size_;
-  run::TrafficSpec traffic_;
   std::vector<std::string> traffic_keys_;
   NodeIdChooser id_chooser_;
   bool varies_epochs_ = false;

@@ -76,18 +76,13 @@ struct PlannedFault {
   sim::Duration offset = {};  // from the opening of the window
 };
 
-struct TrafficSpec {            // see traffic.h
-  std::uint32_t rate = 0;       // commands per second
-  std::string key_prefix = {};  // No other key begins with it.
-};
-
 // Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
 struct OrdinaryTiming {
   bool is_model = false;                  // Its calls have no latency, and its nodes can be busy.
   std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
   std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
-  TrafficSpec traffic = {};
-  bool has_plot = false;  // REQUIRES: RunRequest::records
+  std::uint32_t traffic = 0;                         // commands per second; see traffic.h
+  bool has_plot = false;                             // REQUIRES: RunRequest::records
 };
 
 struct RunRequest {

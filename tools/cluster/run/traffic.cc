@@ -35,7 +35,8 @@ std::string name_traffic_key(const std::string& prefix, protocol::Slot slot) {
 
 Traffic::Traffic(RunContext& context, const ActorGroup& actors)
     : context_(context), actors_(actors), is_refusing_(context.cluster.endpoints().size()) {
-  const auto& [rate, prefix] = context.request.ordinary->traffic;
+  const std::uint32_t rate = context.request.ordinary->traffic;
+  const std::string& prefix = context.scenario.timing.traffic_prefix;
   if (rate == 0) return;
   interval_.us = sim::seconds(1).us / rate;
   history_.values.traffic_prefix = prefix;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab {
@@ -81,12 +82,8 @@ void require_text(std::string_view text, const std::string& file) {
 }
 
 std::string format_alternatives(const std::vector<std::string>& candidates) {
-  std::string out;
-  for (std::size_t i = 0; i < candidates.size(); ++i) {
-    if (i > 0) out += i + 1 == candidates.size() ? " or " : ", ";
-    out += '\'' + candidates[i] + '\'';
-  }
-  return out;
+  const auto quote = [](const std::string& name) { return '\'' + name + '\''; };
+  return candidates.empty() ? "" : join_with_or(map_to_vector(candidates, quote));
 }
 
 std::string did_you_mean(std::string_view input, const std::vector<std::string>& candidates) {

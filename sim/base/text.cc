@@ -32,6 +32,13 @@ std::size_t character_length(std::string_view text) {
   return 0;
 }
 
+std::string join_with_conjunction(std::vector<std::string> parts, const std::string& conjunction) {
+  SIM_ASSERT(!parts.empty());
+  const std::string last = std::move(parts.back());
+  parts.pop_back();
+  return parts.empty() ? last : join(parts, ", ") + " " + conjunction + " " + last;
+}
+
 }  // namespace
 
 std::string to_lower(std::string_view text) {
@@ -108,9 +115,11 @@ std::size_t first_invalid_utf8(std::string_view text) {
 }
 
 std::string join_with_and(std::vector<std::string> parts) {
-  const std::string last = std::move(parts.back());
-  parts.pop_back();
-  return parts.empty() ? last : join(parts, ", ") + " and " + last;
+  return join_with_conjunction(std::move(parts), "and");
+}
+
+std::string join_with_or(std::vector<std::string> parts) {
+  return join_with_conjunction(std::move(parts), "or");
 }
 
 }  // namespace slotlab

@@ -80,7 +80,8 @@ constexpr bool is_utf8_continuation(char byte) {
   return (static_cast<unsigned char>(byte) & 0xc0) == 0x80;
 }
 
-// Returns "A, B and C". REQUIRES: `parts` is not empty.
+// Return "A, B and C" and "A, B or C". REQUIRES: `parts` is not empty.
 std::string join_with_and(std::vector<std::string> parts);
+std::string join_with_or(std::vector<std::string> parts);
 
 }  // namespace slotlab

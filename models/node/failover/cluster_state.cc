@@ -43,7 +43,7 @@ void update_state(Context& context) {
       context.record(Effect::stop_serving, status.majority ? Trigger::unknown : Trigger::minority);
     }
     if (!master && status.size == 0) {
-      context.record(Effect::skip_election, {}, {.message = "it knows the owner of no slot"});
+      context.record(Effect::skip_election, {}, {.message = "it knows of no master with slots"});
     } else if (!status.majority) {
       context.record(Effect::miss_quorum, {}, {.count = status.reachable, .total = status.size});
     }

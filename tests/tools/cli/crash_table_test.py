@@ -44,7 +44,8 @@ def test_cells_are_the_answers_of_their_commands(slotlab):
 @pytest.mark.parametrize("args", [(), ("--dialect", "valkey-9"), ("--atomic",), WRONG_ORDER])
 def test_whole_table(slotlab, args):
     text = slotlab.run("crash-points", *args, timeout=3 * HANG_SECONDS).stdout
-    assert len(text.splitlines()) <= 55 and max(map(len, text.splitlines())) <= 80
+    height = 56 if args == WRONG_ORDER else 55  # Its example command takes two lines.
+    assert len(text.splitlines()) <= height and max(map(len, text.splitlines())) <= 80
     assert "not fully checked" not in text
     output = slotlab.run("crash-points", *args, "--json", timeout=3 * HANG_SECONDS).stdout
     for cell in random.Random(SEED).sample(json.loads(output)["cells"], 6):
@@ -71,6 +72,17 @@ def test_atomic_migration_has_a_source_and_a_destination(slotlab):
     text = slotlab.run("crash-points", "--atomic", "--slots", 6000, "--replicas", 0, *QUICK).stdout
     assert "\nB, the source " in text and "\nA, the destination " in text
     assert re.search(r"\nOthers, at any time .*\nC .*no owner", text)
+
+
+@pytest.mark.no_sanitize
+def test_the_table_explains_rarely_where_it_has_that_word(slotlab):
+    def run(process):
+        args = ("crash-points", "--process", process, "--delays", 0, "--runs", 20)
+        return slotlab.run(*args).stdout.split("Each cell has")
+
+    table, note = run("A")
+    assert "rarely" in table and '"rarely" marks what only the search' in " ".join(note.split())
+    assert "rarely" not in "".join(run("operator"))
 
 
 def test_few_runs_give_no_percentage(slotlab):

@@ -481,7 +481,7 @@ operator:
         ("--crash B --between 3,4 --keys 50", ["all its keys are unreadable"]),
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
-        ("--order 1,2,3,5 --crash none --slots 0-99", ["of the slots searched, slots 0, 99"]),
+        ("--order 1,2,3,5 --crash none --slots 0-99", ["only some of the slots, slots 0, 99"]),
         ("--failover A --atomic --dialect valkey-9", ["Data loss: an acknowledged write"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),

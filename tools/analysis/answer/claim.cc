@@ -33,9 +33,8 @@ std::string describe_claim(const Claim& claim) {
   if (claim.all_states) {
     text += fmt::format(" ({})", format_count(*claim.all_states, "state"));
   } else {
-    text += claim.delays == 0u
-                ? " that follow the default schedule, in which nothing is late,"
-                : fmt::format(" {} from the default schedule,", describe_bound(*claim.delays));
+    text += fmt::format(" with {}{},", claim.delays == 0u ? "" : "up to ",
+                        describe_delays(*claim.delays));
   }
   if (claim.nodes == 0) return text;
   text += fmt::format(
@@ -64,6 +63,11 @@ std::string describe_larger_claim(const AnswerScope& scope) {
   return fmt::format("; on {}, those {}", cluster, describe_bound(*larger.delays));
 }
 
+std::string describe_kept_masters(const Claim& claim) {
+  if (claim.kept_masters >= claim.masters) return {};
+  return fmt::format(" (reduced to {} for the search)", claim.kept_masters);
+}
+
 // Says which part of a default check did not fit, and which option asks for it.
 std::string describe_shortfall(const AnswerScope& scope) {
   if (scope.all_states && (scope.kept_node_count < scope.nodes || !scope.kept_slots.empty()))
@@ -77,6 +81,12 @@ std::string describe_shortfall(const AnswerScope& scope) {
 
 }  // namespace
 
+std::string describe_delays(std::uint32_t delays) {
+  if (delays == 0) return "no delayed message or timeout";
+  return fmt::format("{} delayed {}", delays,
+                     delays == 1 ? "message or timeout" : "messages or timeouts");
+}
+
 std::string describe_scope(const AnswerScope& scope) {
   const std::string claim = describe_claim(scope);
   std::vector<std::string> sentences, omitted, sampled;
@@ -85,32 +95,31 @@ std::string describe_scope(const AnswerScope& scope) {
   if (scope.delays && !scope.all_states) {
     std::vector<std::string>& list = scope.has_walks ? sampled : omitted;
     list.emplace_back(*scope.delays == 0 ? "delays" : "more delays");
-    list.emplace_back("other orders of simultaneous events");
-    list.emplace_back("stale heartbeats");
+    list.emplace_back("another order of simultaneous events");
+    list.emplace_back("a stale heartbeat");
   }
-  if (claim.empty() && scope.has_walks) sampled = {"random runs"};
+  if (claim.empty() && scope.has_walks) sampled = {"a random order of events"};
   if (scope.has_added_clients)
     sampled.emplace_back(scope.clients > 0 ? "one more client command" : "one client command");
   if (scope.has_added_refusal) sampled.emplace_back("a refused MIGRATE");
-  if (!omitted.empty()) sentences.push_back("Not covered: " + join(omitted, ", ") + ".");
-  if (!sampled.empty()) sentences.push_back("Only sampled: " + join(sampled, ", ") + ".");
+  if (!omitted.empty()) sentences.push_back("Not the runs with " + join_with_or(omitted) + ".");
+  if (!sampled.empty())
+    sentences.push_back("Only a sample of the runs with " + join_with_or(sampled) + ".");
   std::erase(sentences, "");
   return join_with_spaces(sentences);
 }
 
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays) {
-  const auto format = [](const Claim& claim) {
-    const std::size_t kept = claim.kept_masters;
-    return (kept < claim.masters ? format_count(kept, "representative") + " of " : "") +
-           std::to_string(claim.masters);
-  };
-  const std::string own = format(scope) + (scope.masters == 1 ? " master" : " masters");
+  const std::string own = format_count(scope.masters, "master") + describe_kept_masters(scope);
   if (!has_larger_claim(scope)) return own;
   const Claim& larger = *scope.larger;
-  if (delays != larger.delays)
-    return fmt::format("{} (and on {} {})", own, format(larger), describe_bound(*larger.delays));
-  if (larger.kept_masters < larger.masters) return own + " and " + format(larger);
-  return fmt::format("{} and {} masters", scope.masters, format(larger));
+  const std::string kept = describe_kept_masters(larger);
+  if (delays != larger.delays) {
+    return fmt::format("{}, and on {}{} {}", own, larger.masters, kept,
+                       describe_bound(*larger.delays));
+  }
+  if (!kept.empty()) return fmt::format("{} and on {}{}", own, larger.masters, kept);
+  return fmt::format("{} and {} masters", scope.masters, larger.masters);
 }
 
 }  // namespace slotlab

@@ -37,11 +37,14 @@ struct AnswerScope : Claim {
   bool needs_more_masters() const { return other_masters > 0 && other_masters < masters; }
 };
 
+// Returns "1 delayed message or timeout", for a reader who does not know the term "delay".
+std::string describe_delays(std::uint32_t delays);
+
 // Returns the line "Searched": two or three sentences, or "" if nothing was completed or sampled.
 std::string describe_scope(const AnswerScope& scope);
 
 // Returns the clusters of an all-clear: "5 masters", "3 and 5 masters" or, if `delays` is not the
-// bound of both, "3 masters (and on 5 with up to 1 delay)".
+// bound of both, "3 masters, and on 5 with up to 1 delay".
 std::string describe_sizes(const AnswerScope& scope, std::optional<std::uint32_t> delays);
 
 }  // namespace slotlab

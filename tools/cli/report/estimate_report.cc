@@ -82,8 +82,8 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
     const std::uint64_t stopped = estimate.count(
         [&](const OrdinaryRun& run) { return run.outcome.kind() == kind && !run.stop.empty(); });
     if (stopped > 0)
-      parts.push_back(
-          fmt::format("in {}, it stops early with its work done", format_number(stopped)));
+      parts.push_back(fmt::format("in {}, the procedure stops, but has nothing left to do",
+                                  format_number(stopped)));
   }
   const std::uint64_t above = estimate.count(
       [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });

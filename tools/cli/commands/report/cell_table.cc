@@ -28,6 +28,10 @@ std::string colour_cell_line(const CellLine& line) {
   return line.end->state == EndState::done ? green(line.text) : line.text;
 }
 
+bool has_rare_end(const Cell& cell) {
+  return can_show_rarity(cell) && contains(cell.ends, 0u, &EndStateCount::runs);
+}
+
 // Returns the lines of a table. A row takes as many as its longest cell. If bit i of `wide_columns`
 // is set, the cells of column i are wide: if one is too long, its first two parts share a line.
 std::vector<TableRow> list_table_lines(const CellTable& table, std::span<const Cell> cells,
@@ -150,7 +154,10 @@ Report add_cell_tables(Report report, const CellLayout& layout, std::span<const 
   for (const CellTable& table : layout.tables)
     report.text += "\n" + format_cell_table(table, cells);
   if (!layout.nodes.empty()) report.text += "\n" + format_answer_line("Nodes", layout.nodes);
-  report.text += "\n" + wrap_text("", layout.note + " To explain a cell:");
+  const std::string legend = std::ranges::any_of(cells, has_rare_end)
+                                 ? " \"rarely\" marks what only the search found."
+                                 : "";
+  report.text += "\n" + wrap_text("", layout.note + legend + " To explain a cell:");
   return report;
 }
 

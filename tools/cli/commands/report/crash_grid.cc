@@ -9,6 +9,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/answer/claim.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/cell_text.h"
@@ -71,7 +72,7 @@ std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments
     text += (std::ranges::any_of(cells, is_short) ? "up to " : "") +
             format_count(check.runs, "timed run") + " and ";
   }
-  text += "a search with " + format_count(check.delays, "delay");
+  text += "a search with " + describe_delays(check.delays);
   if (check.delays > kUsualDelays) text += fmt::format(" ({} once it has failed)", kUsualDelays);
   return text;
 }
@@ -304,7 +305,8 @@ CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
                                 {"failure", crash_kind_name(point.kind)},
                                 {"between", value_or_null(fault.between)}}});
   }
-  if (select_delays(grid.points.back(), check.delays) < check.delays) layout.note += " (Others: 0)";
+  if (select_delays(grid.points.back(), check.delays) < check.delays)
+    layout.note += " (none in the last table)";
   const std::size_t masters = grid.scenario.master_names().size();
   layout.note += fmt::format(", on {} and {}. {}", format_count(masters, "master"),
                              format_count(grid.scenario.nodes.size() - masters, "replica"),

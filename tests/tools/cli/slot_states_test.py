@@ -72,7 +72,7 @@ def read_state(nodes):
 
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
 def test_each_command_in_each_state_does_what_the_diagram_says(slotlab, write_file, dialect):
-    """A command that the diagram does not show leaves the state as it is."""
+    """A command for which a state has no arrow or refusal leaves the state as it is."""
     path, diagram = write_file(CLUSTER), read_diagram()
     for state, command, has_keys in itertools.product(STATES, COMMANDS, (False, True)):
         node, enter_state, add_key = STATES[state]
@@ -85,3 +85,14 @@ def test_each_command_in_each_state_does_what_the_diagram_says(slotlab, write_fi
         assert "(error)" not in "".join(setup) and read_state(before) == state
         result = "refused" if "(error)" in reply else read_state(after)
         assert result == diagram.get((state, command, has_keys), state), (state, command, has_keys)
+
+
+# SOURCE: CLUSTER NODES on Redis 8.8.0 and Valkey 9.1.0, 50 ms after step 4.
+@pytest.mark.parametrize(
+    "dialect, state", [("redis-8", "migrating"), ("valkey-9", "not the owner")])
+def test_the_source_gives_up_the_slot_before_step_5(slotlab, write_file, dialect, state):
+    lines = [IMPORT, MIGRATE, "B> CLUSTER SETSLOT 749 NODE B", "settle"]
+    lines += ["A> CLUSTER NODES", "A> GET alice"]
+    args = ("step", write_file(CLUSTER), "--dialect", dialect, "--do", "; ".join(lines))
+    *_, nodes, reply = slotlab.output(*args).split("\n> ")
+    assert read_state(nodes) == state and "MOVED 749" in reply

@@ -58,9 +58,9 @@ def test_an_excused_loss_does_not_hide_another(slotlab, window):
 def test_a_level_names_its_schedule_its_clients_and_what_it_omits(slotlab):
     question = "--masters 3 --dialect valkey-9 --pause A --between 1,2 --delays 1"
     assert read_searched(slotlab, *question.split(), NO_TIMED_RUNS) == (
-        "All runs with up to 1 delayed message or timeout, on all 6 nodes, without clients. "
-        "Not the runs with more delays, another order of simultaneous events or a stale heartbeat. "
-        "Only a sample of the runs with one client command.")
+        "All runs with up to 1 delay of messages or timers, on all 6 nodes, without clients. "
+        "Runs with more delays, another order of simultaneous events or a stale heartbeat were "
+        "not tried. Runs with one client command were only sampled.")
 
 
 def test_a_level_that_does_not_fit_makes_the_claim_smaller(slotlab):

@@ -481,7 +481,7 @@ operator:
         ("--crash B --between 3,4 --keys 50", ["all its keys are unreadable"]),
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
-        ("--order 1,2,3,5 --crash none --slots 0-99", ["only some of the slots, slots 0, 99"]),
+        ("--order 1,2,3,5 --crash none --slots 0-99", ["of the slots moving, slots 0, 99"]),
         ("--failover A --atomic --dialect valkey-9", ["Data loss: an acknowledged write"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
@@ -534,7 +534,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
 def test_the_report_lists_the_commands(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(timed.output(*args, status=1).split())
-    assert "Of 3 runs in need of repair, resuming repairs 3 (docs" in text
+    assert "Of 3 runs that need repair, resuming the move repairs 3 (docs" in text
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
@@ -660,7 +660,7 @@ max-delays: 0
 """)
     args = ("check", path, "--masters", 9, "--replicas", 2, "--verbose")
     text = slotlab.expect(0, "on 9 masters and 18 replicas", *args)
-    assert "3 replicas" not in text and " of 9 masters" in text.splitlines()[0]
+    assert "3 replicas" not in text and "On 9 masters (reduced" in text.splitlines()[0]
 
 
 def test_bounded_verdict_is_explained(slotlab, write_file):

@@ -15,7 +15,8 @@ namespace {
 std::string describe_cluster(const Claim& claim) {
   std::string text = claim.kept_node_count < claim.nodes
                          ? fmt::format("{} of the {} nodes", claim.kept_node_count, claim.nodes)
-                     : claim.nodes > 1 ? fmt::format("all {} nodes", claim.nodes)
+                     : claim.nodes > 2 ? fmt::format("all {} nodes", claim.nodes)
+                     : claim.nodes > 1 ? "both nodes"
                                        : "the node";
   if (!claim.kept_slots.empty()) text += " with " + claim.kept_slots;
   return text;
@@ -82,9 +83,7 @@ std::string describe_shortfall(const AnswerScope& scope) {
 }  // namespace
 
 std::string describe_delays(std::uint32_t delays) {
-  if (delays == 0) return "no delayed message or timeout";
-  return fmt::format("{} delayed {}", delays,
-                     delays == 1 ? "message or timeout" : "messages or timeouts");
+  return (delays == 0 ? "no delay" : format_count(delays, "delay")) + " of messages or timers";
 }
 
 std::string describe_scope(const AnswerScope& scope) {
@@ -102,9 +101,10 @@ std::string describe_scope(const AnswerScope& scope) {
   if (scope.has_added_clients)
     sampled.emplace_back(scope.clients > 0 ? "one more client command" : "one client command");
   if (scope.has_added_refusal) sampled.emplace_back("a refused MIGRATE");
-  if (!omitted.empty()) sentences.push_back("Not the runs with " + join_with_or(omitted) + ".");
+  if (!omitted.empty())
+    sentences.push_back("Runs with " + join_with_or(omitted) + " were not tried.");
   if (!sampled.empty())
-    sentences.push_back("Only a sample of the runs with " + join_with_or(sampled) + ".");
+    sentences.push_back("Runs with " + join_with_or(sampled) + " were only sampled.");
   std::erase(sentences, "");
   return join_with_spaces(sentences);
 }

@@ -37,7 +37,7 @@ struct AnswerScope : Claim {
   bool needs_more_masters() const { return other_masters > 0 && other_masters < masters; }
 };
 
-// Returns "1 delayed message or timeout", for a reader who does not know the term "delay".
+// Returns "1 delay of messages or timers", for a reader who does not know the term "delay".
 std::string describe_delays(std::uint32_t delays);
 
 // Returns the line "Searched": two or three sentences, or "" if nothing was completed or sampled.

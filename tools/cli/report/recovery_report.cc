@@ -90,14 +90,15 @@ std::string describe_recoveries(const Recoveries& recoveries) {
   const std::size_t count = recoveries.runs.size();
   std::string subject =
       is_timed
-          ? fmt::format("Of {} in need of repair",
-                        format_count(count, count < recoveries.interrupted ? "sampled run" : "run"))
+          ? fmt::format("Of {} that {} repair",
+                        format_count(count, count < recoveries.interrupted ? "sampled run" : "run"),
+                        count == 1 ? "needs" : "need")
           : "After the run above";
   if (is_timed && resume.lost_before > 0)
     subject += fmt::format(" ({} with data loss)", resume.lost_before);
   return fmt::format(
-      "{}, resuming {} (docs/howto/interrupted-reshard.md). --cluster fix {}{}.{}", subject,
-      is_timed ? describe_effect(resume) : describe_effect(recoveries.runs[0].resume),
+      "{}, resuming the move {} (docs/howto/interrupted-reshard.md). --cluster fix {}{}.{}",
+      subject, is_timed ? describe_effect(resume) : describe_effect(recoveries.runs[0].resume),
       is_timed ? describe_effect(fix) : describe_effect(recoveries.runs[0].fix),
       fix.lacks_master > 0 ? ", with --cluster-fix-with-unreachable-masters" : "",
       stop.empty() ? "" : " " + stop);

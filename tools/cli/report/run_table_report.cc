@@ -1,5 +1,5 @@
 // Formats the causes and the table of a run, which has one column per node:
-//                                 A  B
+//      (. is unchanged)           A  B
 //   1. B> SETSLOT 7 IMPORTING A   .  A importing
 #include <fmt/format.h>
 
@@ -15,6 +15,7 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::size_t kMaxRunRows = 36, kMaxRunKindWidth = 12, kMinEventWidth = 20;
+constexpr std::string_view kDotLegend = "(. is unchanged)";
 
 // Replaces the middle of a long run by one row, which shows the state after it.
 std::vector<RunTable::Row> select_run_rows(std::vector<RunTable::Row> rows) {
@@ -60,6 +61,7 @@ std::string format_run_table(const RunTable& table) {
     for (std::size_t node = 0; node < table.columns.size(); ++node) {
       const bool is_same = i > 0 && rows[i].cells[node] == rows[i - 1].cells[node];
       line.push_back(is_same ? "." : rows[i].cells[node]);
+      if (is_same) lines[0][0] = std::string(kind_width + 3, ' ').append(kDotLegend);
     }
     for (std::size_t next = 1; next + 1 < event_lines.size(); ++next)
       lines.push_back({std::string(event_lines[next]), ""});
@@ -68,7 +70,8 @@ std::string format_run_table(const RunTable& table) {
   if (table.heading.empty()) return "\n" + text;
   // The heading starts above the name of the first node, or further left if it would not fit.
   const std::size_t max_indent = count_columns() - std::min(table.heading.size(), count_columns());
-  const std::size_t heading_indent = std::min(text.find_first_not_of(' '), max_indent);
+  const std::size_t heading_indent =
+      std::min(text.find_first_not_of(' ', lines[0][0].size()), max_indent);
   return "\n" + std::string(heading_indent, ' ') + table.heading + "\n" + text;
 }
 

@@ -64,8 +64,10 @@ std::string format_example_command(const CellLayout& layout, std::span<const Cel
   return parts.empty() ? "  add --open, or --out FILE to get its command\n" : text + line + "\n";
 }
 
-// Says what each cell has had, as the start of a sentence.
-std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments& check) {
+// Says what each cell has had, as the start of a sentence. `last_delays` is the bound of the last
+// table.
+std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments& check,
+                               std::uint32_t last_delays) {
   const auto is_short = [&](const Cell& cell) { return cell.estimate.runs.size() < check.runs; };
   std::string text = "Each cell has ";
   if (check.runs > 0) {
@@ -73,8 +75,10 @@ std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments
             format_count(check.runs, "timed run") + " and ";
   }
   text += "a search with " + describe_delays(check.delays);
-  if (check.delays > kUsualDelays) text += fmt::format(" ({} once it has failed)", kUsualDelays);
-  return text;
+  std::vector<std::string> fewer;
+  if (check.delays > kUsualDelays) fewer = {fmt::format("{} once it has failed", kUsualDelays)};
+  if (last_delays < check.delays) fewer.push_back(fmt::format("{} in the last table", last_delays));
+  return fewer.empty() ? text : text + " (" + join_with_and(fewer) + ")";
 }
 
 // Says what the searches leave out, in sentences.
@@ -290,11 +294,12 @@ std::string format_method_ranks(const std::vector<crash_points::MethodRisk>& ris
 CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
                         const CheckArguments& check) {
   SIM_ASSERT(cells.size() == grid.points.size());
-  CellLayout layout{.headline = describe_grid_result(grid, cells),
-                    .tables = make_grid_tables(grid),
-                    .note = describe_cell_work(cells, check),
-                    .unchecked = grid.unchecked,
-                    .nodes = describe_real_nodes(grid.scenario)};
+  CellLayout layout{
+      .headline = describe_grid_result(grid, cells),
+      .tables = make_grid_tables(grid),
+      .note = describe_cell_work(cells, check, select_delays(grid.points.back(), check.delays)),
+      .unchecked = grid.unchecked,
+      .nodes = describe_real_nodes(grid.scenario)};
   for (const CrashPoint& point : grid.points) {
     const Variation fault = make_point_variation(point);
     CheckArguments own = check;
@@ -305,8 +310,6 @@ CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
                                 {"failure", crash_kind_name(point.kind)},
                                 {"between", value_or_null(fault.between)}}});
   }
-  if (select_delays(grid.points.back(), check.delays) < check.delays)
-    layout.note += " (none in the last table)";
   const std::size_t masters = grid.scenario.master_names().size();
   layout.note += fmt::format(", on {} and {}. {}", format_count(masters, "master"),
                              format_count(grid.scenario.nodes.size() - masters, "replica"),
@@ -351,7 +354,8 @@ CellLayout lay_out_methods(std::span<const Cell> cells, const CheckArguments& ch
       "A share is of the faults that occur during that method's own duration.\n"
       "The guarded method is the six steps with automatic failover disabled, and no server has the "
       "handover proposal.\n{}, with {} on {}. {}",
-      describe_cell_work(cells, check), format_count(check.variation.keys.value(), "key"),
+      describe_cell_work(cells, check, check.delays),
+      format_count(check.variation.keys.value(), "key"),
       masters ? format_count(*masters, "master") : "3 masters, and on 5 if those have no failure",
       describe_search_limits(cells, check));
   return layout;

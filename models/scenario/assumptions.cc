@@ -271,7 +271,8 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   add_limits_of_operators(scenario, list);
   add_limits_of_checks(scenario, list);
   if (!scenario.list_outside_nodes().empty()) {
-    list.push_back({"other-cluster", "slots that a node owns before it joins are not checked"});
+    list.push_back(
+        {"other-cluster", "if a node joins with slots of its own, they are not checked"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {

@@ -194,7 +194,8 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
         result, parts,
         report.trace && report.trace->driver != sim::kServerDriver && !result.verdict.seed);
   if (prints_all && options.out && !sim::is_stream(*options.out))
-    report.result->text += "Saved      slotlab check " + shell_quote(*options.out) + "\n";
+    report.result->text +=
+        "Saved      To check the file, run: slotlab check " + shell_quote(*options.out) + "\n";
   if (options.open) open_answer_page(result);
   return report;
 }

@@ -481,8 +481,9 @@ operator:
         ("--crash B --between 3,4 --keys 50", ["all its keys are unreadable"]),
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
-        ("--order 1,2,3,5 --crash none --slots 0-99", ["of the slots moving, slots 0, 99"]),
+        ("--order 1,2,3,5 --crash none --slots 0-99", ["a few of the slots, slots 0, 99"]),
         ("--failover A --atomic --dialect valkey-9", ["Data loss: an acknowledged write"]),
+        ("--pause A --atomic --masters 3 --replicas 0", ["only on A", "a reply reaches clients"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
@@ -551,7 +552,7 @@ def test_unfinished_runs_have_a_reason(timed):
 
 def test_report_names_the_saved_scenario(slotlab, tmp_path):
     text = slotlab.output("check", "--crash", "B", "--out", tmp_path / "mine.yaml", status=1)
-    assert text.endswith(f"Saved      slotlab check {tmp_path}/mine.yaml\n")
+    assert text.endswith(f"To check the file, run: slotlab check {tmp_path}/mine.yaml\n")
 
 
 def test_a_collision_says_who_takes_which_epoch_and_why(slotlab):
@@ -576,7 +577,7 @@ def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
     text = timed.expect(1, "outage none in 2 runs; the search found the run above", *args)
-    assert text.startswith("FAIL  Outage in the search, but in no timed run: slot 7 has no")
+    assert text.startswith("FAIL  Outage found by the search, but in no timed run: slot 7 has no")
     assert "Outcomes" not in timed.output(*args[:-4], "--no-frequency", status=1)
 
 

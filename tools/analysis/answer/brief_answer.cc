@@ -107,7 +107,7 @@ std::string describe_share(const BriefAnswer& brief, OutcomeKind kind) {
   if (kind != brief.kind()) return name + " is possible";
   if (brief.runs.empty() || !brief.is_measurable) return name;
   return name + (brief.seed ? " in a timed run in which a fault could not occur"
-                            : " in the search, but in no timed run");
+                            : " found by the search, but in no timed run");
 }
 
 }  // namespace

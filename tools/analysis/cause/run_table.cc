@@ -345,7 +345,7 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
     case RowType::new_role:
       return {"later", *describe_new_role(history, position)};
     case RowType::reply:
-      return {"reply", "to " + event.replies[0].caller_name + replies};
+      return {"later", "a reply reaches " + event.replies[0].caller_name + replies};
     case RowType::timer:
       return {"later", format_event_clause(event.label, event.action.kind())};
     case RowType::message:

@@ -99,8 +99,8 @@ std::string describe_recoveries(const Recoveries& recoveries) {
   return fmt::format(
       "{}, resuming the move {} (docs/howto/interrupted-reshard.md). --cluster fix {}{}.{}",
       subject, is_timed ? describe_effect(resume) : describe_effect(recoveries.runs[0].resume),
+      fix.lacks_master > 0 ? "(with --cluster-fix-with-unreachable-masters) " : "",
       is_timed ? describe_effect(fix) : describe_effect(recoveries.runs[0].fix),
-      fix.lacks_master > 0 ? ", with --cluster-fix-with-unreachable-masters" : "",
       stop.empty() ? "" : " " + stop);
 }
 

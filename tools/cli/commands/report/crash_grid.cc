@@ -271,9 +271,9 @@ std::string describe_methods_result(std::span<const Cell> cells) {
       append_if_absent(failing, name_method(method));
   }
   const auto released = std::ranges::count(kMethods, false, &crash_points::Method::is_proposal);
-  if (std::ssize(failing) == released) return "No method that servers have survives every fault.";
-  return fmt::format("A failure was found in {} of the {} methods that servers have.",
-                     failing.size(), released);
+  if (std::ssize(failing) == released) return "No released method survives every fault.";
+  return fmt::format("A failure was found in {} of the {} released methods.", failing.size(),
+                     released);
 }
 
 std::string format_method_ranks(const std::vector<crash_points::MethodRisk>& risks) {
@@ -351,9 +351,9 @@ CellLayout lay_out_methods(std::span<const Cell> cells, const CheckArguments& ch
   }
   const std::optional<std::uint32_t> masters = check.variation.masters;
   layout.note = fmt::format(
-      "A share is of the faults that occur during that method's own duration.\n"
-      "The guarded method is the six steps with automatic failover disabled, and no server has the "
-      "handover proposal.\n{}, with {} on {}. {}",
+      "A percentage counts only the faults that occur while that method is running.\n"
+      "The guarded method is the six steps with automatic failover disabled. The handover proposal "
+      "is a change to the protocol that no server has (docs/handover.md).\n{}, with {} on {}. {}",
       describe_cell_work(cells, check, check.delays),
       format_count(check.variation.keys.value(), "key"),
       masters ? format_count(*masters, "master") : "3 masters, and on 5 if those have no failure",

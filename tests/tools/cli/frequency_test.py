@@ -104,6 +104,23 @@ def test_a_crash_can_fall_between_the_reply_to_step_4_and_its_broadcast(slotlab)
     assert_share(unowned, 1500, accepted=(0.0005, 0.05), true=(0.011, 0.019))
 
 
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "method, accepted, true",
+    [
+        ("--dialect redis-8 --atomic", (0, 0.01), (0.0006, 0.0021)),
+        ("--dialect valkey-9 --atomic", (0, 0.01), (0, 0.0009)),
+        ("--dialect valkey-9", (0.011, 0.07), (0.033, 0.041)),
+    ],
+)
+def test_the_readme_advises_the_method_that_fails_least(slotlab, method, accepted, true):
+    """A crash of the destination is the worst of the compared faults for each of these methods."""
+    # With one delay the search finds a failure, so the exit status does not depend on the seed.
+    args = ("--crash", "B", "--keys", 100, "--delays", 1, "--runs", 2000, "--seed", SEED)
+    result = slotlab.json("check", *method.split(), *args, status=1)["timed_runs"]
+    assert_share(count(result, "outage", "data loss"), 2000, accepted, true)
+
+
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
 def test_a_snapshot_takes_time_for_each_key(slotlab, dialect):
     args = ("--atomic", "--dialect", dialect, "--crash", "none", "--runs", 1, "--keys", 50_000)

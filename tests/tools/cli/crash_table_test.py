@@ -107,5 +107,5 @@ def test_methods_are_ranked_only_on_request(slotlab):
     args = ("crash-points", "--methods", "--delays", 0, "--runs", 2, "--masters", 3)
     text = slotlab.output(*args, status=1)
     assert len(re.findall(r"(?m)^[a-z ]+, (?:Redis 8|Valkey 9) ", text)) == 5
-    assert "rank" not in text and "own duration" in text
+    assert "rank" not in text and "while that method is running" in text
     assert "time at risk" in slotlab.output(*args, "--verbose", status=1).removeprefix(text)

@@ -41,11 +41,11 @@ NO_CASE = {
     "replicate-broadcasts",
     "reports-need-slots",
     "setslot-takes-timeout",
-    "short-election-delay",
     "slots-listed-in-order",
     "slots-parsed-first",
     "stale-election-restarts",
     "sub-replica-reparents-on-update",
+    "suspicion-counts-reports",
     "votes-rate-limited",
 }
 # Rules that only an intermediate version has.

@@ -1,10 +1,11 @@
-# Installs the program, its man page, shell completions, the scenarios and the CMake package
+# Installs the programs, the man page, shell completions, the scenarios and the CMake package
 # `slotlab`. CPack builds a .deb from these rules. A static build omits the CMake package, so that
 # its .deb has no dependencies.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 install(TARGETS slotlab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(PROGRAMS ${PROJECT_BINARY_DIR}/slotlab-resume DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab USE_SOURCE_PERMISSIONS)
 install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 configure_file(tools/cli/man/slotlab.1.in slotlab.1 @ONLY)
@@ -15,7 +16,8 @@ install(FILES tools/cli/completion/_slotlab
         DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(FILES tools/cli/completion/slotlab.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES LICENSE README.md docs/howto/interrupted-reshard.md
+        DESTINATION ${CMAKE_INSTALL_DOCDIR})
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME slotlab)
@@ -25,6 +27,7 @@ set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SECTION devel)
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "python3, python3-redis")  # for slotlab-resume
 set(CPACK_STRIP_FILES ON)
 if(SLOTLAB_STATIC)
   install(FILES ${SLOTLAB_TERMS} DESTINATION ${CMAKE_INSTALL_DOCDIR})

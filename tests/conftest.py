@@ -83,7 +83,8 @@ def live_options(pytestconfig, timed):
     banner = subprocess.check_output([server, "--version"], text=True).lower()
     dialect = "-".join(re.match(r"(\w+) server v=([\d.]+)", banner).groups())
     return types.SimpleNamespace(
-        slotlab=timed.path, server=server, tool=pytestconfig.getoption("tool"), dialect=dialect
+        slotlab=timed.path, resume=timed.resume_path, server=server,
+        tool=pytestconfig.getoption("tool"), dialect=dialect
     )
 
 

@@ -65,6 +65,7 @@ class Slotlab:
 
     def __init__(self, path, check_options=()):
         self.path = str(path)
+        self.resume_path = self.path + "-resume"
         self.check_options = check_options  # for `check` and `crash-points`
 
     def run(self, *args, cwd=ROOT, timeout=HANG_SECONDS, **options):

@@ -46,3 +46,6 @@ else()
 endif()
 
 add_subdirectory(cli)
+if(NOT SLOTLAB_WASM)
+  add_subdirectory(resume)
+endif()

@@ -52,8 +52,10 @@ Operator::Operator(Plan plan, OperatorConfig config)
   if (state_.finished == plan_->steps.size()) state_.progress = Progress::done;
 }
 
-void Operator::set_plan(Plan plan) {
+void Operator::set_plan(Plan plan, std::string final_error) {
+  SIM_ASSERT(final_error.empty() || !plan.empty());
   BoundPlan bound;
+  bound.final_error = std::move(final_error);
   bound.is_probe = config_->tool && !state_.planned;
   std::map<std::string_view, std::uint32_t> indices;  // by label
   for (std::uint32_t i = 0; i < plan.size(); ++i) {
@@ -217,7 +219,7 @@ void Operator::start_tool_plan() {
     end(Progress::refused);
     return;
   }
-  set_plan(std::move(tool_plan.steps));
+  set_plan(std::move(tool_plan.steps), std::move(tool_plan.final_error));
   append_range(state_.found_slots, tool_plan.found_slots);
   if (plan_->steps.empty()) finish_plan();
 }
@@ -231,6 +233,11 @@ void Operator::restart_probing() {
 }
 
 void Operator::finish_plan() {
+  if (!plan_->final_error.empty()) {
+    --state_.finished;  // A refusal belongs to a step.
+    state_.error = plan_->final_error;
+    return end(Progress::refused);
+  }
   if (state_.begun_slots == state_.found_slots.size()) return end(Progress::done);
   auto next = std::make_shared<Tool>(*tool_);
   next->finds_slots = false;

@@ -148,9 +148,10 @@ class Operator final : public sim::Actor {
     // Step indices: from a step to the steps whose `only_if` refers to it.
     std::multimap<std::uint32_t, std::uint32_t> dependents;
     bool records_epochs = false;
-    bool is_probe = false;  // from make_probe_steps()
+    bool is_probe = false;    // from make_probe_steps()
+    std::string final_error;  // see ToolPlan
   };
-  void set_plan(Plan plan);
+  void set_plan(Plan plan, std::string final_error = {});
 
   std::shared_ptr<const OperatorConfig> config_;
   std::shared_ptr<const BoundPlan> plan_;

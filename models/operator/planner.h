@@ -61,7 +61,7 @@ class Planner {
 
 // Plans `--cluster fix`. Defined in fix.cc.
 void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
-// Plans the procedure of docs/howto/resume.py. Defined in resume.cc.
+// Plans the procedure of slotlab-resume. Defined in resume.cc.
 void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
 // Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
 void plan_multi_slot(const Tool& tool, Planner& planner,

@@ -4,9 +4,10 @@
 //
 // A plan is made from the views alone, so a check of keys is a step that ends the plan if it fails.
 // Tool::shards stands for CLUSTER SHARDS, and Tool::moves for the arguments that a user gives when
-// the script asks. The model lacks its file of replaced keys, its time limits, and its checks of
-// sizes, settings and command statistics.
-// SOURCE: docs/howto/resume.py, whose functions of the same names make the same decisions.
+// the program asks. The model lacks its time limits, its final verification, and its checks of
+// sizes, settings and command statistics. It waits until the replicas are stable too, and it has no
+// file of saved keys, so MIGRATE REPLACE stands for saving a copy, deleting it and sending MIGRATE.
+// SOURCE: tools/resume, whose functions of the same names make the same decisions.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -139,8 +140,9 @@ class ClusterViews {
 struct Move : SlotMove {
   NodeIndex owner = kNoNodeIndex;       // `from`, `to` or none
   bool is_requested = false;            // The user would name it.
+  bool is_named = false;                // The user has named it without being asked.
   bool may_have_marked_itself = false;  // true of `to` if it has keys of the slot
-  std::string obstacle = {};            // why the script refuses, as a clause
+  std::string obstacle = {};            // why the views do not identify the move, as a clause
 
   bool needs_migration() const { return owner != kNoNodeIndex && owner != to; }
 };
@@ -208,7 +210,9 @@ std::set<Slot> list_self_marked_slots(const ClusterViews& views, NodeIndex maste
 // `is_named` says that the user gives the move of Tool::moves without being asked.
 Move find_move(const Tool& tool, const ClusterViews& views, Slot slot, bool is_named) {
   Move move{{slot, kNoNodeIndex, kNoNodeIndex}, views.find_claimant(slot)};
+  move.is_named = is_named;
   const auto refuse = [&](std::string obstacle) {
+    move.from = move.to = kNoNodeIndex;
     move.obstacle = std::move(obstacle);
     return move;
   };
@@ -232,39 +236,53 @@ Move find_move(const Tool& tool, const ClusterViews& views, Slot slot, bool is_n
     if (marked.size() > 1) return refuse(views.name(move.to) + " may have loaded an old snapshot");
     move.may_have_marked_itself = true;
   }
-  for (const NodeIndex node : views.running()) {
-    const NodeIndex master = views.get_own(node).replica_of;
-    if (move.needs_migration() && (master == move.from || master == move.to) &&
-        views.version(node) != views.version(master))
-      return refuse(views.name(node) + " has another version than its master");
-  }
   return move;
+}
+
+// Returns why no key may move, as a clause, or "".
+std::string find_migration_obstacle(const ClusterViews& views, const std::vector<Move>& moves) {
+  for (const Move& move : moves) {
+    if (!move.obstacle.empty()) return move.obstacle;
+    for (const NodeIndex node : views.running()) {
+      const NodeIndex master = views.get_own(node).replica_of;
+      if (move.needs_migration() && (master == move.from || master == move.to) &&
+          views.version(node) != views.version(master))
+        return views.name(node) + " has another version than its master";
+    }
+  }
+  return "";
 }
 
 class ResumePlanner {
  public:
   ResumePlanner(const ClusterViews& views, Planner& planner) : views_(views), planner_(planner) {}
 
-  void finish_moves(std::vector<Move> moves) {
-    for (const Move& move : moves) check_keys(move);
+  // Gives each slot an owner that all nodes know. It moves no key.
+  void restore_service(const std::vector<Move>& moves) {
     for (const Move& move : moves) check_move_has_begun(move);
-    for (const Move& move : moves) check_replicas(move);
     const auto outdated = filter_to_vector(moves, [&](auto& move) { return is_outdated(move); });
     for (const Move& move : outdated) {
-      if (move.owner == move.to) setslot(move, move.to, "NODE", move.to);
+      if (move.owner == move.to) setslot(move, move.to, "NODE", move.to, {"NOREPLICAS"});
       announce(move, move.owner);
     }
     for (const Move& move : outdated) await_owner(move, move.owner);
     for (const Move& move : moves) {
       if (move.owner == kNoNodeIndex) assign(move);
     }
+  }
+
+  void move_keys(std::vector<Move> moves) {
     // A master that loses its last slot drops all keys, so its own imports end first.
     const std::vector<NodeIndex> destinations = map_to_vector(moves, &Move::to);
+    std::erase_if(moves, [](const Move& move) { return !move.needs_migration(); });
     std::ranges::stable_sort(moves, {},
                              [&](const Move& move) { return contains(destinations, move.from); });
     for (const Move& move : moves) {
-      if (move.needs_migration()) migrate(move, contains(destinations, move.from));
+      if (move.may_have_marked_itself) expect_key_count(move.to, move.slot, Test::is);
+      check_other_masters(move);
     }
+    for (const Move& move : moves) await_replicas(move);
+    for (const Move& move : moves) migrate(move, contains(destinations, move.from));
   }
 
   // After a failover on both sides, only the keys on the destination show that a move has begun.
@@ -272,12 +290,12 @@ class ResumePlanner {
     const std::optional<std::string> zero = count_keys(move.to, move.slot);
     Plan& steps = planner_.plan().steps;
     const std::size_t count = steps.size();
-    finish_moves({move});
+    move_keys({move});
     for (Step& step : std::span(steps).subspan(count))
       step.only_if = {{std::to_string(count)}, {Test::is_not, zero.value()}};
   }
 
-  void check_keys(const Move& move) {
+  void check_other_masters(const Move& move) {
     for (const NodeIndex master : views_.masters()) {
       if (master != move.owner && master != move.to) expect_key_count(master, move.slot, Test::is);
     }
@@ -351,16 +369,17 @@ class ResumePlanner {
     const auto has_owner = [&](NodeIndex viewer) {
       return views_.find_listed_owner(viewer, move.slot) != kNoNodeIndex;
     };
-    if (list_marked_destinations(views_, move.slot).empty() &&
-        std::ranges::none_of(views_.running(), has_owner))
+    if (!list_marked_destinations(views_, move.slot).empty()) return;
+    // Only the keys can show that the destination is wrong.
+    if (move.is_named || move.owner == kNoNodeIndex) check_other_masters(move);
+    if (std::ranges::none_of(views_.running(), has_owner))
       expect_key_count(move.to, move.slot, Test::is_not);
-    if (move.may_have_marked_itself) expect_key_count(move.to, move.slot, Test::is);
   }
 
-  void check_replicas(const Move& move) {
+  void await_replicas(const Move& move) {
     for (const NodeIndex node : views_.running()) {
       const NodeIndex master = views_.get_own(node).replica_of;
-      if (move.needs_migration() && (master == move.from || master == move.to))
+      if (master == move.from || master == move.to)
         await(node, {"INFO", "replication"}, {Test::contains, "master_link_status:up"});
     }
   }
@@ -370,8 +389,9 @@ class ResumePlanner {
     std::vector<NodeIndex> masters = views_.masters();
     std::ranges::stable_sort(masters, {}, [&](NodeIndex master) { return master != move.from; });
     for (const NodeIndex master : masters) {
-      if (master != owner)
-        setslot(move, master, "NODE", owner, {"ERR Please use SETSLOT only with", "UNBLOCKED"});
+      if (master == owner) continue;
+      setslot(move, master, "NODE", owner,
+              {"ERR Please use SETSLOT only with", "UNBLOCKED", "NOREPLICAS"});
     }
   }
 
@@ -427,13 +447,21 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnaps
     return find_move(tool, views, slot, /*is_named=*/tool.names_slot() && slot == tool.slot);
   });
   for (const Move& move : moves) {
-    if (!move.obstacle.empty()) return planner.fail(move.obstacle);
+    if (!move.obstacle.empty() && (move.is_named || move.owner == kNoNodeIndex))
+      return planner.fail(move.obstacle);
   }
   ResumePlanner steps(views, planner);
   if (tool.names_slot() && !slots.contains(tool.slot) &&
       views.find_claimant(tool.slot) == views.find_master(tool.to))
-    steps.check_keys(find_move(tool, views, tool.slot, /*is_named=*/true));
-  steps.finish_moves(moves);
+    steps.check_other_masters(find_move(tool, views, tool.slot, /*is_named=*/true));
+  const auto stop = [&](std::string obstacle) {
+    if (planner.empty()) return planner.fail(std::move(obstacle));
+    planner.plan().final_error = std::move(obstacle);
+  };
+  steps.restore_service(moves);
+  if (std::string obstacle = find_migration_obstacle(views, moves); !obstacle.empty())
+    return stop(std::move(obstacle));
+  steps.move_keys(moves);
   // The user names the slot at which the reshard has stopped, unless the views have shown it.
   const SlotMove* const next = find_first_if(tool.moves, [&](const SlotMove& move) {
     const NodeIndex owner = views.find_claimant(move.slot), to = views.find_master(move.to);
@@ -441,7 +469,8 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnaps
   });
   if (next && (tool.names_slot() || std::ranges::none_of(moves, &Move::needs_migration))) {
     const Move move = find_move(tool, views, next->slot, /*is_named=*/true);
-    if (!move.obstacle.empty()) return planner.fail(move.obstacle);
+    if (std::string obstacle = find_migration_obstacle(views, {move}); !obstacle.empty())
+      return stop(std::move(obstacle));
     steps.finish_move_if_begun(move);
   }
   steps.await_up(views.running());

@@ -135,6 +135,7 @@ struct ToolPlan {
   bool probes_again = false;       // instead of ending, because the cluster is not stable yet
   // After the steps, the tool runs again for each of these, as if it had been given that slot.
   std::vector<protocol::Slot> found_slots = {};
+  std::string final_error = {};  // non-empty if the tool stops after its steps; it must have some
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in

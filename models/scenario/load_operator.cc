@@ -277,7 +277,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   ToolSpec tool;
   read_tool_name(name, tool);
   if (oper::is_atomic(tool.version)) reject_keys(map, {"replace"}, "this tool sends no MIGRATE");
-  if (tool.kind == oper::ToolKind::resume) reject_keys(map, {"replace"}, "resume always replaces");
+  if (tool.kind == oper::ToolKind::resume)
+    reject_keys(map, {"replace"}, "resume always keeps the source's value");
   map.read_flag("replace", tool.replace);
   if (tool.kind != oper::ToolKind::fix) {
     reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},

@@ -5,7 +5,7 @@ Other comparisons run the binaries under Slotlab's scheduler, so they share its 
 time. These trials use no part of Slotlab. With --servers, they take about an hour and write
 real_reshards.json. With PROGRAM, only the model's column is computed, and compared with that file.
 With --cells, the other cells and the measured conditions stay as they are in the file. The cells
-that resume a migration need a Python with redis-py.
+that resume a migration need ./dev build and redis-py.
 """
 
 import argparse
@@ -69,7 +69,7 @@ RECOVERY_CELLS = {
     for name, victim in (("Redis", "A"), ("Redis", "B"), ("Valkey", "A"))
 }
 CELLS = DAMAGE_CELLS | OUTCOME_CELLS | RECOVERY_CELLS
-SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "docs/howto/resume.py"
+RESUME = pathlib.Path(__file__).resolve().parents[2] / "build/release/slotlab-resume"
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
 MAX_DIFFERENCE, MAX_MISSES, MAX_WAIT_RATIO = 0.15, 2, 2
 MIN_REPAIRED, MAX_FIX_DIFFERENCE = 0.95, 0.2
@@ -539,16 +539,16 @@ def judge_outcome(cell, node, writes):
 
 
 def recover(cell, server, node):
-    """Runs `fix` or the script of the guide on a stable cluster. Returns the exit status."""
+    """Runs `fix` or slotlab-resume on a stable cluster. Returns the exit status."""
     address = f"127.0.0.1:{PORT['C']}"
-    command = [sys.executable, SCRIPT, address, "--apply"]
+    command = [RESUME, address, "--apply"]
     if cell.recovery == "fix":
         command = [server.removesuffix("server") + "cli", "--cluster", "fix", address,
                    "--cluster-fix-with-unreachable-masters"]
     # Only the judge may use DEBUG, which is off by default. With it, `fix` gets past BUSYKEY.
     for link in node.values():
         require(link("ACL", "SETUSER", "default", "-debug") == "OK", "DEBUG is still allowed")
-    with tempfile.TemporaryDirectory() as directory:  # for the keys that the script saves
+    with tempfile.TemporaryDirectory() as directory:  # for the keys that slotlab-resume saves
         result = subprocess.run(["timeout", "120", *command], cwd=directory, input=b"yes\n" * 3,
                                 stdout=subprocess.DEVNULL, check=False)
     for link in node.values():

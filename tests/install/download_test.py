@@ -82,6 +82,7 @@ def test_package_has_no_dependencies(tmp_path, download_dir):
     assert call("dpkg-deb", "-f", package, "Depends").strip() == ""
     call("dpkg-deb", "-x", package, tmp_path / "root")
     assert "slotlab " in call(tmp_path / "root/usr/bin/slotlab", "--version")
+    assert "slotlab-resume " in call(tmp_path / "root/usr/bin/slotlab-resume", "--version")
     assert (tmp_path / "root/usr/share/doc/slotlab/copyright").is_file()
 
 

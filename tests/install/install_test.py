@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -28,7 +29,7 @@ def call(*args, status=0, **options):
 
 
 def check_installation(tmp_path, prefix):
-    """Checks the program, scenarios and man page installed under `prefix`."""
+    """Checks the programs, scenarios and man page installed under `prefix`."""
     scenarios = prefix / "share/slotlab/scenarios"
     assert {p.relative_to(scenarios) for p in scenarios.rglob("*.yaml")} == {
         p.relative_to(ROOT / "scenarios") for p in (ROOT / "scenarios").rglob("*.yaml")
@@ -37,6 +38,9 @@ def check_installation(tmp_path, prefix):
         prefix / "bin/slotlab", "check", scenarios / "manual/wrong-order.yaml", cwd=tmp_path
     )
     assert "Slot 7 has no owner" in text
+    version = call(prefix / "bin/slotlab", "--version").split()[1]
+    assert call(prefix / "bin/slotlab-resume", "--version") == f"slotlab-resume {version}\n"
+    assert (prefix / "share/doc/slotlab/interrupted-reshard.md").is_file()
     page = (prefix / "share/man/man1/slotlab.1").read_text(encoding="utf-8")
     for command in Slotlab(prefix / "bin/slotlab").list_commands():
         assert f".SS {command}\n" in page
@@ -57,6 +61,16 @@ def test_installed_program_and_completion(tmp_path, build_dir):
     line = "slotlab crash-points --repair fix-"
     found = call("bash", "-c", script.format(completion, line, 3), env=environment)
     assert set(found.split()) == {"fix-replace", "fix-unreachable"}
+
+
+def test_resume_is_one_file_that_needs_only_redis_py(tmp_path, build_dir):
+    program = shutil.copy(build_dir / "slotlab-resume", tmp_path / "copy")
+    for python, message in [([], "Cannot read CLUSTER NODES"),
+                            ([sys.executable, "-S"], "-m pip install --upgrade redis")]:
+        result = subprocess.run([*python, program, "127.0.0.1:1"], cwd=tmp_path, text=True,
+                                capture_output=True, check=False)
+        assert result.returncode == 2 and message in result.stderr, result.stderr
+        assert "--timeout" in call(*python, program, "--help")
 
 
 def test_only_public_headers_are_installed(tmp_path, build_dir):

@@ -1,4 +1,4 @@
-"""Runs docs/howto/resume.py on server binaries in virtual time.
+"""Runs slotlab-resume on server binaries in virtual time.
 
 The oracle for the generated states is the servers' own DEBUG DIGEST-VALUE, which also sees the keys
 that a node hides. The saved file is read by the server's redis-cli, as the guide says.
@@ -8,11 +8,11 @@ import binascii
 import collections
 import contextlib
 import dataclasses
+import importlib
 import itertools
 import json
 import random
 import re
-import subprocess
 import sys
 import time
 import types
@@ -20,40 +20,42 @@ import types
 import pytest
 
 import servers
-from harness import ROOT, SEED, wait_until
+from harness import ROOT, SEED
+from resume_cluster import read_digests, restore_file, run_standalone
 
-SCRIPT = ROOT / "docs/howto/resume.py"
+PACKAGE_NUMBERS = itertools.count()
 NAMES = [b"", b"a b", b"a\r\nb", b"\0\xff", b"'\"\\", b"\x1b[2J", *(b"%d" % i for i in range(6))]
 TAGS = {binascii.crc_hqx(b"%d" % i, 0) % servers.SLOTS: b"{%d}" % i for i in range(200)}
 
 
-def load_script(*replacements):
-    """Returns the script as a module, with each pair of texts replaced."""
-    source = SCRIPT.read_text(encoding="utf-8")
+def load_program(directory, *replacements):
+    """Returns the main module of a copy of the program, in which each pair of texts is replaced."""
+    package = directory / f"resume_{next(PACKAGE_NUMBERS)}"
+    package.mkdir()
+    sources = {path.name: path.read_text("utf-8") for path in (ROOT / "tools/resume").glob("*.py")}
     for old, new in replacements:
-        assert source.count(old) == 1, old
-        source = source.replace(old, new)
-    module = sys.modules["resume"] = types.ModuleType("resume")
-    exec(compile(source, SCRIPT, "exec"), module.__dict__)
-    return module
+        assert sum(source.count(old) for source in sources.values()) == 1, old
+        sources = {name: source.replace(old, new) for name, source in sources.items()}
+    for name, source in sources.items():
+        (package / name).write_text(source, "utf-8")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(directory)
+        importlib.import_module(f"{package.name}.repair")
+        return importlib.import_module(f"{package.name}.main")
 
 
-def run_script(script, control, directory, *args):
-    """Returns the exit status. The script's sleeps advance the clock of the cluster."""
-    script.time = types.SimpleNamespace(
+def run_program(program, control, directory, *args):
+    """Returns the exit status. The program's sleeps advance the clock of the cluster."""
+    clock = types.SimpleNamespace(
         sleep=lambda seconds: control.advance(f"{round(seconds * 1000)}ms"),
         monotonic=lambda: 0, strftime=time.strftime)
     with pytest.MonkeyPatch.context() as patch:
+        for name, module in list(sys.modules.items()):
+            if name.startswith(program.__package__ + ".") and hasattr(module, "time"):
+                patch.setattr(module, "time", clock)
         patch.chdir(directory)
-        patch.setattr(sys, "argv", ["resume.py", *args])
-        return script.main()
-
-
-def read_digests(node, database, keys):
-    """Returns the database, name and digest of those of the keys that the node has."""
-    assert node("SELECT", database) == "OK"
-    digests = node("DEBUG", "DIGEST-VALUE", *keys)
-    return {(database, key, digest) for key, digest in zip(keys, digests) if digest != "0" * 40}
+        patch.setattr(sys, "argv", ["slotlab-resume", *args])
+        return program.main("test")
 
 
 @dataclasses.dataclass
@@ -70,16 +72,19 @@ class State:
     STAGES = ["importing", "open", "half", "half", "copied", "copied", "moved", "taken", "told",
               "source first"]
 
-    def __init__(self, control, databases, generator):
+    def __init__(self, control, databases, has_files, generator):
         self.control, self.databases, self.random = control, databases, generator
+        self.has_files = has_files
         self.nodes = {name: self.connect(name) for name in control.nodes}  # the running ones
         self.ids = {name: node.id for name, node in self.nodes.items()}
         self.shards = [name for name in self.nodes if len(name) == 1]
         self.slots = {shard: self.random.sample(sorted(self.nodes[shard].claims() & {*TAGS}), 3)
-                      for shard in self.shards}
+                      for shard in self.shards if self.nodes[shard].claims()}
         self.keys = [TAGS[slot] + name
                      for slots in self.slots.values() for slot in slots for name in NAMES]
         self.moves, self.events, self.dead_shard = [], [], None
+        self.stopped_replica = ""  # is down during the reshard, and restarts afterwards
+        self.last_values = {}  # by name: those of a master when it crashed
 
     def connect(self, name):
         return servers.Node(int(self.control.nodes[name].split(":")[1]))
@@ -118,7 +123,10 @@ class State:
                       "KEYS", TAGS[move.slot] + b"absent", *keys)
 
     def begin_move(self, stage):
-        source, destination = self.random.sample(self.shards, 2)
+        source, destination = self.random.sample(sorted(self.slots), 2)
+        if (new := self.shards[-1]) not in self.slots and self.random.random() < 0.8:
+            destination = new
+            self.events.append("new destination")
         move = Move(self.slots[source][len(self.moves)], source, destination, stage)
         self.moves.append(move)
         self.setslot(destination, move, "IMPORTING", source)
@@ -135,6 +143,8 @@ class State:
         return move
 
     def crash(self, name):
+        if self.nodes[name]("ROLE")[0] == "master":
+            self.last_values[name] = self.list_stored([self.nodes[name]])
         self.control.crash(name)
         del self.nodes[name]
 
@@ -147,6 +157,8 @@ class State:
                                      self.ids[move.destination])
         self.setslot(move.source, move, "NODE", move.destination)
         self.crash(move.destination)
+        for other in self.nodes:
+            self.control.heal(move.destination, other)
         self.events.append("lost claim")
 
     def inject_fault(self, shard):
@@ -154,7 +166,11 @@ class State:
         kind = self.random.choice(["crash", "failover"] * has_replica + ["restart"])
         if shard not in self.nodes:
             return
-        if kind == "failover":
+        if shard == self.stopped_replica[:1]:  # A replica that has restarted is not elected.
+            self.crash(shard)
+            kind = "crash with a restarted replica"
+            self.restart(self.stopped_replica)
+        elif kind == "failover":
             assert self.nodes[shard + "1"]("CLUSTER", "FAILOVER") == "OK"
         elif kind == "crash":
             self.crash(shard)
@@ -174,9 +190,14 @@ class State:
 
     def generate(self):
         self.load_keys()
+        if "A1" in self.nodes and self.random.random() < 0.4:
+            self.settle()
+            self.stopped_replica = self.random.choice(self.shards) + "1"
+            self.crash(self.stopped_replica)
+            self.settle()
         for _ in range(self.random.choice([0, 1, 1, 1, 2])):
             self.begin_move(self.random.choice(self.STAGES))
-        if "A1" in self.nodes and self.random.random() < 0.3:
+        if "A1" in self.nodes and not self.stopped_replica and self.random.random() < 0.4:
             self.lose_claim()
             self.settle()
         involved = sorted({each for move in self.moves for each in (move.source, move.destination)})
@@ -189,9 +210,17 @@ class State:
             for key, node in self.route(database, keys):
                 node("ASKING")
                 self.write(node, key)
-        if self.random.random() < 0.12:
-            self.dead_shard = self.random.choice(self.shards)
+        if self.has_files and not self.list_dead_masters() and self.random.random() < 0.2:
+            self.dead_shard = self.random.choice(sorted(self.slots))
         self.settle()
+        if self.stopped_replica and self.stopped_replica not in self.nodes:
+            self.restart(self.stopped_replica)  # It may still be synchronizing.
+            self.events.append("restarted replica")
+
+    def list_dead_masters(self):
+        """Returns the crashed masters that no replica has replaced."""
+        return [shard for shard in self.shards if shard not in self.nodes and (
+            shard + "1" not in self.nodes or self.nodes[shard + "1"]("ROLE")[0] != "master")]
 
     def route(self, database, keys):
         """Yields each key that a client can reach, with the node that serves it."""
@@ -228,9 +257,9 @@ class State:
                 readable |= read_digests(node, database, names)
         return readable
 
-    def list_views(self):
+    def list_views(self, omitted=""):
         return [{node: (line[3], line[8:]) for node, line in each.local_view().items()}
-                for each in self.nodes.values()]
+                for name, each in self.nodes.items() if name != omitted]
 
     def is_healthy(self):
         views = self.list_views()  # An open slot appears in only one of them.
@@ -242,17 +271,18 @@ class State:
 
 
 class Trial:
-    """Runs the script on one state, and asserts what it promises."""
+    """Runs the program on one state, and asserts what it promises."""
 
-    def __init__(self, state, script, restore, directory, capsys):
-        self.state, self.script, self.restore = state, script, restore
+    def __init__(self, state, program, restore, directory, capsys):
+        self.state, self.program, self.restore = state, program, restore
         self.directory, self.capsys = directory, capsys
 
     def run(self, *args):
         state = self.state
         entry = state.control.nodes[state.random.choice(sorted(state.nodes))]
-        views, stored, readable = state.list_views(), state.list_stored(), state.list_readable()
-        status = run_script(self.script, state.control, self.directory, entry, *args)
+        views = state.list_views(state.stopped_replica)  # Its own is still changing.
+        stored, readable = state.list_stored(), state.list_readable()
+        status = run_program(self.program, state.control, self.directory, entry, *args)
         self.output = "".join(self.capsys.readouterr())
         context = self.context = f"{state.moves}\n{state.events}\n{args}\n{self.output}"
         is_healthy = state.is_healthy()
@@ -260,11 +290,16 @@ class Trial:
         saved = state.list_stored([self.restore(self.directory.glob("replaced-keys-*"))])
         assert not stored - state.list_stored() - saved, f"a value is gone: {context}"
         assert not readable - state.list_readable(), f"a key is unreadable: {context}"
-        assert status in (0, 2), context
         if status == 2 or "--apply" not in args:
-            assert (views, stored) == (state.list_views(), state.list_stored()), context
+            assert status in (0, 2), context
+            assert views == state.list_views(state.stopped_replica), context
+            assert stored == state.list_stored(), context
+        elif status == 1:  # Nothing interrupts it, so it has met an obstacle that it knows.
+            assert "has failed at" not in self.output and "After 60 s" not in self.output, context
         else:
             assert is_healthy, context
+            assert state.list_stored() == state.list_readable(), f"a key is hidden: {context}"
+            assert status == 3 or stored <= state.list_stored(), context
         assert "\x1b" not in self.output
         return status
 
@@ -293,30 +328,45 @@ class Trial:
         state.settle()
         assert keys <= state.list_stored()
 
+    def revive_masters(self):
+        """Follows the advice for the masters that are down. Returns the kinds of advice."""
+        state, kinds = self.state, []
+        dead = state.list_dead_masters()
+        assert not dead or self.run("--apply") == 2, self.context
+        for name in dead:
+            address, heir = state.control.nodes[name], state.control.nodes[name + "1"]
+            text = " ".join(self.output.split())
+            assert f"1. Copy the data directory of each node of this shard ({address}" in text, text
+            if f"{heir}> CLUSTER FAILOVER TAKEOVER" in text:
+                assert state.nodes[name + "1"]("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+                kinds.append("promotion")
+            else:  # A comparison would show that its file lacks nothing, or that no node has more.
+                state.restart(name)
+                kinds.append("comparison")
+            state.settle()
+            if state.has_files or kinds[-1] == "promotion":
+                assert state.last_values[name] <= state.list_stored(), f"a value is gone: {text}"
+        return kinds
+
     def check(self):
         """Returns the kinds of case that the state has had."""
         state = self.state
         if state.dead_shard:
             self.check_dead_shard()
             return ["dead shard"]
-        names = {each[:2] for each in state.list_stored()}
-        kinds = ["healthy"] * state.is_healthy() + ["several sources"] * (
+        kinds = self.revive_masters()
+        kinds += ["healthy"] * state.is_healthy() + ["several sources"] * (
             len({move.source for move in state.moves}) > 1)
         self.run()
         if state.random.random() < 0.5:
             kinds += ["wrong arguments refused"] * (self.give_random_arguments() == 2)
-        # The operator names the moves that the script asks for, and those whose keys are missing.
+        # The operator names the moves that the program asks for.
         arguments, unnamed = [], list(state.moves)
-        while True:
-            is_refused = self.run("--apply", *arguments) == 2
-            missing = {key for _, key in names - {each[:2] for each in state.list_readable()}}
-            if not is_refused and not missing:
-                break
-            named = [move for move in unnamed if (
-                "--slot" in self.output and re.search(rf"\b{move.slot}\b", self.output)
-                if is_refused else any(key.startswith(TAGS[move.slot]) for key in missing))]
+        while self.run("--apply", *arguments) not in (0, 3):
+            named = [move for move in unnamed
+                     if "--slot" in self.output and re.search(rf"\b{move.slot}\b", self.output)]
             assert named, f"not repaired: {self.context}"
-            kinds.append("asked" if is_refused else "no mark")
+            kinds.append("no mark" if "outside its slots" in self.output else "asked")
             for move in named:
                 arguments += state.name_move(move.slot, move.destination)
                 unnamed.remove(move)
@@ -326,71 +376,71 @@ class Trial:
 @pytest.fixture
 def restore(live_options, tmp_path):
     """A function that empties a standalone server, restores files on it, and returns it."""
-    port = servers.find_port()
-    command = [live_options.server, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-               "--enable-debug-command", "yes"]
-    cli = [live_options.tool, "-p", str(port)]
 
     def restore_files(paths):
         assert node("FLUSHALL") == "OK"
         for path in paths:
-            assert path.stat().st_mode & 0o777 == 0o600
-            assert set(subprocess.check_output(cli, input=path.read_bytes()).split()) == {b"OK"}
+            restore_file(live_options, node, path)
         return node
 
-    with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.DEVNULL) as process:
-        try:
-            wait_until(lambda: subprocess.run([*cli, "PING"], capture_output=True).returncode == 0)
-            node = servers.Node(port)
-            yield restore_files
-        finally:
-            process.kill()
+    with run_standalone(live_options, tmp_path) as node:
+        yield restore_files
+
+
+NEW_SHARD = {"A": {"slots": ["0-5460"]}, "B": {"slots": ["5461-10922"]},
+             "C": {"slots": ["10923-16383"]}, "D": {},
+             **{name + "1": {"replica-of": name} for name in "ABCD"}}
+# The cluster of each scenario, and whether its nodes have append-only files.
+LAYOUTS = [({"masters": 3, "replicas": 1}, True), ({"masters": 4, "replicas": 1}, True),
+           ({"masters": 3, "replicas": 0}, True), (NEW_SHARD, True), (NEW_SHARD, False)]
 
 
 @pytest.fixture
 def generate_trials(slotlab, live_options, restore, tmp_path, capsys):
-    """A function that yields a Trial of a script for each of some generated states."""
+    """A function that yields a Trial of a program for each of some generated states."""
     databases = [0, 2] if live_options.dialect.startswith("valkey") else [0]
 
-    def serve(masters, replicas):
+    def serve(cluster, has_files):
         path = tmp_path / "cluster.yaml"
         path.write_text(json.dumps({
-            "title": "t", "cluster": {"masters": masters, "replicas": replicas},
-            "servers": {"node-timeout-ms": 2000,
+            "title": "t", "cluster": cluster,
+            "servers": {"node-timeout-ms": 2000, "persist-keys": has_files,
                         "options": {"cluster-databases": 3} if len(databases) > 1 else {}}}))
         return slotlab.serve(path, "--server", live_options.server, "--manual-clock")
 
-    def generate(script, count):
-        for number, control in zip(range(count), itertools.cycle(clusters)):
+    def generate(count, *replacements):
+        program = load_program(tmp_path, *replacements)
+        for number, (control, has_files) in zip(range(count), itertools.cycle(clusters)):
             control.reset()
-            state = State(control, databases, random.Random(f"{SEED}/{number}"))
+            state = State(control, databases, has_files, random.Random(f"{SEED}/{number}"))
             state.generate()
             (directory := tmp_path / str(number)).mkdir()
-            yield Trial(state, script, restore, directory, capsys)
+            yield Trial(state, program, restore, directory, capsys)
 
     with contextlib.ExitStack() as stack:
-        clusters = [stack.enter_context(serve(*size)) for size in [(3, 1), (4, 1), (3, 0)]]
+        clusters = [(stack.enter_context(serve(*layout)), layout[1]) for layout in LAYOUTS]
         yield generate
 
 
 def test_generated_states(generate_trials, pytestconfig):
     count = pytestconfig.getoption("scenarios") or 20
-    trials = generate_trials(load_script(), count)
+    trials = generate_trials(count)
     kinds = collections.Counter(kind for trial in trials for kind in trial.check())
     print(kinds)
     if count >= 200:  # Each has a share of at least 7 %, so a false alarm is below 1e-6.
         assert {"healthy", "several sources", "dead shard", "wrong arguments refused", "saved",
-                "lost claim"} <= kinds.keys()
+                "lost claim", "new destination", "restarted replica"} <= kinds.keys()
 
 
 PLANTED_BUGS = {
-    # Like the script that this one has replaced, it overlooks a master and takes its slots.
+    # Like the program that this one has replaced, it overlooks a master and takes its slots.
     "takes a slot": [
-        ("            owner = snapshot.find_claimant(slot)\n",
-         "            owner = None if slot in requests else snapshot.find_claimant(slot)\n"),
-        ("            check_keys(snapshot, move)\n", ""),
-        ("if move.slot in interrupted or move.needs_migration]", "]"),
+        ("    owner = snapshot.find_claimant(slot)\n    destination =",
+         "    owner = None if requested else snapshot.find_claimant(slot)\n    destination ="),
+        ("if (requested or not owner) and", "if False and"),
+        ("if slot in interrupted or move.needs_migration:", "if True:"),
         ("        if not is_ready:\n", "        if False:\n")],
+    "promotes any replica": [("if not has_synchronized(info):", "return None\n    if False:")],
     "saves nothing": [('self.file.write(f"RESTORE', 'str(f"RESTORE')],
 }
 
@@ -398,37 +448,13 @@ PLANTED_BUGS = {
 @pytest.mark.parametrize("bug", PLANTED_BUGS)
 def test_a_planted_bug_is_found(generate_trials, bug):
     """Each loses a value in over 2 % of the states, so a false alarm is below 1e-6."""
-    for trial in generate_trials(load_script(*PLANTED_BUGS[bug]), 1000):
+    for trial in generate_trials(1000, *PLANTED_BUGS[bug]):
         try:
             trial.check()
         except AssertionError as error:
             if "a value is gone" in str(error):
                 return
     pytest.fail("no state has lost a value")
-
-
-def test_the_advice_for_a_new_destination_that_crashes(slotlab, live_options, write_file, capsys):
-    """Redis does not replace a master without slots, and its replica has the only copies."""
-    path = write_file("""title: t
-cluster:
-  A: {slots: [0-5460], keys: {3300: ["{b}1", "{b}2"]}}
-  B: {slots: [5461-10922]}
-  C: {slots: [10923-16383]}
-  D: {keys: {3300: ["{b}3"]}}
-  D1: {replica-of: D}
-views: {A: {migrating: {3300: D}}, D: {importing: {3300: A}}}
-servers: {node-timeout-ms: 2000}
-""")
-    with slotlab.serve(path, "--server", live_options.server, "--manual-clock") as control:
-        heir = servers.Node(int(control.nodes["D1"].split(":")[1]))
-        args = [load_script(), control, path.parent, control.nodes["A"], "--apply",
-                "--slot", "3300", "--to", heir.address]
-        control.crash("D")
-        if run_script(*args) == 2:
-            assert "If a master is down" in " ".join(capsys.readouterr().err.split())
-            assert heir("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
-            assert run_script(*args) == 0
-        assert heir("EXISTS", "{b}1", "{b}2", "{b}3") == "3"
 
 
 # Slot 3300 was moving from A to B: the numbers of the keys on both, and the views.
@@ -454,8 +480,8 @@ def make_test_command(live_options, write_file, state, replicas):
     path = write_file(json.dumps({"title": state, "cluster": cluster, "views": views,
                                   "servers": {"node-timeout-ms": 2000}}))
     return ["test", path, "--goal", "owner(3300) = B", "--rerun", "--server", live_options.server,
-            "--json", "--timeout", "60s", "--", "env", "-C", "{directory}", sys.executable, SCRIPT,
-            "{A}", "--apply"]
+            "--json", "--timeout", "60s", "--", "env", "-C", "{directory}", sys.executable,
+            live_options.resume, "{A}", "--apply"]
 
 
 def run_test(slotlab, command, *options):
@@ -472,7 +498,7 @@ def test_rerun_after_any_fault(slotlab, live_options, write_file, pytestconfig, 
 
 @pytest.mark.parametrize("state", INTERRUPTED_STATES)
 def test_rerun_with_replicas(slotlab, live_options, write_file, pytestconfig, state):
-    """A further failover is outside the script's promise, so only the script is interrupted."""
+    """A further failover is outside the program's promise, so only the program is interrupted."""
     command = make_test_command(live_options, write_file, state, 1)
     count = len(run_test(slotlab, command, "--seeds", 1, "--faults", 0)["commands"])
     numbers = range(1, count + 1)

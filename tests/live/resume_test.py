@@ -1,142 +1,28 @@
-"""Runs docs/howto/resume.py on ordinary servers, as an operator would.
+"""Runs slotlab-resume on ordinary servers, as an operator would.
 
-These cases need real time, a real disk or real TLS. resume_states_test.py varies the state.
+These cases need real time, a real disk or real TLS. resume_advice_test.py follows the advice of the
+refusals, and resume_states_test.py varies the state.
 """
 
 import contextlib
-import os
+import itertools
 import re
 import signal
 import subprocess
-import sys
+import threading
 
 import pytest
 
 import servers
-from harness import HANG_SECONDS, ROOT, wait_until
-
-GUIDE, SCRIPT = ROOT / "docs/howto/interrupted-reshard.md", ROOT / "docs/howto/resume.py"
-SLOT = servers.key_slot("b")
-NAMES = [*(b"%d" % i for i in range(30)), b"a b", b"a\nb\r\n", b"\0\xff", b"'\"\\", b"*", b"1) $x"]
-KEYS = [b"{b}" + name for name in NAMES]
-
-
-class Cluster(servers.Cluster):
-    """Three masters, of which the first moves SLOT with KEYS in each database to the second."""
-
-    def __init__(self, options, directory, replicas):
-        super().__init__(options, 3, replicas)
-        self.directory = directory  # in which the script runs
-        self.databases = [1, 0] if options.dialect.startswith("valkey") else [0]
-
-    def server_args(self, _port):
-        args = "--cluster-node-timeout 1500 --repl-diskless-sync-delay 0".split()
-        args += ["--enable-debug-command", "yes"]
-        return args + ["--cluster-databases", "2"] * (1 in self.databases)
-
-    def load(self):
-        self.wait_for_replicas()
-        for _ in self.select_each(a := self.nodes[0]):
-            assert a("MSET", *(word for key in KEYS for word in (key, key.hex()))) == "OK"
-
-    def interrupt(self, moved=KEYS[:20]):
-        a, b = self.nodes[:2]
-        self.load()
-        setslot(b, "IMPORTING", a.id)
-        setslot(a, "MIGRATING", b.id)
-        for db in self.select_each(a):
-            assert a("MIGRATE", "127.0.0.1", b.port, "", db, 5000, "KEYS", *moved) == "OK"
-        return list(self.nodes)
-
-    def drain_source(self):
-        """Gives the other slots of the first master to the third, which has the greatest epoch."""
-        a, _, c = self.nodes
-        slots = a.claims() - {SLOT}
-        assert c("MULTI") == "OK"
-        assert c("CLUSTER", "DELSLOTS", *slots) == c("CLUSTER", "ADDSLOTS", *slots) == "QUEUED"
-        assert c("EXEC") == ["OK", "OK"]
-        assert servers.wait_until(lambda: a.claims() == {SLOT})
-        self.settle()
-
-    def select_each(self, node):
-        for db in self.databases:
-            assert node("SELECT", db) == "OK"
-            yield db
-
-    def wait_for_replicas(self):
-        assert servers.wait_until(
-            lambda: not any("link_status:down" in node("INFO") for node in self.nodes))
-
-    def wait_for_promotion(self, heir):
-        assert servers.wait_until(
-            lambda: all("master" in node.local_view()[heir.id][2] for node in self.nodes))
-        self.wait_for_replicas()
-
-    def fail_over(self, heir):
-        master = heir.local_view()[heir.id][3]
-        assert heir("CLUSTER", "FAILOVER") == "OK"
-        assert servers.wait_until(
-            lambda: all("slave" in node.local_view()[master][2] for node in self.nodes))
-        self.wait_for_promotion(heir)
-
-    def kill(self, node):
-        """Kills a node once its replicas have all that it has."""
-        offset = int(re.search(r"master_repl_offset:(\d+)", node("INFO"))[1])
-        assert servers.wait_until(lambda: all(
-            int(each) >= offset for each in re.findall(r",offset=(\d+)", node("INFO"))))
-        os.kill(find_pid(node), signal.SIGKILL)
-        self.nodes.remove(node)
-
-    def start_script(self, *args, address=None):
-        command = [sys.executable, SCRIPT, address or self.nodes[-1].address, *map(str, args)]
-        return subprocess.Popen(command, cwd=self.directory, text=True, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT)
-
-    def resume(self, *args, status=0, **options):
-        """Returns the output in one line. Unless it has begun a repair, nothing may change."""
-        before = self.list_state()
-        process = self.start_script(*args, **options)
-        output = process.communicate(timeout=HANG_SECONDS)[0]
-        assert status in (process.returncode, None) and "Traceback" not in output, output
-        if status == 2 or "--apply" not in args:
-            assert self.list_state() == before
-        return " ".join(output.split())
-
-    def list_state(self):
-        return [({name: line[8:] for name, line in node.local_view().items()},
-                 node("DEBUG", "DIGEST")) for node in self.nodes if node("ROLE")[0] == "master"]
-
-    def assert_moved(self, target):
-        for node in self.nodes:
-            slots = servers.parse_slots(node.local_view()[target.id])
-            assert SLOT in slots and SLOT + 1 not in slots and "[" not in node("CLUSTER", "NODES")
-        for _ in self.select_each(target):
-            assert target("MGET", *KEYS) == [key.hex() for key in KEYS]
-
-
-def setslot(node, *args):
-    assert node("CLUSTER", "SETSLOT", SLOT, *args) == "OK"
-
-
-def find_pid(node):
-    return int(re.search(r"process_id:(\d+)", node("INFO"))[1])
-
-
-def name_move(node, slot=SLOT):
-    return "--slot", slot, "--to", node.address
-
-
-@pytest.fixture
-def start(live_options, tmp_path):
-    with contextlib.ExitStack() as stack:
-        yield lambda replicas=0: stack.enter_context(Cluster(live_options, tmp_path, replicas))
+from harness import HANG_SECONDS, wait_until
+from resume_cluster import KEYS, SLOT, Relay, get_field, make_command, name_move, setslot, start
 
 
 def test_a_healthy_slot_stays_where_it_is(start):
     cluster = start()
     _, b, c = cluster.nodes
     assert c("SET", "foo", 1) == "OK"
-    assert "cannot see a move that has left no mark" in cluster.resume("--apply")
+    assert "No interrupted move was found" in cluster.resume("--apply")
     assert c.address in cluster.resume("--apply", *name_move(b, 12182), status=2)
 
 
@@ -150,32 +36,6 @@ def test_the_plan_is_what_is_sent(start):
     cluster.assert_moved(b)
     cluster.resume("--apply", *name_move(b))
     assert not any(cluster.directory.iterdir())
-
-
-def test_the_only_good_copy_is_saved_and_restored_as_the_guide_says(start, live_options):
-    cluster = start(replicas=1)
-    a, b, _, a1 = cluster.nodes
-    key = b"{b}\xff hash"
-    for _ in cluster.select_each(a):
-        assert a("HSET", key, "x", 1, "y", 2) == "2" and a("EXPIRE", key, 5000) == "1"
-    cluster.interrupt([key, *KEYS[:20]])
-    cluster.kill(a)
-    cluster.wait_for_promotion(a1)
-    setslot(a1, "STABLE")  # Unlike Redis, Valkey has replicated the mark.
-    for _ in cluster.select_each(a1):
-        assert a1("HSET", key, "z", 3) == "1"
-    assert r'"{b}\xff hash"' in cluster.resume(*name_move(b))
-    assert r'"{b}\xff hash"' in cluster.resume("--apply", *name_move(b))
-    cluster.assert_moved(b)
-    assert b("HGETALL", key) == ["z", "3"]
-    (saved,) = cluster.directory.iterdir()
-    saved.rename(saved.with_name("keys.redis"))
-    (command,) = re.findall(r"(?m)^redis-cli -c .*", GUIDE.read_text(encoding="utf-8"))
-    command = re.sub(r"redis-cli -c -h \S+ -p \d+", f"{live_options.tool} -c -p {a1.port}", command)
-    subprocess.run(command, shell=True, cwd=cluster.directory, check=True)
-    for _ in cluster.select_each(b):
-        assert b("HMGET", key, "x", "y", "z") == ["1", "2", None]
-        assert 0 < int(b("TTL", key)) <= 5000
 
 
 def test_destination_is_killed(start, live_options):
@@ -232,7 +92,7 @@ def test_the_last_slot_of_a_dead_source_is_not_taken(start):
     cluster.drain_source()
     a, b, _ = cluster.interrupt()
     cluster.kill(a)
-    assert "If a master is down" in cluster.resume("--apply", *name_move(b), status=2)
+    assert "1. Copy the data directory" in cluster.resume("--apply", *name_move(b), status=2)
 
 
 def test_source_becomes_a_replica(start):
@@ -274,9 +134,10 @@ def test_source_restarts_from_an_old_snapshot(start, live_options, owner_fails_o
         assert servers.wait_until(lambda: a.info("cluster_state") == "ok")
         cluster.fail_over(b := b1)
     if live_options.dialect.startswith("redis-7"):  # Later servers delete the outdated copies.
-        assert "CLUSTER SETSLOT 0 STABLE" in cluster.resume("--apply", status=2)
-        assert a("CLUSTER", "SETSLOT", 0, "STABLE") == "OK"
-        assert servers.wait_until(lambda: 0 in servers.parse_slots(a.local_view()[b.id]))
+        cluster.resume("--apply", status=1 if owner_fails_over else 2)
+        assert cluster.follow() == ["OK"]
+        assert "has 1 key outside its slots" in cluster.resume("--apply", status=1)
+        cluster.follow(unneeded="{06S}")
     cluster.resume("--apply")
     cluster.assert_moved(b)
     assert b("GET", "{06S}") is None
@@ -294,19 +155,6 @@ def test_a_large_key_moves_alone(start):
     cluster.assert_moved(b)
 
 
-def test_the_destination_evicts_nothing(start):
-    cluster = start()
-    a, b, _ = cluster.nodes
-    assert a("SETRANGE", "{b}large", 3_000_000, "x") == "3000001"
-    cluster.interrupt()
-    used = int(re.search(r"used_memory:(\d+)", b("INFO"))[1])
-    assert b("CONFIG", "SET", "maxmemory", used + 10**6, "maxmemory-policy", "allkeys-lru") == "OK"
-    assert "Raise maxmemory" in cluster.resume("--apply", status=1)
-    assert b("CONFIG", "SET", "maxmemory", used + 10**8) == "OK"
-    cluster.resume("--apply")
-    cluster.assert_moved(b)
-
-
 def test_a_running_reshard_is_refused(start):
     cluster = start()
     a, b, c = cluster.nodes
@@ -314,11 +162,11 @@ def test_a_running_reshard_is_refused(start):
                            "--cluster-slots", 5000, "--cluster-yes")
     with subprocess.Popen(command, stdout=subprocess.DEVNULL) as reshard:
         assert servers.wait_until(lambda: 0 in b.claims())
-        script = cluster.start_script("--apply")
-        output = script.communicate(timeout=HANG_SECONDS)[0]
+        program = cluster.start_program("--apply")
+        output = program.communicate(timeout=HANG_SECONDS)[0]
         has_overlapped = reshard.poll() is None
         reshard.kill()
-    assert not has_overlapped or (script.returncode == 2 and "Another program" in output), output
+    assert not has_overlapped or (program.returncode == 2 and "Another program" in output), output
 
 
 def test_an_acl_user(start):
@@ -364,10 +212,10 @@ def test_tls(live_options, tmp_path):
         assert servers.wait_until(lambda: call(ports[0], "SET", "b", 1) == "OK")
         source = call(ports[0], "CLUSTER", "MYID")
         assert call(ports[1], "CLUSTER", "SETSLOT", SLOT, "IMPORTING", source) == "OK"
-        script = [sys.executable, SCRIPT, addresses[2], "--apply"]
-        assert run(*script, *tls, "--cacert", "other.crt").returncode == 2
-        assert run(*script, *tls[:3]).returncode == 2
-        assert run(*script, *tls).returncode == 0
+        program = [*make_command(live_options), addresses[2], "--apply"]
+        assert run(*program, *tls, "--cacert", "other.crt").returncode == 2
+        assert run(*program, *tls[:3]).returncode == 2
+        assert run(*program, *tls).returncode == 0
         assert call(ports[1], "GET", "b") == "1"
 
 
@@ -378,16 +226,194 @@ def test_each_error_and_each_signal_ends_with_a_status(start):
                                   (a, "cluster|getkeysinslot", 2), (a, "migrate", 1),
                                   *[(a, "select", 2)] * (1 in cluster.databases)]:
         assert node("ACL", "SETUSER", "default", f"-{command}") == "OK"
-        script = cluster.start_script("--apply")
-        output = script.communicate(timeout=HANG_SECONDS)[0]
-        assert script.returncode == status and node.address in output, output
+        program = cluster.start_program("--apply")
+        output = program.communicate(timeout=HANG_SECONDS)[0]
+        assert program.returncode == status and node.address in output, output
         assert node("ACL", "SETUSER", "default", "+@all") == "OK"
     for number in (signal.SIGINT, signal.SIGTERM):
         assert a("CLIENT", "PAUSE", 10**6, "WRITE") == "OK"
-        script = cluster.start_script("--apply")
-        next(line for line in script.stdout if " MIGRATING " in line)
-        script.send_signal(number)
-        assert "Stopped" in script.stdout.read() and script.wait() == 1
+        program = cluster.start_program("--apply")
+        next(line for line in program.stdout if " MIGRATING " in line)
+        program.send_signal(number)
+        assert "Stopped" in program.stdout.read() and program.wait() == 1
     assert a("CLIENT", "UNPAUSE") == "OK"
     cluster.resume("--apply")
     cluster.assert_moved(b)
+
+
+# ---- Commands that arrive late
+
+
+def read_until(program, text):
+    next(line for line in program.stdout if text in line)
+
+
+def test_a_frozen_source_is_noticed_and_overwrites_nothing(start):
+    cluster = start(replicas=1)
+    a, b, _, a1 = cluster.interrupt(KEYS, "COPY")
+    assert a("WAIT", 1, 0) == "1"
+    with Relay(a, b"MIGRATE\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        cluster.freeze(a)
+        relay.release()
+        assert f"{a1.address} has replaced {a.address}" in cluster.finish_program(program, 1)
+        cluster.resume("--apply")
+        for _ in cluster.select_each(b):
+            assert b("MSET", *(word for key in KEYS for word in (key, "new"))) == "OK"
+        cluster.thaw(a)
+        wait_until(lambda: a("ROLE")[0] == "slave")
+        assert "cmdstat_migrate" in a("INFO", "commandstats")
+    for _ in cluster.select_each(b):
+        assert b("MGET", *KEYS) == ["new"] * len(KEYS)
+
+
+def test_a_late_deletion_spares_a_newer_value(start):
+    cluster = start()
+    _, b, _ = cluster.interrupt(KEYS, "COPY")
+    with Relay(b, b"UNLINK\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        program.send_signal(signal.SIGINT)
+        assert "keep the copies in" in cluster.finish_program(program, 1)
+        cluster.resume("--apply")
+        for _ in cluster.select_each(b):
+            assert b("MSET", *(word for key in KEYS for word in (key, "new"))) == "OK"
+        assert b("CONFIG", "RESETSTAT") == "OK"
+        relay.release()
+        wait_until(lambda: "cmdstat_exec" in b("INFO", "commandstats"))
+    for _ in cluster.select_each(b):
+        assert b("MGET", *KEYS) == ["new"] * len(KEYS)
+
+
+def test_a_copy_that_clients_have_begun_to_use_is_kept(start):
+    """After MIGRATE has failed for a key, a client deletes it on the source and sets it again."""
+    cluster = start()
+    a, b, _ = cluster.interrupt(KEYS, "COPY")
+    with Relay(b, b"WATCH\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        assert a("DEL", *KEYS) == str(len(KEYS))
+        assert b("ASKING") == b("MSET", *(word for key in KEYS for word in (key, "new"))) == "OK"
+        relay.release()
+        cluster.finish_program(program, 0)
+    assert b("MGET", *KEYS) == ["new"] * len(KEYS)
+
+
+# ---- Service first
+
+
+def delay_full_sync(cluster, master, replica, stage):
+    """Starts a full sync that stays in one stage for minutes."""
+    assert master("DEBUG", "POPULATE", 3000, "{c}", 1000) == "OK"  # It works despite CLUSTERDOWN.
+    assert master("CONFIG", "SET", "rdbcompression", "no") == "OK"
+    if stage == "saving":
+        assert master("CONFIG", "SET", "rdb-key-save-delay", 10**5) == "OK"
+    else:
+        assert replica("CONFIG", "SET", "key-load-delay", 10**5,
+                       "loading-process-events-interval-bytes", 1024) == "OK"
+    assert master("DEBUG", "CHANGE-REPL-ID") == "OK"
+    assert master("CLIENT", "KILL", "TYPE", "replica") == "1"
+    wait_until(lambda: get_field(master, "rdb_bgsave_in_progress") == "1" if stage == "saving"
+               else get_field(replica, "loading") == "1")
+    cluster.nodes.remove(replica)
+
+
+@pytest.mark.parametrize("stage", ["saving", "loading"])
+def test_a_full_sync_delays_only_the_keys(start, stage):
+    cluster = start(replicas=2)
+    a, b, _, a1, b1 = cluster.interrupt()
+    cluster.kill(a)
+    cluster.wait_for_promotion(a1)
+    delay_full_sync(cluster, b, b1, stage)
+    program = cluster.start_program("--apply")
+    read_until(program, "have caught up")
+    wait_until(lambda: b.info("cluster_state") == "ok")
+    assert f"{b1.address}, a replica of {b.address}" in cluster.finish_program(program, None)
+    assert program.returncode in (1, 2) and b("CLUSTER", "COUNTKEYSINSLOT", SLOT) == "20"
+    b1.process.kill()
+    assert re.search(f"Not checked: .*{b1.address}", cluster.resume("--apply"))
+    cluster.assert_moved(b)
+
+
+@pytest.mark.parametrize("stage", ["saving", "loading"])
+def test_a_full_sync_does_not_keep_a_slot_without_an_owner(start, stage):
+    cluster = start(replicas=2)
+    a, b, _, _, b1 = cluster.interrupt(KEYS)
+    setslot(b, "STABLE")  # Otherwise Valkey takes the slot by itself.
+    delay_full_sync(cluster, b, b1, stage)
+    setslot(a, "NODE", b.id)
+    text = cluster.resume("--apply", *name_move(b), status=1)
+    assert f"{b1.address}, a replica of {b.address}" in text
+    cluster.assert_moved(b)
+
+
+# ---- The exit status
+
+
+def test_a_replica_that_lacks_the_keys_is_no_success(start):
+    cluster = start(replicas=2)
+    a, b, _, _, b1 = cluster.interrupt(KEYS)
+    for node in (b, a):
+        setslot(node, "NODE", b.id)
+    assert b1("CLIENT", "PAUSE", 10**6, "WRITE") == b("SET", "b", 1) == "OK"
+    assert "bytes behind" in cluster.resume("--apply", status=2)
+    assert b1("CLIENT", "UNPAUSE") == "OK"
+    cluster.resume("--apply")
+
+
+def test_a_replica_that_stalls_while_keys_move_is_no_success(start):
+    cluster = start(replicas=2)
+    a, b, _, _, b1 = cluster.interrupt()
+    with Relay(a, b"MIGRATE\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        assert b1("CLIENT", "PAUSE", 10**6, "WRITE") == "OK"
+        relay.release()
+        assert re.search("bytes behind|has not acknowledged", cluster.finish_program(program, 1))
+    assert b1("CLIENT", "UNPAUSE") == "OK"
+    cluster.resume("--apply")
+    assert cluster.read_values(b1) == cluster.read_values(b)
+
+
+def test_only_values_that_differ_are_listed(start):
+    cluster = start()
+    a, b, _ = cluster.nodes
+    keys = ["{b}set", "{b}hash", "{b}changed", "{b}persisted"]
+    for _ in cluster.select_each(a):  # Each server has another order for these two.
+        assert a("SADD", keys[0], *(f"m{number}" for number in range(600))) == "600"
+        assert a("HSET", keys[1], *range(1200)) == "600"
+        assert a("MSET", keys[2], 1, keys[3], 1) == "OK" and a("EXPIRE", keys[3], 5000) == "1"
+    cluster.interrupt([*keys, *KEYS], "COPY")
+    assert a("INCR", keys[2]) == "2" and a("PERSIST", keys[3]) == "1"
+    for args, status in ([], 0), (["--apply"], 3):
+        assert sorted(re.findall('"({b}.*?)"', cluster.resume(*args, status=status))) == keys[2:]
+    (saved,) = cluster.directory.iterdir()
+    assert saved.read_text().count("RESTORE") == 2
+    assert b("GET", keys[2]) == "2" and b("TTL", keys[3]) == "-1"
+
+
+def test_equal_copies_are_no_replacement(start):
+    cluster = start()
+    _, b, _ = cluster.interrupt(KEYS, "COPY")
+    cluster.resume("--apply")
+    cluster.assert_moved(b)
+    assert not any(cluster.directory.iterdir())
+
+
+def test_clients_do_not_disturb_the_count_of_keys(start):
+    cluster = start()
+    a, done = cluster.nodes[0], threading.Event()
+    assert a("MSET", *(f"{{b}}{number // 2}" for number in range(4000))) == "OK"
+
+    def create_keys():
+        for number in itertools.takewhile(lambda _: not done.is_set(), itertools.count()):
+            a("SET", f"{{b}}new{number}", 1)
+
+    (client := threading.Thread(target=create_keys)).start()
+    try:
+        for _ in range(3):
+            cluster.finish_program(cluster.start_program("--apply"), 0)
+    finally:
+        done.set()
+        client.join()

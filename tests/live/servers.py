@@ -148,34 +148,28 @@ class Cluster:
     def start(self, stack):
         """Starts a server on a free port; retries if another program takes it first."""
         for _ in range(10):
-            port = find_port()
-            log = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "log")
-            log.touch()
-            process = subprocess.Popen(
-                [
-                    self.options.server,
-                    "--port",
-                    str(port),
-                    "--bind",
-                    "127.0.0.1",
-                    "--dir",
-                    log.parent,
-                    "--cluster-enabled",
-                    "yes",
-                    "--save",
-                    "",
-                    "--logfile",
-                    log,
-                    *self.server_args(port),
-                ]
-            )
-            stack.callback(process.wait)
-            stack.callback(process.kill)
-            while process.poll() is None:
-                if "ready to accept connections" in log.read_text().lower():
-                    return Node(port)
-                time.sleep(0.05)
-        raise SystemExit(f"{self.options.server} does not start:\n{log.read_text()}")
+            directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+            if node := self.launch(stack, find_port(), directory):
+                return node
+        log = (directory / "log").read_text()
+        raise SystemExit(f"{self.options.server} does not start:\n{log}")
+
+    def launch(self, stack, port, directory):
+        """Returns the node, with its `directory` and `process`, or None if it does not start."""
+        log = directory / "log"
+        log.write_text("")
+        process = subprocess.Popen(
+            [self.options.server, "--port", str(port), "--bind", "127.0.0.1", "--dir", directory,
+             "--cluster-enabled", "yes", "--save", "", "--logfile", log, *self.server_args(port)])
+        stack.callback(process.wait)
+        stack.callback(process.kill)
+        while process.poll() is None:
+            if "ready to accept connections" in log.read_text().lower():
+                node = Node(port)
+                node.directory, node.process = directory, process
+                return node
+            time.sleep(0.05)
+        return None
 
     def server_args(self, _port):
         """Returns extra server arguments. Subclasses may override it."""

@@ -93,6 +93,7 @@ def start_shell(slotlab, tmp_path, document):
             (directory / name[1]).write_text(block, encoding="utf-8")
     (directory / "bin").mkdir()
     (directory / "bin/slotlab").symlink_to(slotlab.path)
+    (directory / "bin/slotlab-resume").symlink_to(slotlab.resume_path)
     (directory / "bin/xdg-open").symlink_to("/bin/true")
     path = f"{directory / 'bin'}{os.pathsep}{os.environ['PATH']}"
     return lambda command: subprocess.Popen(

@@ -10,7 +10,7 @@ import sys
 
 import pytest
 
-from harness import ROOT, SEED, bound_count
+from harness import SEED, bound_count
 
 MOVE = "{migrate: 0-3, from: A, to: B, on-no-reply: stop}"
 
@@ -100,7 +100,7 @@ def list_changes(commands):
 
 @pytest.mark.long
 @pytest.mark.no_sanitize
-def test_the_model_sends_what_the_script_sends(slotlab, write_file, pytestconfig):
+def test_the_model_sends_what_the_program_sends(slotlab, write_file, pytestconfig):
     """A third of the states are repaired and a third refused, so a false alarm is below 1e-6."""
     generator, repairs = random.Random(SEED), set()
     for _ in range(pytestconfig.getoption("scenarios") or 60):
@@ -108,7 +108,7 @@ def test_the_model_sends_what_the_script_sends(slotlab, write_file, pytestconfig
         arguments = ["--slot", 7, "--to", "{B}"] if destination else []
         report = json.loads(slotlab.run(
             "test", write_file(json.dumps(scenario)), "--faults", 0, "--seeds", 1, "--json", "--",
-            sys.executable, ROOT / "docs/howto/resume.py", "{A}", "--apply", *arguments).stdout)
+            sys.executable, slotlab.resume_path, "{A}", "--apply", *arguments).stdout)
         sent = list_changes(f"{each['node']}: {each['command']}" for each in report["commands"])
         move = {"slot": 7, "from": "A", "to": "B"} if destination else {}
         scenario |= {"timed-runs": {"traffic": 0}, "operators": {

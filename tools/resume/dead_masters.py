@@ -1,0 +1,181 @@
+"""Says what the replies show about a shard whose master is down, and what is safe to do.
+
+Replicas copy their master, so a new master that lacks keys makes the other nodes of its shard
+delete them too, from memory and from their files. All advice therefore begins with copies, and a
+promotion is recommended only if nothing suggests that a node or a file has more.
+"""
+
+from .inspection import read_infos, read_shards
+from .text import GUIDE
+from .views import Absence, count_keys, get_product
+
+# A replica reports whole seconds since it lost its link, and gossip rounds times to seconds too.
+CLOCK_TOLERANCE = 2  # s
+
+
+def get_offset(info):
+    return int(info["master_repl_offset"])
+
+
+def has_synchronized(info):
+    """Returns whether a replica has had a link to a master since its start."""
+    return (info.get("master_link_status") == "up"
+            or info.get("master_link_down_since_seconds", "-1") != "-1")
+
+
+def read_announced_offsets(cluster, snapshot):
+    """Returns the greatest offset that each node has sent to any other. Redis 6.2 shows none."""
+    offsets = {}
+    for viewer in snapshot.views:
+        for node in (node for shard in read_shards(cluster, viewer) or [] for node in shard):
+            name = node["id"].decode()
+            offsets[name] = max(offsets.get(name, 0), node["replication-offset"])
+    return offsets
+
+
+def find_seconds_since_reply(snapshot, master):
+    """Returns how long ago the master last replied to any node, each time on that node's clock."""
+    return min((int(snapshot.infos[viewer]["server_time_usec"]) / 1e6
+                - view.nodes[master].pong_received / 1e3
+                for viewer, view in snapshot.views.items()
+                if master in view.nodes and "server_time_usec" in snapshot.infos[viewer]),
+               default=0)
+
+
+def find_doubt(snapshot, offsets, master, replica):
+    """Returns why the replica may lack writes that exist elsewhere, as a clause, or None."""
+    info, name = snapshot.infos[replica], snapshot.name(replica)
+    if not has_synchronized(info):
+        return f"{name} has not synchronized since its start, so its keys may be of any age"
+    if master not in offsets:
+        return "no node shows the offset that the master had reached"
+    shard = [master, *snapshot.list_replicas(master)]
+    greatest = max(get_offset(snapshot.infos[node]) if node in snapshot.infos
+                   else offsets.get(node, 0) for node in shard)
+    if get_offset(info) < greatest:
+        return f"{name} is behind: the shard had reached offset {greatest:,}"
+    if (int(info.get("master_link_down_since_seconds", 0))
+            > find_seconds_since_reply(snapshot, master) + CLOCK_TOLERANCE):
+        return f"{name} had lost its link while the master was still running"
+    if snapshot.absent[master] is Absence.SILENT and not snapshot.is_down(master):
+        return "the master may still be serving clients on the other side of a partition"
+    # A master announces its offset only about once a second, so the last writes are never known.
+    # A snapshot is older than those, but an append-only file has them.
+    if info.get("aof_enabled") != "0":
+        return f"the master's append-only file may have writes that have not reached {name}"
+    return None
+
+
+def find_successor(snapshot, master, replicas):
+    """Returns the running master that has replaced a failed one, or None."""
+    histories = {snapshot.infos[node].get("master_replid") for node in replicas} - {None}
+    return snapshot.find_master(master) or next(  # Without shard IDs, it continues their history.
+        (node for node in snapshot.list_masters()
+         if snapshot.infos[node].get("master_replid2") in histories), None)
+
+
+def format_table(snapshot, replicas):
+    rows = [("node", "keys", "offset", "synchronized since its start")]
+    for node in replicas:
+        info = snapshot.infos[node]
+        rows.append((snapshot.name(node), f"{sum(count_keys(info).values()):,}",
+                     f"{get_offset(info):,}", "yes" if has_synchronized(info) else "no"))
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    return [f"{node:{widths[0]}}  {keys:>{widths[1]}}  {offset:>{widths[2]}}  {synchronized}"
+            for node, keys, offset, synchronized in rows]
+
+
+def advise_copies(snapshot, master, replicas):
+    """Returns the first step of all advice."""
+    nodes = ", ".join(map(snapshot.address, [master, *snapshot.list_replicas(master)]))
+    text = (f"1. Copy the data directory of each node of this shard ({nodes}), and let nothing "
+            "start or restart one of them meanwhile.")
+    if not replicas:
+        return [text]
+    return [text + " Then save the keys of the running nodes, and make a second copy of their "
+            "directories:", [snapshot.format_command(node, "SAVE") for node in replicas]]
+
+
+def advise_following(snapshot, replicas, master):
+    return [snapshot.format_command(node, "CLUSTER REPLICATE", master) for node in replicas]
+
+
+def advise_promotion(snapshot, master, replicas, heir):
+    others = [node for node in replicas if node != heir]
+    following = ["Once the others list it as a master, let them follow it:",
+                 advise_following(snapshot, others, heir)]
+    return [
+        f"2. Make sure that the process of {snapshot.address(master)} has ended. If it still runs, "
+        "it has all keys, so make it reachable again instead of the next step.",
+        f"3. Promote {snapshot.name(heir)}:",
+        [snapshot.format_command(heir, "CLUSTER FAILOVER TAKEOVER")],
+        *following * bool(others),
+        "4. Run this program again. Do not start the old master with its files afterwards."]
+
+
+def advise_comparison(snapshot, master):
+    product = get_product(next(iter(snapshot.infos.values())))
+    cli = f"{product}-cli -p 7777"
+    return [
+        f"2. If the process of {snapshot.address(master)} still runs, it has all keys. Make it "
+        "reachable again, and skip the rest.",
+        "3. Load each copy on a server without cluster mode, and list its keys once it is ready. "
+        "Omit --appendonly yes if the copy has no append-only file.",
+        [f'$ {product}-server --port 7777 --bind 127.0.0.1 --save "" --dir COPY --appendonly yes &',
+         f"$ {cli} INFO keyspace",
+         f"$ {cli} --scan | sort > COPY.keys",
+         f"$ {cli} SHUTDOWN NOSAVE"],
+        "4. Compare the lists, and the values of some keys that clients write often. If the "
+        "master's copy lacks nothing, start the master with its files, and run this program again. "
+        f'Otherwise see "If a master is down" in {GUIDE}.']
+
+
+def advise_on_shard(snapshot, offsets, master):
+    """Returns paragraphs about one master that does not reply."""
+    name = snapshot.address(master)
+    replicas = [node for node in snapshot.list_replicas(master) if node in snapshot.views]
+    successor = find_successor(snapshot, master, replicas)
+    if successor and not replicas:
+        return []
+    facts = [f"No node of the shard of {name} is known to run."]
+    if replicas:
+        facts = [f"The shard of {name} has these running nodes:",
+                 format_table(snapshot, [successor] * bool(successor) + replicas)]
+    copies = advise_copies(snapshot, master, replicas)
+    if successor:
+        return [*facts, f"{snapshot.name(successor)} has already replaced that master. A node that "
+                "follows it deletes the keys that it lacks.", *copies,
+                "2. Let the others follow it, and run this program again:",
+                advise_following(snapshot, replicas, successor)]
+    heir = max(replicas, default=None, key=lambda node: (
+        has_synchronized(snapshot.infos[node]), get_offset(snapshot.infos[node])))
+    if doubt := find_doubt(snapshot, offsets, master, heir) if heir else "it reads no files":
+        return [*facts, f"This program cannot know which node has the latest keys, because "
+                f"{doubt}. A master that lacks keys makes its replicas delete them too, so do not "
+                "choose one yet.", *copies, *advise_comparison(snapshot, master)]
+    return [*facts, f"{snapshot.name(heir)} is current: it has the last offset that its master has "
+            "announced, and kept its link until that stopped. As in any failover, the last "
+            "second's writes can be missing.", *copies,
+            *advise_promotion(snapshot, master, replicas, heir)]
+
+
+def is_needed(snapshot, master):
+    """Returns whether the repair cannot go on while this master is down and not replaced."""
+    return bool(snapshot.list_unclaimed_slots(master)) or any(
+        snapshot.find_root(view.me) == master or master in view.migrating.values()
+        for view in snapshot.views.values())
+
+
+def advise_on_dead_masters(cluster):
+    """Returns paragraphs about each master that no running node can reach, from fresh replies."""
+    snapshot = cluster.read_views()
+    masters = [node for node, absence in snapshot.absent.items()
+               if absence is not Absence.LOADING and snapshot.find_root(node) == node
+               and all(each.is_failed or each.is_suspected for each in snapshot.list_entries(node))
+               and is_needed(snapshot, node)]
+    if not masters:
+        return []
+    read_infos(cluster, snapshot)
+    offsets = read_announced_offsets(cluster, snapshot)
+    return [paragraph for master in sorted(masters, key=snapshot.name)
+            for paragraph in advise_on_shard(snapshot, offsets, master)]

@@ -1,0 +1,200 @@
+"""The steps of a plan, except for MoveKeys in keys.py.
+
+describe() returns the line of a step. run() executes it, or raises Stop. `is_change` says whether
+it can change the cluster.
+"""
+
+from dataclasses import dataclass, field
+
+import redis
+
+from .cluster import CommandError
+from .stray_keys import check_stray_keys
+from .text import Stop, format_slots
+from .views import Problem, count_keys, parse_info
+
+
+@dataclass
+class SetSlot:
+    node: str
+    slot: int
+    action: str
+    peer: str
+    is_change = True
+
+    def describe(self, snapshot):
+        return (snapshot.format_command(self.node, "CLUSTER SETSLOT", self.slot, self.action,
+                                        self.peer) + f"  # {snapshot.name(self.peer)}")
+
+    def send(self, cluster):
+        cluster.call(self.node, "CLUSTER", "SETSLOT", self.slot, self.action, self.peer)
+
+    def run(self, cluster, _backup):
+        try:
+            self.send(cluster)
+        except CommandError as failure:
+            if failure.code != "NOREPLICAS":  # of Valkey, which replicates SETSLOT first
+                raise
+            raise failure.advise("One of its replicas is connected, but has not acknowledged the "
+                                 "command. Wait until it has caught up.") from failure
+
+
+class Announce(SetSlot):
+    """SETSLOT NODE for the master that claims the slot. AwaitOwner checks the result."""
+
+    def run(self, cluster, _backup):
+        try:
+            self.send(cluster)
+        except CommandError as failure:
+            if not isinstance(failure.error, redis.ResponseError):
+                raise
+            # A master that has lost its last slot becomes a replica, and refuses SETSLOT.
+            if (failure.code != "NOREPLICAS"
+                    and cluster.read_info(self.node, "replication")["role"] == "master"):
+                raise
+
+
+class Handover(SetSlot):
+    """SETSLOT NODE for the destination. The former owner then deletes its keys of the slot.
+
+    The plan may be minutes old by now, so this checks again that there are none.
+    """
+
+    def __init__(self, move):
+        super().__init__(move.destination, move.slot, "NODE", move.destination)
+        self.move = move
+
+    def run(self, cluster, backup):
+        slot, source, destination = self.slot, self.move.owner, self.node
+        # The destination must outrank every other claim. It raises its config epoch only at the end
+        # of an import, and only above the epochs that it knows, as it does in a stable cluster.
+        now = cluster.wait()
+        owner, masters = now.find_claimant(slot), now.list_masters()
+        is_ready = destination in masters and (
+            owner == destination or masters == [destination]
+            or (owner == source and slot in now.views[destination].importing))
+        databases = []
+        if is_ready and source:
+            databases = count_keys(cluster.read_info(source, "keyspace"))
+            is_ready = owner == source and slot in now.views[source].migrating and not any(
+                cluster.call(source, "CLUSTER", "COUNTKEYSINSLOT", slot, database=database)
+                for database in databases)
+        if not is_ready:
+            raise Stop(f"Slot {slot} has changed while it moved to {now.name(destination)}.",
+                       "A node has failed, or another program is at work.")
+        if databases and now.views[source].owners.count(source) == 1:
+            self.check_last_slot(cluster, now)
+        super().run(cluster, backup)
+
+    def check_last_slot(self, cluster, snapshot):
+        """A master that loses its last slot follows the new owner, and so drops its other keys."""
+        source, setting = self.move.owner, "cluster-allow-replica-migration"
+        # Redis ignores the setting if the new owner has no other slot.
+        can_prevent = self.node in snapshot.views[self.node].owners
+        if can_prevent and cluster.read_setting(source, setting) == b"no":
+            return
+        if not snapshot.views[source].importing:
+            check_stray_keys(cluster, snapshot, [source])
+        advice = ["To keep them, prevent that until the repair is done:",
+                  [snapshot.format_command(source, "CONFIG SET", setting, "no")]]
+        raise Stop(f"Slot {self.slot} is the last one of {snapshot.name(source)}, which may become "
+                   "a replica and delete the keys that it has in slots of other masters.",
+                   *advice * can_prevent)
+
+
+@dataclass
+class DisconnectReplicas:
+    """Valkey refuses SETSLOT while a replica that has received a snapshot is still loading it.
+
+    SOURCE: Valkey 9.1, clusterCommandSetSlot in src/cluster_legacy.c.
+    """
+
+    master: str
+    is_change = True
+
+    def describe(self, snapshot):
+        return (snapshot.format_command(self.master, "CLIENT KILL TYPE replica")
+                + "  # one cannot acknowledge SETSLOT; they reconnect")
+
+    def run(self, cluster, _backup):
+        cluster.call(self.master, "CLIENT", "KILL", "TYPE", "replica")
+
+
+@dataclass
+class AwaitOwner:
+    """A move that begins before all nodes know the result of the previous one can undo it."""
+
+    owners: dict  # slot -> ID
+    is_change = False
+
+    def describe(self, _snapshot):
+        return f"wait until all nodes agree on the owner of {format_slots(self.owners)}"
+
+    def find_problem(self, snapshot):
+        for node, view in snapshot.views.items():
+            for slot, owner in self.owners.items():
+                if view.owners[slot] != owner:
+                    return Problem(f"{snapshot.name(node)} does not list {snapshot.name(owner)} "
+                                   f"as the owner of slot {slot}")
+        return None
+
+    def run(self, cluster, _backup):
+        cluster.wait(self.find_problem)
+
+
+@dataclass
+class AwaitUp:
+    """A node that is down replies CLUSTERDOWN even to MIGRATE."""
+
+    nodes: list
+    is_change = False
+
+    def describe(self, snapshot):
+        return f"wait for cluster_state:ok on {snapshot.names(self.nodes)}"
+
+    def find_problem(self, cluster, snapshot):
+        for node in self.nodes:
+            if parse_info(cluster.call(node, "CLUSTER", "INFO"))["cluster_state"] != "ok":
+                return Problem(f"{snapshot.name(node)} reports cluster_state:fail")
+        return None
+
+    def run(self, cluster, _backup):
+        cluster.wait(lambda snapshot: self.find_problem(cluster, snapshot))
+
+
+@dataclass
+class AwaitReplicas:
+    """Waits until each replica that is not down has all that its master had when the wait began."""
+
+    masters: list  # None for all
+    targets: dict = field(default_factory=dict)  # (master, its replication ID) -> offset
+    is_change = False
+
+    def describe(self, snapshot):
+        return f"wait until the replicas of {snapshot.names(self.masters)} have caught up"
+
+    def find_lag(self, cluster, snapshot, master, replica):
+        """Returns a clause about the replica, or None."""
+        if replica in snapshot.absent:
+            return None if snapshot.is_down(replica) else snapshot.absent[replica].value
+        expected = cluster.read_info(master, "replication")
+        history = expected.get("master_replid")
+        target = self.targets.setdefault((master, history), int(expected["master_repl_offset"]))
+        info = cluster.read_info(replica, "replication")
+        if info.get("master_link_status") != "up" or info.get("master_replid") != history:
+            return "is not in sync with it"
+        missing = target - int(info["master_repl_offset"])
+        return f"is {missing:,} bytes behind" if missing > 0 else None
+
+    def find_problem(self, cluster, snapshot):
+        for master in self.masters or snapshot.list_masters():
+            for replica in snapshot.list_replicas(master):
+                if lag := self.find_lag(cluster, snapshot, master, replica):
+                    return Problem(f"{snapshot.address(replica)}, a replica of "
+                                   f"{snapshot.name(master)}, {lag}",
+                                   "If that master failed now, keys could be lost. Wait until the "
+                                   "replica has caught up. If it does not, look at its log.")
+        return None
+
+    def run(self, cluster, _backup):
+        cluster.wait(lambda snapshot: self.find_problem(cluster, snapshot))

@@ -11,11 +11,14 @@ using scenario::KeyWrite;
 void ProgramWrites::record_command(const protocol::Args& args) {
   const serve::LogEntry& entry = server_.log().back();
   KeyWrite write = scenario::classify_write(args, connections_[entry.connection]);
+  // The scenario's keys must keep their values, so it does not matter if a transaction executes.
+  if (scenario::classify_write(args).kind == KeyWrite::plain) {
+    std::erase_if(write.keys, [&](const auto& each) {
+      return monitor_.history().values.is_scenario_key(each.first);
+    });
+  }
   monitor_.history().values.record_request(write);
   if (write.kind != KeyWrite::plain) write = {};
-  std::erase_if(write.keys, [&](const auto& each) {
-    return monitor_.history().values.is_scenario_key(each.first);
-  });
   for (const auto& [key, value] : write.keys) check_before_write(key);
   unanswered_[entry.number] = {args, std::move(write)};
 }

@@ -23,6 +23,7 @@ def read_recipe(cluster, marker, node):
     blocks = re.findall(r"(?ms)^```\w*\n(.*?)^```$", GUIDE.read_text(encoding="utf-8"))
     (block,) = [block for block in blocks if marker in block]
     block = re.sub(r"-h \S+ -p 6379", f"-p {node.port}", re.sub(r" +#.*", "", block))
+    block = block.replace("10.0.0.5 6379", f"127.0.0.1 {node.port}").replace("\\\n", "")
     product = cluster.options.dialect.split("-")[0]
     return re.sub(r"redis(?=-cli|-server)", product, block).splitlines()
 
@@ -96,9 +97,47 @@ def test_the_master_is_started_if_its_copy_lacks_nothing(start):
         assert find_row(cluster, b1)[::2] == ("1", "no") and "TAKEOVER" not in text
         cluster.follow()
         assert cluster.list_copied_keys(b) > cluster.list_copied_keys(b1) == {b"c"}
-        b = cluster.restart(b)
+        b = cluster.start_master(b)
         cluster.resume("--apply")
     cluster.assert_moved(b)
+
+
+def crash_promoted_destination(start):
+    """Both nodes of the destination are down. On Redis, the later master has no mark."""
+    cluster = start(replicas=2, settings=APPEND_ONLY)
+    _, b, _, _, b1 = cluster.interrupt(KEYS[:20])
+    wait_until(lambda: get_field(b1, "aof_rewrite_in_progress") == "0")
+    cluster.kill(b)
+    cluster.wait_for_promotion(b1)
+    cluster.kill(b1)
+    return cluster, b, b1
+
+
+def test_a_promoted_master_keeps_the_moved_keys_at_its_start(start, live_options):
+    cluster, b, b1 = crash_promoted_destination(start)
+    if live_options.dialect.startswith("redis-7.0"):  # It shows two shards, and deletes nothing.
+        b1 = cluster.restart(b1)
+    else:
+        text = cluster.resume("--apply", status=2)
+        assert text.count("1. Copy") == 1 and f"({b1.address}, {b.address})" in text
+        cluster.follow()
+        b1 = cluster.start_master(b1)
+    cluster.resume("--apply", *name_move(b1))
+    cluster.assert_moved(b1)
+
+
+def test_keys_are_put_back_from_a_copy(start):
+    cluster, _, b1 = crash_promoted_destination(start)
+    cluster.resume("--apply", status=2)
+    advice = cluster.output
+    cluster.follow()
+    b1 = cluster.start_master(b1)
+    cluster.resume("--apply", *name_move(b1))
+    assert b1("DEL", *KEYS[1:20]) == "19" and b1("SET", KEYS[0], KEYS[1]) == "OK"
+    with cluster.keep_values():
+        load = re.search(r"\$ (.*&)", advice)[1].replace("COPY", f"copy-{b1.port}-0")
+        cluster.run_shell([load, *read_recipe(cluster, "xargs", b1)])
+    assert b1("MGET", *KEYS[:20]) == [KEYS[1].decode(), *(key.hex() for key in KEYS[1:20])]
 
 
 @pytest.mark.parametrize("state", ["new destination", "restarted replica"])
@@ -143,7 +182,7 @@ def test_a_replica_that_may_be_behind_is_not_promoted(start, live_options, doubt
         assert doubt in text or "is behind" in text  # The master may have announced its offset.
         cluster.follow()
         assert cluster.list_copied_keys(b) > cluster.list_copied_keys(b1)
-        b = cluster.restart(b)
+        b = cluster.start_master(b)
         cluster.resume("--apply")
     cluster.assert_moved(b)
 
@@ -277,7 +316,7 @@ def test_a_source_would_drop_other_keys_with_its_last_slot(start, is_new):
     cluster.interrupt(destination=(b := cluster.add_node() if is_new else b))
     with cluster.keep_values():
         assert f"{a.address} has 1 key outside its slots" in cluster.resume("--apply", status=1)
-        cluster.follow("foo", "{foo}absent")
+        cluster.follow("foo")
         cluster.resume("--apply")
     cluster.assert_moved(b)
     assert c("GET", "foo") == "stray"
@@ -467,7 +506,7 @@ def test_the_only_good_copy_is_saved_and_restored(start):
         assert b("HGETALL", key) == ["z", "3"]
         (saved,) = cluster.directory.iterdir()
         saved.rename(saved.with_name("keys.redis"))
-        *lines, session = read_recipe(cluster, "7777", b)
+        *lines, session = read_recipe(cluster, "SHUTDOWN NOSAVE", b)
         read = r'''printf 'HGET "{b}\\xff hash" y\nSHUTDOWN NOSAVE\n' | '''
         assert cluster.run_shell([*lines, read + session]).split()[-1] == "2"
         cluster.run_shell(read_recipe(cluster, "--rdb", b))

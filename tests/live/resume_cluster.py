@@ -275,7 +275,7 @@ class Cluster(servers.Cluster):
                 output += subprocess.check_output(line, text=True, **options)
         return output
 
-    def follow(self, needed="absent{b}", unneeded="absent{b}"):
+    def follow(self, needed=None, unneeded=None):
         """Takes the steps that the last run has printed. Returns the replies to their commands.
 
         It decides nothing, so it stops before it would have to compare the copies.
@@ -292,8 +292,9 @@ class Cluster(servers.Cluster):
             elif lines := re.findall(r"(?m)^    \$ (.*)", paragraph):
                 self.run_printed_shell(lines)
             for address, line in re.findall(r"(?m)^    (\S+)> (.*)", paragraph):
-                line = line.replace("KEY-THAT-YOU-NEED", needed)
-                words = shlex.split(line.replace("KEY-THAT-YOU-DO-NOT-NEED", unneeded))
+                keys = {"KEY-THAT-YOU-NEED": needed, "KEY-THAT-YOU-DO-NOT-NEED": unneeded}
+                if None in (words := [keys.get(word, word) for word in shlex.split(line)]):
+                    continue
                 replies.append((node := self.find_node(address))(*words))
                 assert not str(replies[-1]).startswith("-"), (line, replies[-1])
                 if words == ["SAVE"] and copies_again:
@@ -307,6 +308,14 @@ class Cluster(servers.Cluster):
         for copy in sorted(self.directory.glob("copy-*[0-9]")):
             omitted = "" if (copy / "appendonlydir").exists() else "--appendonly yes"
             self.run_shell(line.replace("COPY", copy.name).replace(omitted, "") for line in lines)
+
+    def start_master(self, node):
+        """Takes the steps that follow a comparison in which the master's copy lacks nothing."""
+        assert f"5. Start {node.address} with its files" in self.output
+        if marks := re.search(r"(?m)^    (\[\d+-<-.*)", self.output):
+            path = node.directory / "nodes.conf"
+            path.write_text(re.sub("myself.*", rf"\g<0> {marks[1]}", path.read_text()))
+        return self.restart(node)
 
     def list_copied_keys(self, node):
         """Returns the lines of the lists that follow() has made for a node."""

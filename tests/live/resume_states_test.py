@@ -295,7 +295,7 @@ class Trial:
             assert views == state.list_views(state.stopped_replica), context
             assert stored == state.list_stored(), context
         elif status == 1:  # Nothing interrupts it, so it has met an obstacle that it knows.
-            assert "has failed at" not in self.output and "After 60 s" not in self.output, context
+            assert "has failed at" not in self.output and "\nAfter " not in self.output, context
         else:
             assert is_healthy, context
             assert state.list_stored() == state.list_readable(), f"a key is hidden: {context}"

@@ -203,17 +203,19 @@ class Cluster:
     def wait(self, find_problem=lambda snapshot: None):
         """Returns the views once they are stable and find_problem() returns None for them."""
         start, slept, pause, is_reported = time.monotonic(), 0, 0.01, False
+        deadlines = {}  # by clause, in seconds since the start
         while True:
             snapshot = self.read_views()
             if not (problem := find_instability(snapshot) or find_problem(snapshot)):
                 return snapshot
             waited = max(slept, time.monotonic() - start)  # A simulated sleep takes no time.
-            if waited >= WAIT_SECONDS:
-                raise Stop(f"After {WAIT_SECONDS} s, {problem.clause}.", problem.advice,
-                           is_master_down=problem.is_master_down)
+            deadline = deadlines.setdefault(
+                problem.clause, min(WAIT_SECONDS, waited + (problem.seconds or WAIT_SECONDS)))
+            if waited >= deadline:
+                raise Stop(f"After {deadline:.0f} s, {problem.clause}.",
+                           *filter(None, [problem.advice]), is_master_down=not problem.advice)
             if waited >= 1 and not is_reported:
-                report_paragraphs(f"Waiting for up to {WAIT_SECONDS} s, because {problem.clause}.",
-                                  file=sys.stderr)
+                report_paragraphs(f"Waiting, because {problem.clause}.", file=sys.stderr)
                 is_reported = True
             time.sleep(pause)
             slept, pause = slept + pause, min(2 * pause, 1)

@@ -7,7 +7,7 @@ promotion is recommended only if nothing suggests that a node or a file has more
 
 from .inspection import read_infos, read_shards
 from .text import GUIDE
-from .views import Absence, count_keys, get_product
+from .views import CHECK_LINKS, Absence, count_keys, get_product
 
 # A replica reports whole seconds since it lost its link, and gossip rounds times to seconds too.
 CLOCK_TOLERANCE = 2  # s
@@ -42,6 +42,13 @@ def find_seconds_since_reply(snapshot, master):
                default=0)
 
 
+def list_members(snapshot, master):
+    """Returns the nodes of a failed master's shard, beginning with that master."""
+    roots = {master, *map(snapshot.find_root, snapshot.find_shard(master))}
+    members = {node for root in roots for node in [root, *snapshot.list_replicas(root)]}
+    return sorted(members, key=lambda node: (node != master, snapshot.name(node)))
+
+
 def find_doubt(snapshot, offsets, master, replica):
     """Returns why the replica may lack writes that exist elsewhere, as a clause, or None."""
     info, name = snapshot.infos[replica], snapshot.name(replica)
@@ -49,9 +56,10 @@ def find_doubt(snapshot, offsets, master, replica):
         return f"{name} has not synchronized since its start, so its keys may be of any age"
     if master not in offsets:
         return "no node shows the offset that the master had reached"
-    shard = [master, *snapshot.list_replicas(master)]
+    if snapshot.find_root(replica) != master:
+        return f"{name} follows an earlier master of the shard"
     greatest = max(get_offset(snapshot.infos[node]) if node in snapshot.infos
-                   else offsets.get(node, 0) for node in shard)
+                   else offsets.get(node, 0) for node in list_members(snapshot, master))
     if get_offset(info) < greatest:
         return f"{name} is behind: the shard had reached offset {greatest:,}"
     if (int(info.get("master_link_down_since_seconds", 0))
@@ -78,8 +86,10 @@ def format_table(snapshot, replicas):
     rows = [("node", "keys", "offset", "synchronized since its start")]
     for node in replicas:
         info = snapshot.infos[node]
+        synchronized = "yes" if has_synchronized(info) else "no"
         rows.append((snapshot.name(node), f"{sum(count_keys(info).values()):,}",
-                     f"{get_offset(info):,}", "yes" if has_synchronized(info) else "no"))
+                     f"{get_offset(info):,}",
+                     "(master)" if snapshot.own(node).is_master else synchronized))
     widths = [max(map(len, column)) for column in zip(*rows)]
     return [f"{node:{widths[0]}}  {keys:>{widths[1]}}  {offset:>{widths[2]}}  {synchronized}"
             for node, keys, offset, synchronized in rows]
@@ -87,13 +97,14 @@ def format_table(snapshot, replicas):
 
 def advise_copies(snapshot, master, replicas):
     """Returns the first step of all advice."""
-    nodes = ", ".join(map(snapshot.address, [master, *snapshot.list_replicas(master)]))
+    nodes = ", ".join(map(snapshot.address, list_members(snapshot, master)))
     text = (f"1. Copy the data directory of each node of this shard ({nodes}), and let nothing "
             "start or restart one of them meanwhile.")
     if not replicas:
         return [text]
-    return [text + " Then save the keys of the running nodes, and make a second copy of their "
-            "directories:", [snapshot.format_command(node, "SAVE") for node in replicas]]
+    return [text + " The running nodes may have keys only in memory, so then let them save, and "
+            "make a second copy of their directories:",
+            [snapshot.format_command(node, "SAVE") for node in replicas]]
 
 
 def advise_following(snapshot, replicas, master):
@@ -113,27 +124,47 @@ def advise_promotion(snapshot, master, replicas, heir):
         "4. Run this program again. Do not start the old master with its files afterwards."]
 
 
+def list_missing_marks(snapshot, master):
+    """Returns the marks that a master's nodes.conf needs for the slots that were moving to it.
+
+    At its start, a master deletes its keys of the slots that it neither owns nor imports. If it was
+    a replica when a slot was opened or taken, its own file may show neither.
+    """
+    members, marks = list_members(snapshot, master), []
+    for slot in snapshot.list_interrupted_slots():
+        if any(view.migrating.get(slot) in members or view.owners[slot] in members[1:]
+               for view in snapshot.views.values()):
+            peer = snapshot.find_claimant(slot) or min(snapshot.views)  # Any known node will do.
+            marks.append(f"[{slot}-<-{peer}]")
+    return marks
+
+
 def advise_comparison(snapshot, master):
+    name, marks = snapshot.address(master), list_missing_marks(snapshot, master)
     product = get_product(next(iter(snapshot.infos.values())))
     cli = f"{product}-cli -p 7777"
     return [
-        f"2. If the process of {snapshot.address(master)} still runs, it has all keys. Make it "
+        f"2. If the process of {name} still runs, it has all keys. Make it "
         "reachable again, and skip the rest.",
-        "3. Load each copy on a server without cluster mode, and list its keys once it is ready. "
-        "Omit --appendonly yes if the copy has no append-only file.",
+        "3. Load the latest copy of each node on a server without cluster mode, and list its keys "
+        "once it is ready. Omit --appendonly yes if the copy has no append-only file.",
         [f'$ {product}-server --port 7777 --bind 127.0.0.1 --save "" --dir COPY --appendonly yes &',
          f"$ {cli} INFO keyspace",
          f"$ {cli} --scan | sort > COPY.keys",
          f"$ {cli} SHUTDOWN NOSAVE"],
-        "4. Compare the lists, and the values of some keys that clients write often. If the "
-        "master's copy lacks nothing, start the master with its files, and run this program again. "
-        f'Otherwise see "If a master is down" in {GUIDE}.']
+        "4. Compare the lists, and the values of some keys that clients write often. If the copy "
+        f'of {name} lacks something, see "If a master is down" in {GUIDE}. Otherwise go on.',
+        *["A master deletes the keys of other slots when it starts. So first append this to the "
+          "line with 'myself' in its nodes.conf, after a space:", [" ".join(marks)]] * bool(marks),
+        f"5. Start {name} with its files. If INFO keyspace then shows fewer keys than its copy, "
+        "that section of the guide says how to put them back. Run this program again."]
 
 
 def advise_on_shard(snapshot, offsets, master):
     """Returns paragraphs about one master that does not reply."""
     name = snapshot.address(master)
-    replicas = [node for node in snapshot.list_replicas(master) if node in snapshot.views]
+    replicas = [node for node in list_members(snapshot, master)
+                if node in snapshot.views and snapshot.find_root(node) not in snapshot.views]
     successor = find_successor(snapshot, master, replicas)
     if successor and not replicas:
         return []
@@ -166,6 +197,13 @@ def is_needed(snapshot, master):
         for view in snapshot.views.values())
 
 
+def find_last_master(snapshot, master):
+    """Returns the latest of the failed masters in the shard of this one."""
+    failed = [node for node in list_members(snapshot, master)
+              if node in snapshot.absent and snapshot.find_root(node) == node]
+    return max(failed, key=lambda node: max(each.epoch for each in snapshot.list_entries(node)))
+
+
 def advise_on_dead_masters(cluster):
     """Returns paragraphs about each master that no running node can reach, from fresh replies."""
     snapshot = cluster.read_views()
@@ -173,9 +211,8 @@ def advise_on_dead_masters(cluster):
                if absence is not Absence.LOADING and snapshot.find_root(node) == node
                and all(each.is_failed or each.is_suspected for each in snapshot.list_entries(node))
                and is_needed(snapshot, node)]
-    if not masters:
-        return []
     read_infos(cluster, snapshot)
     offsets = read_announced_offsets(cluster, snapshot)
-    return [paragraph for master in sorted(masters, key=snapshot.name)
-            for paragraph in advise_on_shard(snapshot, offsets, master)]
+    masters = sorted({find_last_master(snapshot, master) for master in masters}, key=snapshot.name)
+    return [paragraph for master in masters
+            for paragraph in advise_on_shard(snapshot, offsets, master)] or [CHECK_LINKS]

@@ -26,9 +26,14 @@ def read_infos(cluster, snapshot):
     """Sets Snapshot.infos and Snapshot.shards."""
     snapshot.infos = {node: cluster.read_info(node, "all") for node in snapshot.views}
     # Only shard IDs, from Redis 7.2 on, tell which master has replaced a failed one.
-    if snapshot.absent and all(is_at_least(info, 7, 2) for info in snapshot.infos.values()):
-        shards = read_shards(cluster, next(iter(snapshot.views)))
-        snapshot.shards = shards and [{node["id"].decode() for node in each} for each in shards]
+    if not snapshot.absent or not all(is_at_least(info, 7, 2) for info in snapshot.infos.values()):
+        return
+    shards = [(viewer, {node["id"].decode() for node in shard})
+              for viewer in snapshot.views for shard in read_shards(cluster, viewer) or []]
+    # A shard's own nodes count first. The others may never have learned the shard of a new node.
+    snapshot.shards = [shard for viewer, shard in shards if viewer in shard]
+    snapshot.shards += [shard for viewer, shard in shards if viewer not in shard]
+    snapshot.shards = snapshot.shards or None
 
 
 def read_settings(cluster, snapshot):

@@ -73,15 +73,15 @@ def are_equal(cluster, move, database, key, first, second):
     return value is not None and value == read_value(cluster, move.destination, database, key)
 
 
-def are_known_equal(cluster, move, database, key):
-    """Compares the copies of a key for the plan, unless reading one could block its node."""
+def compare_small_copies(cluster, move, database, key):
+    """Like are_equal(), but returns None if a copy is unreadable or could block its node."""
     copies = []
     for node in (move.source, move.destination):
         (size,) = ask(cluster, node, database, [("MEMORY", "USAGE", key)], may_fail=True) or [None]
         if size is None or size > BYTES_PER_MIGRATE:
-            return False
+            return None
         copies.append(read_copy(cluster, node, database, key, may_fail=True))
-    return all(copies) and are_equal(cluster, move, database, key, *copies)
+    return are_equal(cluster, move, database, key, *copies) if all(copies) else None
 
 
 def read_sizes(cluster, node, database, keys):
@@ -108,8 +108,9 @@ def group_by_size(keys, sizes):
 class KeyFile:
     """A new file in the working directory, with redis-cli commands that restore keys."""
 
-    def __init__(self, prefix):
-        self.prefix, self.path, self.file, self.database = prefix, None, None, None
+    def __init__(self, prefix, purpose):
+        self.prefix, self.purpose = prefix, purpose
+        self.path, self.file, self.database = None, None, None
         self.keys = set()  # of the database and the name
 
     def create(self):
@@ -120,7 +121,7 @@ class KeyFile:
         directory = os.open(".", os.O_RDONLY)
         os.fsync(directory)
         os.close(directory)
-        report(f"    saving the destination's copies in {self.path}")
+        report(f"    saving {self.purpose} in {self.path}")
 
     def add(self, database, key, copy):
         if not self.file:
@@ -148,8 +149,9 @@ class Backup:
     """The destination's copies that were deleted."""
 
     def __init__(self):
-        self.replaced = KeyFile("replaced-keys")  # The source had another value.
-        self.duplicates = KeyFile("duplicate-keys")  # only needed if the source fails meanwhile
+        self.replaced = KeyFile("replaced-keys", "the destination's values")
+        # These are needed only if the source fails before it has sent its own copy.
+        self.duplicates = KeyFile("duplicate-keys", "equal copies, until the repair is verified,")
 
 
 @dataclass

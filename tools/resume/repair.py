@@ -8,11 +8,13 @@ from . import report as reports
 from .cluster import Cluster, FailoverWatch
 from .dead_masters import advise_on_dead_masters
 from .inspection import inspect, read_hidden_keys
-from .keys import KEYS_PER_BATCH, Backup, are_known_equal
+from .keys import Backup, compare_small_copies
 from .moves import find_moves, list_conflicts
 from .plan import make_plan
 from .text import Stop, format_slots, report, report_paragraphs
 from .verification import verify
+
+MAX_COMPARED_KEYS = 10_000  # without --apply; each takes a few round trips
 
 
 class Status(enum.IntEnum):
@@ -37,11 +39,11 @@ def prepare(cluster):
     return make_plan(snapshot, moves, obstacle, cluster.options.timeout)
 
 
-def list_possible_differences(cluster, plan):
-    """Returns the conflicts of the plan, except for those of the first ones that are equal."""
-    conflicts = [(move, *key) for move in plan.moves for key in list_conflicts(plan.snapshot, move)]
-    return [(database, key) for number, (move, database, key) in enumerate(conflicts)
-            if number >= 10 * KEYS_PER_BATCH or not are_known_equal(cluster, move, database, key)]
+def compare_conflicts(cluster, plan):
+    """Returns the result of compare_small_copies() for each database and key of a conflict."""
+    conflicts = [(move, key) for move in plan.moves for key in list_conflicts(plan.snapshot, move)]
+    return {key: compare_small_copies(cluster, move, *key) if number < MAX_COMPARED_KEYS else None
+            for number, (move, key) in enumerate(conflicts)}
 
 
 class Repair:
@@ -83,7 +85,7 @@ class Repair:
                 raise plan.obstacle
             reports.report_no_move(plan, verify(cluster, []))
         elif not self.options.apply:
-            reports.report_plan(plan, list_possible_differences(cluster, plan), self.options)
+            reports.report_plan(plan, compare_conflicts(cluster, plan), self.options)
             if plan.obstacle:
                 report()
                 self.headline = "It would then stop. Once service is restored, this remains to do:"

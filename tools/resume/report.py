@@ -48,10 +48,11 @@ def list_notes(plan, options):
         notes.append(f"CONFIG GET does not show cluster-node-timeout, so MIGRATE gets only "
                      f"{FALLBACK_TIMEOUT} ms. For large keys, give --timeout half of that setting.")
     is_valkey = any(get_product(info) == "valkey" for info in snapshot.infos.values())
+    destinations = {move.destination for move in plan.moves}
     failed = [node for node in snapshot.absent
-              if any(listed.is_master for listed in snapshot.list_entries(node))]
+              if snapshot.find_root(node) == node and snapshot.find_master(node) in destinations]
     if is_valkey and failed:
-        notes.append(f"If the destination was {snapshot.names(failed)}, let it rejoin as a replica "
+        notes.append(f"Let the former destination {snapshot.names(failed)} rejoin as a replica "
                      "before --apply, or never start it again with its nodes.conf. It could undo "
                      "its failover.")
     return notes
@@ -72,7 +73,7 @@ def describe_plan(plan):
 
 
 def report_plan(plan, conflicts, options):
-    """`conflicts` has the database and the name of the keys whose two copies may differ."""
+    """`conflicts` says for a database and a key if its copies are equal, or None if unknown."""
     report_paragraphs(describe_plan(plan))
     for move in plan.moves:
         report_move(plan.snapshot, move)
@@ -81,12 +82,14 @@ def report_plan(plan, conflicts, options):
         report(f"\n{title}:")
         for step in steps:
             report("  " + step.describe(plan.snapshot))
-    if conflicts:
-        report()
-        report_paragraphs("The two copies of these keys differ, or could not be compared yet. It "
-                          "would save the destination's copy, and keep the source's:")
-        for database, key in conflicts:
-            report("  " + format_key(database, key))
+    for result, text in [
+            (False, "The two copies of these keys differ. It would save the destination's value, "
+                    "and keep the source's:"),
+            (None, "The two copies of these keys could not be compared yet. If they differ, it "
+                   "would save the destination's value, and keep the source's:")]:
+        if keys := [format_key(*key) for key, is_equal in conflicts.items() if is_equal is result]:
+            report()
+            report_paragraphs(text, keys)
     if notes := list_notes(plan, options):
         report()
         report_paragraphs(*notes)

@@ -81,8 +81,9 @@ def check_stray_keys(cluster, snapshot, masters):
         paragraphs.append(f"{name} has {format_count(sum(counts.values()), 'key')} outside its "
                           "slots, where clients cannot reach them.")
         if not slots:
-            paragraphs.append("It hides their slots. With --apply, this program finds those, and "
-                              "says what to do. It does not move or delete these keys.")
+            paragraphs.append("They can be the moved part of a slot, if both sides of a reshard "
+                              "have failed over. That server hides their slots. Add --apply to "
+                              "find those and get advice. That run moves and deletes no such key.")
             continue
         paragraphs[-1] += f" They are in {format_slots(slots)}."
         first = slots[0]

@@ -5,6 +5,9 @@ import re
 from dataclasses import dataclass, field
 
 SLOTS = 16384
+# A replica starts its election at most 1 s after its master has failed, plus 1 s for each replica
+# with more data. SOURCE: Redis 7.0.15, clusterHandleSlaveFailover in src/cluster.c.
+ELECTION_SECONDS = 10
 CHECK_LINKS = "Check that all nodes can reach each other, and that you can reach them."
 
 
@@ -183,12 +186,14 @@ class Snapshot:
         return sorted((node for node in [*self.views, *self.absent]
                        if node != master and self.find_root(node) == master), key=self.name)
 
+    def find_shard(self, node):
+        """Returns the nodes that have a node's shard ID, or else only that node."""
+        return next((each for each in self.shards or [] if node in each), {node})
+
     def find_master(self, node):
         """Returns the running master of a node's shard, or None if the replies show none."""
         node = self.find_root(node)
-        shard = {node}
-        if node not in self.views:
-            shard = next((each for each in self.shards or [] if node in each), shard)
+        shard = {node} if node in self.views else self.find_shard(node)
         masters = [each for each in shard if each in self.views and self.own(each).is_master]
         return masters[0] if len(masters) == 1 else None
 
@@ -224,8 +229,9 @@ class Problem:
     """A state that may end by itself."""
 
     clause: str
-    advice: str = "Look at CLUSTER NODES and the log of that node."  # in case it does not end
-    is_master_down: bool = False
+    # In case it does not end. None stands for the advice of dead_masters.py.
+    advice: str = "Look at CLUSTER NODES and the log of that node."
+    seconds: int = None  # how long it can last if it does end, where that is known
 
 
 def find_outdated_entry(snapshot, viewer, node):
@@ -242,10 +248,10 @@ def find_outdated_entry(snapshot, viewer, node):
             return Problem(f"{name(viewer)} has an outdated view of {name(node)}", CHECK_LINKS)
     elif not listed.is_failed and listed.master not in snapshot.views:
         return Problem(f"{listed.address} {snapshot.absent[node].value}, but {name(viewer)} has "
-                       "not flagged it as failed", CHECK_LINKS, is_master_down=True)
+                       "not flagged it as failed", advice=None)
     elif snapshot.own(viewer).master == node:
-        return Problem(f"{name(viewer)} is still a replica of {name(node)}", CHECK_LINKS,
-                       is_master_down=True)
+        return Problem(f"{name(viewer)} is still a replica of {name(node)}", advice=None,
+                       seconds=ELECTION_SECONDS)
     return None
 
 

@@ -550,7 +550,7 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
 @pytest.mark.parametrize("end, status", [("DISCARD", 0), ("EXEC", 1)])
 def test_a_transaction_must_not_delete_a_key_of_the_scenario(slotlab, end, status):
     script = f"printf 'MULTI\\nDEL {{b}}1\\n{end}\\n' | {CLI}; {RESHARD}"
-    expect_script(slotlab, status, "{b}1" if status else "NO FAILURE FOUND", script, "--faults", 0)
+    expect_script(slotlab, status, "{b}1" if status else "NO FAILURE FOUND", script)
 
 
 @pytest.mark.parametrize("command, status", [("ping", 0), ("set {b}1 other", 1)])

@@ -5,6 +5,7 @@ value that a node or a file had must still be on a node or in a file, and the re
 """
 
 import contextlib
+import os
 import re
 import subprocess
 
@@ -185,6 +186,66 @@ def test_a_replica_that_may_be_behind_is_not_promoted(start, live_options, doubt
         b = cluster.start_master(b)
         cluster.resume("--apply")
     cluster.assert_moved(b)
+
+
+@pytest.mark.parametrize("file", ["snapshot", "append-only file"])
+def test_the_last_writes_are_only_in_the_file_of_the_master(start, file):
+    """No node has learned of these writes, so the replica may seem current."""
+    cluster = start(replicas=2, settings=NO_FAILOVER)
+    a, b, _, _, b1 = cluster.interrupt(KEYS[:1])
+    if file != "snapshot":
+        assert b("CONFIG", "SET", "appendonly", "yes", "appendfsync", "always") == "OK"
+    wait_until(lambda: not re.search("_(in_progress|scheduled):1", b("INFO", "persistence")))
+    assert b("WAIT", 1, 0) == "1" and b1("CLIENT", "PAUSE", 10**6, "WRITE") == "OK"
+    assert a("MIGRATE", "127.0.0.1", b.port, "", 0, 5000, "KEYS", *KEYS[1:20]) == "OK"
+    assert file != "snapshot" or b("SAVE") == "OK"
+    cluster.kill(b, waits=False)
+    wait_until(lambda: get_field(b1, "master_link_status") == "down")
+    assert b1("CLIENT", "UNPAUSE") == "OK"
+    cluster.resume("--apply", status=2)
+    cluster.follow()
+    assert b1("ROLE")[0] == "slave"
+    cluster.settings += " --appendonly yes" * (file != "snapshot")
+    b = cluster.start_master(b)
+    cluster.resume("--apply")
+    cluster.assert_moved(b)
+
+
+def test_a_replica_with_the_keys_of_another_shard_is_not_promoted(start):
+    cluster = start(replicas=1, settings=NO_FAILOVER)
+    _, _, _, a1, d = cluster.interrupt(destination=cluster.add_node())
+    assert d("CONFIG", "SET", "repl-diskless-sync-delay", 1000) == "OK"
+    assert a1("CLUSTER", "REPLICATE", d.id) == "OK"
+    cluster.kill(d, waits=False)
+    assert "TAKEOVER" not in cluster.resume("--apply", status=2)
+
+
+def test_a_replica_that_serves_no_stale_data_is_saved(start):
+    cluster, _, (heir,) = crash_new_destination(start)
+    assert heir("CONFIG", "SET", "replica-serve-stale-data", "no") == "OK"
+    cluster.resume("--apply", status=2)
+    cluster.follow()
+    assert len(cluster.read_data_file(cluster.directory / f"copy-{heir.port}-1/dump.rdb")) >= 20
+    cluster.resume("--apply", *name_move(heir))
+    cluster.assert_moved(heir)
+
+
+@pytest.mark.parametrize("has_keys", [False, True])
+def test_a_failed_master_without_slots_or_marks(start, has_keys):
+    cluster = start(settings=APPEND_ONLY)
+    a, d = cluster.nodes[0], cluster.add_node()
+    if has_keys:
+        cluster.interrupt(destination=d)
+    setslot(a, "STABLE")  # as after a failover
+    cluster.kill(d)
+    with cluster.keep_values():
+        assert f"known to have replaced {d.address}" in cluster.resume("--apply", status=2)
+        cluster.follow(forgets=not has_keys)
+        if has_keys:
+            d = cluster.start_master(d)
+        cluster.resume("--apply", *name_move(d) * has_keys)
+    if has_keys:
+        cluster.assert_moved(d)
 
 
 def test_only_the_file_of_a_stopped_replica_has_the_keys(start):
@@ -410,6 +471,19 @@ def test_the_plan_shows_a_full_destination(start, policy):
     cluster.assert_moved(b)
 
 
+def test_a_key_with_a_few_large_elements_evicts_nothing(start):
+    cluster = start(replicas=2, settings="--repl-backlog-size 256mb")
+    a, b, *_ = cluster.nodes
+    assert a("RPUSH", "b", *range(20_000), *(os.urandom(10**6) for _ in range(10))) == "20010"
+    cluster.interrupt()
+    limit = int(get_field(b, "used_memory")) + 22 * 10**6
+    assert b("CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru") == "OK"
+    assert "too close to its maxmemory" in cluster.resume("--apply", status=2)
+    cluster.follow()
+    cluster.resume("--apply")
+    assert get_field(b, "evicted_keys") == "0"
+
+
 def test_the_destination_fills_up_after_the_plan(start):
     cluster = start()
     a, b, _ = cluster.interrupt()
@@ -418,7 +492,7 @@ def test_the_destination_fills_up_after_the_plan(start):
         assert a("ACL", "SETUSER", "default", "-memory") == "OK"  # Each key then moves alone.
         program = cluster.start_program("--apply", address=relay.address)
         relay.wait_for_command()
-        assert b("CONFIG", "SET", "maxmemory", int(get_field(b, "used_memory")) + 150_000) == "OK"
+        assert b("CONFIG", "SET", "maxmemory", int(get_field(b, "used_memory")) + 250_000) == "OK"
         relay.release()
         assert "too close to its maxmemory" in cluster.finish_program(program, 1)
         assert cluster.follow() == ["OK"]

@@ -258,7 +258,8 @@ class Cluster(servers.Cluster):
 
     def copy_directory(self, node):
         number = len(list(self.directory.glob(f"copy-{node.port}-*")))
-        shutil.copytree(node.directory, self.directory / f"copy-{node.port}-{number}")
+        shutil.copytree(node.directory, self.directory / f"copy-{node.port}-{number}",
+                        ignore=shutil.ignore_patterns("*tmp-*", "temp-*"))  # They come and go.
 
     def run_shell(self, lines):
         """Runs commands of the guide or of the program, on a free port. Returns their output."""
@@ -275,31 +276,44 @@ class Cluster(servers.Cluster):
                 output += subprocess.check_output(line, text=True, **options)
         return output
 
-    def follow(self, needed=None, unneeded=None):
+    def follow(self, needed=None, unneeded=None, forgets=False):
         """Takes the steps that the last run has printed. Returns the replies to their commands.
 
-        It decides nothing, so it stops before it would have to compare the copies.
+        The arguments are the choices that those leave to the user. It starts no master.
         """
-        replies, copies_again, node = [], False, None
-        for paragraph in self.output.split("Stopped")[-1].split("\n\n"):
+        keys = {"KEY-THAT-YOU-NEED": needed, "KEY-THAT-YOU-DO-NOT-NEED": unneeded}
+        paragraphs = self.output.split("Stopped")[-1].split("\n\n")
+        replies, members, node = [], [], None
+        for paragraph, following in zip(paragraphs, [*paragraphs[1:], ""]):
             text = " ".join(paragraph.split())
             if match := re.match(r"1\. Copy the data directory of each node .*?\((.*?)\)", text):
-                for address in match[1].split(", "):
-                    self.copy_directory(self.find_node(address))
-                copies_again = "make a second copy" in text
+                for member in (members := [*map(self.find_node, match[1].split(", "))]):
+                    self.copy_directory(member)
+            elif match := re.match(r"3\. Look at the copy .* above (\d+):", text):
+                if self.has_later_writes(members[0], int(match[1]), following.strip("$ ")):
+                    break
+            elif "remove it from the cluster instead" in text and not forgets:
+                break
             elif text.startswith("Once the others list it as a master"):
                 self.wait_for_promotion(node, waits_for_replicas=False)
-            elif lines := re.findall(r"(?m)^    \$ (.*)", paragraph):
-                self.run_printed_shell(lines)
+            elif text.startswith("$ ") and "-check-rdb" not in text:
+                self.run_printed_shell(re.findall(r"(?m)^    \$ (.*)", paragraph))
             for address, line in re.findall(r"(?m)^    (\S+)> (.*)", paragraph):
-                keys = {"KEY-THAT-YOU-NEED": needed, "KEY-THAT-YOU-DO-NOT-NEED": unneeded}
                 if None in (words := [keys.get(word, word) for word in shlex.split(line)]):
                     continue
                 replies.append((node := self.find_node(address))(*words))
                 assert not str(replies[-1]).startswith("-"), (line, replies[-1])
-                if words == ["SAVE"] and copies_again:
+                if words == ["SAVE"]:  # The text before it asks for a second copy.
                     self.copy_directory(node)
         return replies
+
+    def has_later_writes(self, master, offset, command):
+        """Applies the printed test to the copy of a master."""
+        copy = self.directory / f"copy-{master.port}-0"
+        if (copy / "appendonlydir").exists() or not (copy / "dump.rdb").exists():
+            return (copy / "appendonlydir").exists()
+        output = self.run_shell([command.replace("COPY", copy.name) + " || true"])
+        return any(int(each) > offset for each in re.findall(r"'(\d+)'", output))
 
     def run_printed_shell(self, lines):
         if "COPY" not in lines[0]:
@@ -310,8 +324,8 @@ class Cluster(servers.Cluster):
             self.run_shell(line.replace("COPY", copy.name).replace(omitted, "") for line in lines)
 
     def start_master(self, node):
-        """Takes the steps that follow a comparison in which the master's copy lacks nothing."""
-        assert f"5. Start {node.address} with its files" in self.output
+        """Takes the printed steps for a master whose copy is the best one."""
+        assert f"start {node.address} with its files" in " ".join(self.output.split())
         if marks := re.search(r"(?m)^    (\[\d+-<-.*)", self.output):
             path = node.directory / "nodes.conf"
             path.write_text(re.sub("myself.*", rf"\g<0> {marks[1]}", path.read_text()))

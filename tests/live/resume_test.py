@@ -8,6 +8,7 @@ import contextlib
 import itertools
 import re
 import signal
+import socket
 import subprocess
 import threading
 
@@ -268,6 +269,33 @@ def test_a_frozen_source_is_noticed_and_overwrites_nothing(start):
         assert b("MGET", *KEYS) == ["new"] * len(KEYS)
 
 
+def test_a_frozen_destination_does_not_take_the_slot_later(start):
+    cluster = start(replicas=2)
+    _, b, _, _, b1 = cluster.interrupt()
+    with Relay(b, b"\r\nNODE\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        cluster.freeze(b)
+        relay.release()
+        assert "end its process" in cluster.finish_program(program, 1)
+        cluster.resume("--apply", *name_move(b1))
+        cluster.thaw(b)
+        wait_until(lambda: "slave" in (b("ROLE")[0], b1("ROLE")[0]))
+    log = (b.directory / "log").read_text()
+    assert "after importing slot" not in log and "New configEpoch" not in log
+    cluster.assert_moved(b1)
+
+
+def test_a_frozen_master_without_a_replica_ends_the_wait(start):
+    cluster = start()
+    a, _, _ = cluster.interrupt()
+    with Relay(a, b"MIGRATE\r\n") as relay:
+        program = cluster.start_program("--apply", address=relay.address)
+        relay.wait_for_command()
+        cluster.freeze(a)
+        assert "Make it reachable again" in cluster.finish_program(program, 1)
+
+
 def test_a_late_deletion_spares_a_newer_value(start):
     cluster = start()
     _, b, _ = cluster.interrupt(KEYS, "COPY")
@@ -348,7 +376,34 @@ def test_a_full_sync_does_not_keep_a_slot_without_an_owner(start, stage):
     cluster.assert_moved(b)
 
 
+@pytest.mark.parametrize("state", ["busy", "frozen"])
+def test_another_replica_does_not_prolong_the_outage(start, state):
+    cluster = start(replicas=3, settings="--busy-reply-threshold 100")
+    a, b, c, a1, _, c1 = cluster.interrupt()
+    cluster.kill(a)
+    cluster.wait_for_promotion(a1)
+    if state == "frozen":
+        cluster.freeze(c1)
+    else:
+        cluster.nodes.remove(c1)
+        with socket.create_connection(("127.0.0.1", c1.port)) as client:
+            client.sendall(b'EVAL "while true do end" 0\r\n')
+    cluster.finish_program(cluster.start_program("--apply", address=c.address), None)
+    cluster.assert_moved(b)
+
+
 # ---- The exit status
+
+
+def test_a_frozen_replica_is_no_success(start):
+    cluster = start(replicas=2)
+    _, b, _, _, b1 = cluster.interrupt()
+    cluster.freeze(b1)
+    cluster.finish_program(program := cluster.start_program("--apply"), None)
+    assert program.returncode in (1, 2)
+    b1.process.kill()
+    assert f"{b.address} has the only running copy" in cluster.resume("--apply")
+    cluster.assert_moved(b)
 
 
 def test_a_replica_that_lacks_the_keys_is_no_success(start):

@@ -1,6 +1,7 @@
 """The connections to the nodes, and waiting for their replies and for their views to agree."""
 
 import collections
+import contextlib
 import itertools
 import sys
 import time
@@ -8,7 +9,8 @@ import time
 import redis
 
 from .text import Stop, report_paragraphs
-from .views import Absence, Snapshot, find_instability, parse_info, parse_view
+from .views import (ELECTION_SECONDS, RUNNING, Absence, Snapshot, View, find_instability,
+                    parse_info, parse_view)
 
 REPLY_SECONDS = 10
 PROBE_SECONDS = 1  # for a node that is probably down, and between two looks at the other nodes
@@ -83,6 +85,8 @@ def classify_absence(error):
     """Returns the Absence that an exception of redis-py shows, or None if the node is running."""
     if isinstance(error, redis.BusyLoadingError):
         return Absence.LOADING
+    if str(error).startswith("BUSY "):
+        return Absence.BUSY
     if isinstance(error, redis.AuthenticationError) or not isinstance(
             error, (redis.ConnectionError, redis.TimeoutError)):
         return None
@@ -97,6 +101,7 @@ class Cluster:
         self.options = options
         self.connections, self.absent = {}, {}  # by ID
         self.addresses = {}  # by ID: host and port
+        self.replicas = set()  # These get only PROBE_SECONDS, so that none can prolong an outage.
         self.watch = lambda node, command: None  # is called while a reply is overdue
         connection, view = self.connect(*options.node)
         self.connections[view.me], self.addresses[view.me] = connection, options.node
@@ -124,7 +129,11 @@ class Cluster:
             connection.selected = database
         try:
             replies = connection.call_all(commands, seconds, lambda each: self.watch(node, each))
-        except redis.RedisError as error:
+        except (redis.RedisError, Stop) as error:
+            self.connections.pop(node).disconnect()  # Its replies are outstanding.
+            self.absent[node] = Absence.SILENT
+            if isinstance(error, Stop):
+                raise
             raise CommandError(name, commands[-1], error) from error
         for command, reply in zip(commands, replies):
             if isinstance(reply, Exception) and not may_fail:
@@ -151,12 +160,15 @@ class Cluster:
         return reply[1] if reply and isinstance(reply, list) else None
 
     def probe(self, node):
-        """Returns the view or the Absence of a node. It is brief, and disturbs no connection."""
+        """Returns the view or the Absence of a node. It is brief, and disturbs no connection.
+
+        Returns None if the node refuses this user.
+        """
         connection = Connection(*self.addresses[node], self.options, PROBE_SECONDS)
         try:
             view = connection.read_view()
         except redis.RedisError as error:
-            return classify_absence(error) or Absence.SILENT
+            return classify_absence(error)
         finally:
             connection.disconnect()
         return view if view.me == node else Absence.DISPLACED
@@ -168,14 +180,16 @@ class Cluster:
                 return absence
             self.connections[node] = Connection(*self.addresses[node], self.options)
         try:
-            view = parse_view(self.call(node, "CLUSTER", "NODES"))
+            seconds = PROBE_SECONDS if node in self.replicas else None
+            view = parse_view(self.call(node, "CLUSTER", "NODES", seconds=seconds))
             if view.me == node:
                 return view
             absence = Absence.DISPLACED
         except CommandError as failure:
             if not (absence := classify_absence(failure.error)):
                 raise
-        self.connections.pop(node).disconnect()
+        with contextlib.suppress(KeyError):
+            self.connections.pop(node).disconnect()
         return absence
 
     def read_views(self):
@@ -184,18 +198,19 @@ class Cluster:
         pending = collections.deque((node, False) for node in self.connections)
         while pending:
             node, is_failed = pending.popleft()
-            view = self.read_view(node, is_failed or node in self.absent)
+            view = self.read_view(node, is_failed or node in self.absent or node in self.replicas)
             if isinstance(view, Absence):
                 self.absent[node] = view
                 continue
             self.absent.pop(node, None)
             views[node] = view
             for other, listed in view.nodes.items():
-                is_down = listed.is_failed and self.absent.get(other) not in (None, Absence.LOADING)
+                is_down = listed.is_failed and self.absent.get(other) not in (None, *RUNNING)
                 if other not in seen and not is_down:
                     seen.add(other)
                     pending.append((other, listed.is_failed))
                     self.addresses[other] = listed.host, listed.port
+                (self.replicas.discard if listed.is_master else self.replicas.add)(other)
         if not views:
             raise Stop("No node replies any more.", "Run this program again when one does.")
         return Snapshot(views, dict(self.absent))
@@ -222,7 +237,7 @@ class Cluster:
 
 
 class FailoverWatch:
-    """A Cluster.watch that raises Stop once one of some masters has been replaced.
+    """A Cluster.watch that raises Stop once a master of the plan is replaced, or stays failed.
 
     A master that is frozen closes no connection, so only the other nodes can tell.
     """
@@ -230,7 +245,7 @@ class FailoverWatch:
     def __init__(self, cluster, snapshot, masters):
         self.cluster, self.snapshot, self.masters = cluster, snapshot, masters
         self.viewers = itertools.cycle(sorted(snapshot.views))
-        self.reported = None  # the latest command for which a line was printed
+        self.awaited, self.failed_seconds = None, 0  # the latest command that was overdue
 
     def find_successor(self, view, master):
         owners = self.snapshot.views[master].owners
@@ -242,13 +257,20 @@ class FailoverWatch:
 
     def __call__(self, node, command):
         name = self.snapshot.name
-        if command is not self.reported:
-            self.reported = command
+        if command is not self.awaited:
+            self.awaited, self.failed_seconds = command, 0
             report_paragraphs(f"Waiting for {name(node)} to reply to {format_name(command)}.",
                               file=sys.stderr)
         viewer = next(self.viewers)
         view = self.cluster.probe(next(self.viewers) if viewer == node else viewer)
-        for master in [] if isinstance(view, Absence) else self.masters:
+        if not isinstance(view, View):
+            return
+        silence = f"{name(node)} has not replied to {format_name(command)}"
+        for master in self.masters:
             if successor := self.find_successor(view, master):
-                raise Stop(f"{successor.address} has replaced {name(master)}, while {name(node)} "
-                           f"has not replied to {format_name(command)}.")
+                raise Stop(f"{successor.address} has replaced {name(master)}, while {silence}.")
+        if node in view.nodes and view.nodes[node].is_failed:
+            self.failed_seconds += PROBE_SECONDS
+        if self.failed_seconds > ELECTION_SECONDS:
+            raise Stop(f"{silence}, and the other nodes have flagged it as failed.",
+                       is_master_down=True)

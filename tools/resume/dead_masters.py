@@ -7,10 +7,9 @@ promotion is recommended only if nothing suggests that a node or a file has more
 
 from .inspection import read_infos, read_shards
 from .text import GUIDE
-from .views import CHECK_LINKS, Absence, count_keys, get_product
+from .views import CHECK_LINKS, Absence, count_keys, get_product, was_promoted
 
-# A replica reports whole seconds since it lost its link, and gossip rounds times to seconds too.
-CLOCK_TOLERANCE = 2  # s
+CLOCK_TOLERANCE = 1  # s. A replica reports whole seconds since it lost its link.
 
 
 def get_offset(info):
@@ -21,6 +20,12 @@ def has_synchronized(info):
     """Returns whether a replica has had a link to a master since its start."""
     return (info.get("master_link_status") == "up"
             or info.get("master_link_down_since_seconds", "-1") != "-1")
+
+
+def continues_history(snapshot, master, replica):
+    """Returns whether the keys of a replica come from a running master, or from its predecessor."""
+    histories = {snapshot.infos[master].get(name) for name in ("master_replid", "master_replid2")}
+    return snapshot.infos[replica].get("master_replid") in histories - {None}
 
 
 def read_announced_offsets(cluster, snapshot):
@@ -58,6 +63,9 @@ def find_doubt(snapshot, offsets, master, replica):
         return "no node shows the offset that the master had reached"
     if snapshot.find_root(replica) != master:
         return f"{name} follows an earlier master of the shard"
+    for other in snapshot.list_masters():
+        if continues_history(snapshot, other, replica):
+            return f"{name} has the keys of {snapshot.name(other)}, which it has replicated before"
     greatest = max(get_offset(snapshot.infos[node]) if node in snapshot.infos
                    else offsets.get(node, 0) for node in list_members(snapshot, master))
     if get_offset(info) < greatest:
@@ -68,7 +76,7 @@ def find_doubt(snapshot, offsets, master, replica):
     if snapshot.absent[master] is Absence.SILENT and not snapshot.is_down(master):
         return "the master may still be serving clients on the other side of a partition"
     # A master announces its offset only about once a second, so the last writes are never known.
-    # A snapshot is older than those, but an append-only file has them.
+    # An append-only file has them, and the nodes of a shard usually have the same settings.
     if info.get("aof_enabled") != "0":
         return f"the master's append-only file may have writes that have not reached {name}"
     return None
@@ -76,10 +84,21 @@ def find_doubt(snapshot, offsets, master, replica):
 
 def find_successor(snapshot, master, replicas):
     """Returns the running master that has replaced a failed one, or None."""
-    histories = {snapshot.infos[node].get("master_replid") for node in replicas} - {None}
-    return snapshot.find_master(master) or next(  # Without shard IDs, it continues their history.
-        (node for node in snapshot.list_masters()
-         if snapshot.infos[node].get("master_replid2") in histories), None)
+    if snapshot.shards or snapshot.find_master(master):
+        return snapshot.find_master(master)
+    return next((node for node in snapshot.list_masters() for replica in replicas
+                 if was_promoted(snapshot.infos[node])
+                 and continues_history(snapshot, node, replica)), None)
+
+
+def list_unreplaced_masters(snapshot):
+    """Returns the failed masters whose shard is not known to have a running one."""
+    failed = [node for node in snapshot.list_failed_masters() if not snapshot.find_master(node)]
+    if snapshot.shards:
+        return failed
+    # Without shard IDs, only the number of promoted masters can show that one is missing.
+    promoted = sum(was_promoted(snapshot.infos[node]) for node in snapshot.list_masters())
+    return failed if len(failed) > promoted else []
 
 
 def format_table(snapshot, replicas):
@@ -95,33 +114,23 @@ def format_table(snapshot, replicas):
             for node, keys, offset, synchronized in rows]
 
 
-def advise_copies(snapshot, master, replicas):
-    """Returns the first step of all advice."""
+def advise_copies(snapshot, master, replicas, strict):
+    """Returns the first step of all advice. The `strict` replicas refuse SAVE without a link."""
     nodes = ", ".join(map(snapshot.address, list_members(snapshot, master)))
     text = (f"1. Copy the data directory of each node of this shard ({nodes}), and let nothing "
             "start or restart one of them meanwhile.")
     if not replicas:
         return [text]
+    commands, setting = [], "CONFIG SET replica-serve-stale-data"
+    for node in replicas:
+        lines = [f"{setting} yes", "SAVE", f"{setting} no"] if node in strict else ["SAVE"]
+        commands += [snapshot.format_command(node, line) for line in lines]
     return [text + " The running nodes may have keys only in memory, so then let them save, and "
-            "make a second copy of their directories:",
-            [snapshot.format_command(node, "SAVE") for node in replicas]]
+            "make a second copy of their directories:", commands]
 
 
 def advise_following(snapshot, replicas, master):
     return [snapshot.format_command(node, "CLUSTER REPLICATE", master) for node in replicas]
-
-
-def advise_promotion(snapshot, master, replicas, heir):
-    others = [node for node in replicas if node != heir]
-    following = ["Once the others list it as a master, let them follow it:",
-                 advise_following(snapshot, others, heir)]
-    return [
-        f"2. Make sure that the process of {snapshot.address(master)} has ended. If it still runs, "
-        "it has all keys, so make it reachable again instead of the next step.",
-        f"3. Promote {snapshot.name(heir)}:",
-        [snapshot.format_command(heir, "CLUSTER FAILOVER TAKEOVER")],
-        *following * bool(others),
-        "4. Run this program again. Do not start the old master with its files afterwards."]
 
 
 def list_missing_marks(snapshot, master):
@@ -139,28 +148,61 @@ def list_missing_marks(snapshot, master):
     return marks
 
 
+def advise_start(snapshot, master, condition):
+    """Returns the paragraphs of the last step, which begins with the condition."""
+    marks = list_missing_marks(snapshot, master)
+    text = (f"5. {condition}, start {snapshot.address(master)} with its files, and run this "
+            "program again. If INFO keyspace shows fewer keys on it than on its copy, the guide "
+            "says how to put them back.")
+    if not marks:
+        return [text]
+    return ["A master deletes the keys of other slots when it starts. So before you start "
+            f"{snapshot.address(master)}, append this to the line with 'myself' in its nodes.conf, "
+            "after a space:", [" ".join(marks)], text]
+
+
+def advise_promotion(snapshot, master, replicas, heir):
+    info, others = snapshot.infos[heir], [node for node in replicas if node != heir]
+    following = ["Once the others list it as a master, let them follow it:",
+                 advise_following(snapshot, others, heir)]
+    return [
+        f"2. Make sure that the process of {snapshot.address(master)} has ended. If it still runs, "
+        "it has all keys. Then make it reachable again, and skip the rest.",
+        "3. Look at the copy of its directory. It has later writes if it has an append-only file, "
+        f"or a snapshot with an offset above {get_offset(info)}:",
+        [f"$ {get_product(info)}-check-rdb COPY/dump.rdb | grep repl-offset"],
+        f"4. If it has none, promote {snapshot.name(heir)}, and run this program again. Do not "
+        "start the old master with its files afterwards.",
+        [snapshot.format_command(heir, "CLUSTER FAILOVER TAKEOVER")],
+        *following * bool(others),
+        *advise_start(snapshot, master, "Only if it has later writes")]
+
+
 def advise_comparison(snapshot, master):
-    name, marks = snapshot.address(master), list_missing_marks(snapshot, master)
-    product = get_product(next(iter(snapshot.infos.values())))
+    name, product = snapshot.address(master), get_product(next(iter(snapshot.infos.values())))
     cli = f"{product}-cli -p 7777"
     return [
-        f"2. If the process of {name} still runs, it has all keys. Make it "
-        "reachable again, and skip the rest.",
+        f"2. If the process of {name} still runs, it has all keys. Make it reachable again, and "
+        "skip the rest.",
         "3. Load the latest copy of each node on a server without cluster mode, and list its keys "
-        "once it is ready. Omit --appendonly yes if the copy has no append-only file.",
+        "once it is ready. Omit --appendonly yes if the copy has no append-only file."
+        + " Repeat --scan with -n for each other database." * (product == "valkey"),
         [f'$ {product}-server --port 7777 --bind 127.0.0.1 --save "" --dir COPY --appendonly yes &',
          f"$ {cli} INFO keyspace",
          f"$ {cli} --scan | sort > COPY.keys",
          f"$ {cli} SHUTDOWN NOSAVE"],
         "4. Compare the lists, and the values of some keys that clients write often. If the copy "
-        f'of {name} lacks something, see "If a master is down" in {GUIDE}. Otherwise go on.',
-        *["A master deletes the keys of other slots when it starts. So first append this to the "
-          "line with 'myself' in its nodes.conf, after a space:", [" ".join(marks)]] * bool(marks),
-        f"5. Start {name} with its files. If INFO keyspace then shows fewer keys than its copy, "
-        "that section of the guide says how to put them back. Run this program again."]
+        f'of {name} lacks something, see "If a master is down" in {GUIDE}.',
+        *advise_start(snapshot, master, "If that copy lacks nothing")]
 
 
-def advise_on_shard(snapshot, offsets, master):
+def advise_forgetting(snapshot, master):
+    return [f"If you know that {snapshot.address(master)} has no keys that you need, remove it "
+            "from the cluster instead:",
+            [snapshot.format_command(node, "CLUSTER FORGET", master) for node in snapshot.views]]
+
+
+def advise_on_shard(snapshot, offsets, strict, master):
     """Returns paragraphs about one master that does not reply."""
     name = snapshot.address(master)
     replicas = [node for node in list_members(snapshot, master)
@@ -172,7 +214,7 @@ def advise_on_shard(snapshot, offsets, master):
     if replicas:
         facts = [f"The shard of {name} has these running nodes:",
                  format_table(snapshot, [successor] * bool(successor) + replicas)]
-    copies = advise_copies(snapshot, master, replicas)
+    copies = advise_copies(snapshot, master, replicas, strict)
     if successor:
         return [*facts, f"{snapshot.name(successor)} has already replaced that master. A node that "
                 "follows it deletes the keys that it lacks.", *copies,
@@ -183,15 +225,15 @@ def advise_on_shard(snapshot, offsets, master):
     if doubt := find_doubt(snapshot, offsets, master, heir) if heir else "it reads no files":
         return [*facts, f"This program cannot know which node has the latest keys, because "
                 f"{doubt}. A master that lacks keys makes its replicas delete them too, so do not "
-                "choose one yet.", *copies, *advise_comparison(snapshot, master)]
+                "choose one yet.", *copies, *advise_comparison(snapshot, master),
+                *advise_forgetting(snapshot, master) * (not is_needed(snapshot, master))]
     return [*facts, f"{snapshot.name(heir)} is current: it has the last offset that its master has "
-            "announced, and kept its link until that stopped. As in any failover, the last "
-            "second's writes can be missing.", *copies,
+            "announced to any node. Only the master's files can have later writes.", *copies,
             *advise_promotion(snapshot, master, replicas, heir)]
 
 
 def is_needed(snapshot, master):
-    """Returns whether the repair cannot go on while this master is down and not replaced."""
+    """Returns whether the views show slots, replicas or a move for a failed master."""
     return bool(snapshot.list_unclaimed_slots(master)) or any(
         snapshot.find_root(view.me) == master or master in view.migrating.values()
         for view in snapshot.views.values())
@@ -200,19 +242,20 @@ def is_needed(snapshot, master):
 def find_last_master(snapshot, master):
     """Returns the latest of the failed masters in the shard of this one."""
     failed = [node for node in list_members(snapshot, master)
-              if node in snapshot.absent and snapshot.find_root(node) == node]
+              if node in snapshot.list_failed_masters()]
     return max(failed, key=lambda node: max(each.epoch for each in snapshot.list_entries(node)))
 
 
 def advise_on_dead_masters(cluster):
     """Returns paragraphs about each master that no running node can reach, from fresh replies."""
     snapshot = cluster.read_views()
-    masters = [node for node, absence in snapshot.absent.items()
-               if absence is not Absence.LOADING and snapshot.find_root(node) == node
-               and all(each.is_failed or each.is_suspected for each in snapshot.list_entries(node))
-               and is_needed(snapshot, node)]
     read_infos(cluster, snapshot)
     offsets = read_announced_offsets(cluster, snapshot)
-    masters = sorted({find_last_master(snapshot, master) for master in masters}, key=snapshot.name)
-    return [paragraph for master in masters
-            for paragraph in advise_on_shard(snapshot, offsets, master)] or [CHECK_LINKS]
+    unreplaced = list_unreplaced_masters(snapshot)
+    strict = {node for node in snapshot.views
+              if cluster.read_setting(node, "replica-serve-stale-data") == b"no"}
+    masters = {find_last_master(snapshot, node) for node in snapshot.list_failed_masters()
+               if all(each.is_failed or each.is_suspected for each in snapshot.list_entries(node))
+               and (node in unreplaced or is_needed(snapshot, node))}
+    return [paragraph for master in sorted(masters, key=snapshot.name)
+            for paragraph in advise_on_shard(snapshot, offsets, strict, master)] or [CHECK_LINKS]

@@ -12,9 +12,9 @@ import time
 from dataclasses import dataclass
 
 from .cluster import REPLY_SECONDS, TRANSFER_SECONDS, CommandError
-from .moves import BYTES_PER_MIGRATE, Move, advise_on_maxmemory, find_free_memory
-from .text import Stop, format_key, quote, report
-from .views import Node, count_keys
+from .moves import BYTES_PER_MIGRATE, Move, advise_on_maxmemory, estimate_memory, find_free_memory
+from .text import Stop, format_count, format_key, quote, report
+from .views import Node, SlotSize, count_keys
 
 KEYS_PER_BATCH = 1000  # listed at a time
 
@@ -73,11 +73,16 @@ def are_equal(cluster, move, database, key, first, second):
     return value is not None and value == read_value(cluster, move.destination, database, key)
 
 
+def measure(key):
+    """Returns the command for the bytes of a key. A sample of its elements can be far too low."""
+    return "MEMORY", "USAGE", key, "SAMPLES", 0
+
+
 def compare_small_copies(cluster, move, database, key):
     """Like are_equal(), but returns None if a copy is unreadable or could block its node."""
     copies = []
     for node in (move.source, move.destination):
-        (size,) = ask(cluster, node, database, [("MEMORY", "USAGE", key)], may_fail=True) or [None]
+        (size,) = ask(cluster, node, database, [measure(key)], may_fail=True) or [None]
         if size is None or size > BYTES_PER_MIGRATE:
             return None
         copies.append(read_copy(cluster, node, database, key, may_fail=True))
@@ -88,7 +93,7 @@ def read_sizes(cluster, node, database, keys):
     """Returns the bytes of each key, or None if they are unknown."""
     sizes = []
     for first in range(0, len(keys), KEYS_PER_BATCH):
-        commands = [("MEMORY", "USAGE", key) for key in keys[first : first + KEYS_PER_BATCH]]
+        commands = [measure(key) for key in keys[first : first + KEYS_PER_BATCH]]
         sizes += cluster.call_all(node, commands, database, may_fail=True)
     return [size if isinstance(size, int) else None for size in sizes]
 
@@ -194,9 +199,9 @@ class MoveKeys:
         source, user, password = self.move.source, cluster.options.user, cluster.options.password
         auth = () if password is None else (b"AUTH2", user, password) if user else (
             b"AUTH", password)
-        refused, has_limit = [], True
+        refused, info = [], cluster.read_info(self.move.destination, "default")
         for group, size in group_by_size(keys, read_sizes(cluster, source, database, keys)):
-            has_limit = has_limit and self.check_memory(cluster, size)
+            self.check_memory(info, size)
             try:
                 cluster.call(source, "MIGRATE", self.target.host, self.target.port, b"", database,
                              self.timeout, *auth, b"KEYS", *group, seconds=TRANSFER_SECONDS)
@@ -206,6 +211,9 @@ class MoveKeys:
                 if "BUSYKEY" not in str(failure.error):
                     raise
                 refused += group
+            if find_free_memory(info) is not None:
+                before, info = info, cluster.read_info(self.move.destination, "default")
+                self.check_evictions(before, info, size)
         return refused
 
     def advise_on_timeout(self):
@@ -214,15 +222,21 @@ class MoveKeys:
                 f"that cluster-node-timeout is at least {8 * self.timeout} on all nodes, and add",
                 [f"--timeout {4 * self.timeout}"]]
 
-    def check_memory(self, cluster, size):
-        """Returns whether the destination has a maxmemory. Raises Stop if it could exceed that."""
-        info = cluster.read_info(self.move.destination, "memory")
-        needed = 2 * size  # The sizes are estimates, and the keys pass through a buffer.
-        if (free := find_free_memory(info)) is not None and needed > free:
+    def check_memory(self, info, size):
+        """Raises Stop if these bytes could exceed the destination's maxmemory."""
+        free, needed = find_free_memory(info), estimate_memory(info, SlotSize(size, size))
+        if free is not None and needed > free:
             raise Stop(f"{self.target.address} is too close to its maxmemory to take the rest of "
                        f"slot {self.move.slot}.",
                        *advise_on_maxmemory(self.target.address, info, needed))
-        return free is not None
+
+    def check_evictions(self, before, after, size):
+        """The estimate can be wrong, and clients take memory too."""
+        if count := int(after["evicted_keys"]) - int(before["evicted_keys"]):
+            raise Stop(f"{self.target.address} has reached its maxmemory and evicted "
+                       f"{format_count(count, 'key')} while slot {self.move.slot} moved.",
+                       *advise_on_maxmemory(self.target.address, after,
+                                            estimate_memory(after, SlotSize(size, size))))
 
     def delete_copies(self, cluster, backup, database, keys):
         """Deletes the destination's copy of those keys that both sides have, unless one changes."""

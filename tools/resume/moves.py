@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from .stray_keys import advise_on_stray_keys
 from .text import Stop, format_slots
-from .views import hides_keys
+from .views import SlotSize, hides_keys, was_promoted
 
 BYTES_PER_MIGRATE = 100_000  # The source is blocked meanwhile, so a larger key moves alone.
 MEGABYTE = 2**20
@@ -54,10 +54,10 @@ def find_moves(snapshot, requests):
     migrations = [move for move in moves if move.needs_migration]
     for move in migrations:
         try:
-            check_other_masters(snapshot, move)
             check_databases(snapshot, move)
             check_replicas(snapshot, move)
             check_memory(snapshot, move.destination, migrations)
+            check_other_masters(snapshot, move)  # Its advice moves keys, and so needs the others.
         except Obstacle as obstacle:
             obstacles[move.slot] = obstacle
     return moves, combine_obstacles(obstacles) if obstacles else None
@@ -163,9 +163,9 @@ def find_destination(snapshot, slot, owner, requested):
 
 def check_successor(snapshot, failed, slot, destination):
     """Raises Obstacle unless there are signs that the destination has replaced a failed master."""
-    was_promoted = snapshot.infos[destination].get("master_replid2", "").strip("0")
     if not (may_have_replaced(snapshot, destination, failed)
-            and (was_promoted or snapshot.has_keys(destination, slot))):
+            and (was_promoted(snapshot.infos[destination])
+                 or snapshot.has_keys(destination, slot))):
         raise Obstacle(f"Its keys may be on {snapshot.name(failed)}, and nothing shows that "
                        f"{snapshot.name(destination)} has replaced that node.",
                        "Check --to.", is_master_down=True)
@@ -299,26 +299,32 @@ def find_free_memory(info):
     return limit - int(info["used_memory"]) + int(info.get("mem_not_counted_for_evict", 0))
 
 
+def estimate_memory(info, size):
+    """Returns the bytes that a node needs to receive keys of this SlotSize."""
+    backlog = int(info.get("repl_backlog_size", 0)) - int(info.get("repl_backlog_histlen", 0))
+    backlog = max(backlog, 0) if info.get("repl_backlog_active") == "1" else 0
+    # The keys of one MIGRATE are also in the query buffer, and in a buffer for decompression.
+    batch = max(size.largest, min(size.total, BYTES_PER_MIGRATE))
+    return size.total + min(size.total, backlog) + 2 * batch
+
+
 def advise_on_maxmemory(address, info, needed):
-    # The margin is for the error of the estimate, and for the buffers of replication.
-    megabytes = (int(info["used_memory"]) + 2 * needed) // MEGABYTE + 16
+    megabytes = (int(info["used_memory"]) + 2 * needed) // MEGABYTE + 16  # with a margin
     effect = "refuse them" if info["maxmemory_policy"] == "noeviction" else "evict other keys"
-    return [f"The keys need about {needed / MEGABYTE:,.1f} MB, so it would {effect}. If its host "
-            "and those of its replicas have the memory, raise the limit:",
+    return [f"The keys and their buffers need about {needed / MEGABYTE:,.1f} MB, so it could "
+            f"{effect}. If its host and those of its replicas have the memory, raise the limit:",
             [f"{address}> CONFIG SET maxmemory {megabytes}mb"]]
 
 
 def check_memory(snapshot, destination, migrations):
-    """Raises Obstacle unless the destination can take the listed keys of all its slots."""
+    """Raises Obstacle unless the destination can take the keys of all its slots."""
     info = snapshot.infos[destination]
     if (free := find_free_memory(info)) is None:
         return
-    sizes = [snapshot.sizes[move.slot] for move in migrations
-             if move.destination == destination and move.slot in snapshot.sizes]
-    total = sum(each.total for each in sizes)
-    # The keys of one MIGRATE also pass through a buffer.
-    needed = total + max([min(total, BYTES_PER_MIGRATE), *(each.largest for each in sizes)])
-    if sizes and needed > free:
+    sizes = [snapshot.sizes[move.slot] for move in migrations if move.destination == destination]
+    needed = estimate_memory(info, SlotSize(sum(each.total for each in sizes),
+                                            max(each.largest for each in sizes)))
+    if needed > free:
         name = snapshot.name(destination)
         raise Obstacle(f"{name} is too close to its maxmemory to take the remaining keys.",
                        *advise_on_maxmemory(name, info, needed))

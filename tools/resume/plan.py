@@ -9,9 +9,7 @@ from .keys import MoveKeys
 from .steps import (Announce, AwaitOwner, AwaitReplicas, AwaitUp, DisconnectReplicas, Handover,
                     SetSlot)
 from .text import Stop
-from .views import Snapshot, get_product
-
-FALLBACK_TIMEOUT = 1000  # ms, for MIGRATE if the node timeout is unknown; a short one is safe
+from .views import Snapshot, get_product, list_links
 
 
 @dataclass
@@ -38,15 +36,15 @@ def announce(snapshot, slot, owner, source=None):
 
 
 def hand_over(snapshot, move):
-    return [Handover(move), *announce(snapshot, move.slot, move.destination, move.source),
+    return [Handover(move, snapshot.safe_delay),
+            *announce(snapshot, move.slot, move.destination, move.source),
             AwaitOwner({move.slot: move.destination})]
 
 
 def has_unresponsive_replica(snapshot, master):
     """Returns whether a Valkey master waits for more replicas than can acknowledge a command."""
     info = snapshot.infos[master]
-    online = sum(",state=online," in info.get(f"slave{number}", "")
-                 for number in range(int(info["connected_slaves"])))
+    online = sum(link["state"] == "online" for link in list_links(info))
     linked = sum(snapshot.infos.get(node, {}).get("master_link_status") == "up"
                  for node in snapshot.list_replicas(master))
     return get_product(info) == "valkey" and online > linked
@@ -61,7 +59,7 @@ def plan_service(snapshot, moves):
     for slot in snapshot.list_interrupted_slots():
         owner = snapshot.find_claimant(slot)
         if slot in ended:
-            steps += [Announce(owner, slot, "NODE", owner),
+            steps += [Announce(owner, slot, "NODE", owner, snapshot.safe_delay),
                       *announce(snapshot, slot, owner, ended[slot].source)]
         elif owner and any(view.owners[slot] != owner for view in snapshot.views.values()):
             steps += announce(snapshot, slot, owner)
@@ -98,13 +96,14 @@ def plan_migration(snapshot, moves, timeout):
             opening.reverse()  # The state between the two must not look like an old snapshot.
         target = snapshot.views[move.source].nodes[move.destination]
         steps += [AwaitUp([move.source, move.destination]), *opening]
-        steps += [MoveKeys(move, target, timeout), *hand_over(snapshot, move)]
+        steps += [MoveKeys(move, target, timeout)]
+        steps += [AwaitReplicas([move.destination])] * (move.destination in masters)
+        steps += hand_over(snapshot, move)
     return steps
 
 
 def make_plan(snapshot, moves, obstacle, timeout):
     """`timeout` is that of --timeout, or None."""
-    # The source is blocked while it waits for the destination, and must not seem to have failed.
-    timeout = timeout or (snapshot.node_timeout or 0) // 2 or FALLBACK_TIMEOUT
+    timeout = timeout or snapshot.safe_delay  # The source is blocked while it waits.
     migration = [] if obstacle else plan_migration(snapshot, moves, timeout)
     return Plan(snapshot, moves, plan_service(snapshot, moves), migration, obstacle)

@@ -71,8 +71,11 @@ class Repair:
         return self.status
 
     def advise(self, stop):
+        if not stop.is_master_down:
+            return []
+        self.cluster.watch = lambda node, command: None
         try:
-            return advise_on_dead_masters(self.cluster) if stop.is_master_down else []
+            return advise_on_dead_masters(self.cluster)
         except Stop as failure:
             return ["Promote or start no node yet, because their replies could not be compared.",
                     *failure.args]

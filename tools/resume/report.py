@@ -4,7 +4,6 @@ import collections
 
 from .inspection import MAX_LISTED_KEYS
 from .moves import list_conflicts
-from .plan import FALLBACK_TIMEOUT
 from .text import GUIDE, format_count, format_key, format_slots, report, report_paragraphs
 from .views import get_product
 
@@ -46,11 +45,12 @@ def list_notes(plan, options):
                      "IMPORTING and STABLE in one transaction. It may then refuse.")
     if plan.migration_steps and not snapshot.node_timeout and not options.timeout:
         notes.append(f"CONFIG GET does not show cluster-node-timeout, so MIGRATE gets only "
-                     f"{FALLBACK_TIMEOUT} ms. For large keys, give --timeout half of that setting.")
+                     f"{snapshot.safe_delay} ms. For large keys, give --timeout half of that "
+                     "setting.")
     is_valkey = any(get_product(info) == "valkey" for info in snapshot.infos.values())
     destinations = {move.destination for move in plan.moves}
-    failed = [node for node in snapshot.absent
-              if snapshot.find_root(node) == node and snapshot.find_master(node) in destinations]
+    failed = [node for node in snapshot.list_failed_masters()
+              if snapshot.find_master(node) in destinations]
     if is_valkey and failed:
         notes.append(f"Let the former destination {snapshot.names(failed)} rejoin as a replica "
                      "before --apply, or never start it again with its nodes.conf. It could undo "
@@ -102,6 +102,9 @@ def describe_health(snapshot):
                   "replicas have caught up."]
     if snapshot.absent:
         paragraphs.append(f"Not checked: {snapshot.names(snapshot.absent)}.")
+    for master in snapshot.list_masters():
+        if (replicas := snapshot.list_replicas(master)) and not snapshot.views.keys() & replicas:
+            paragraphs[-1] += f" So {snapshot.name(master)} has the only running copy of its keys."
     return paragraphs
 
 

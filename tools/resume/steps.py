@@ -8,10 +8,17 @@ from dataclasses import dataclass, field
 
 import redis
 
-from .cluster import CommandError
+from .cluster import REPLY_SECONDS, CommandError
 from .stray_keys import check_stray_keys
 from .text import Stop, format_slots
-from .views import Problem, count_keys, parse_info
+from .views import Problem, count_keys, get_product, list_links, parse_info
+
+# Executes CLUSTER SETSLOT with the other arguments, unless the time in ms is later than the first.
+EXPIRING_SETSLOT = b"""local now = redis.call('TIME')
+if now[1] * 1000 + now[2] / 1000 > tonumber(ARGV[1]) then
+  return redis.error_reply('LATE command')
+end
+return redis.call('CLUSTER', 'SETSLOT', unpack(ARGV, 2))"""
 
 
 @dataclass
@@ -20,6 +27,7 @@ class SetSlot:
     slot: int
     action: str
     peer: str
+    lifetime: int = None  # ms; for a command that can raise the node's config epoch
     is_change = True
 
     def describe(self, snapshot):
@@ -27,7 +35,25 @@ class SetSlot:
                                         self.peer) + f"  # {snapshot.name(self.peer)}")
 
     def send(self, cluster):
-        cluster.call(self.node, "CLUSTER", "SETSLOT", self.slot, self.action, self.peer)
+        if not self.lifetime or not self.send_expiring(cluster):
+            cluster.call(self.node, "CLUSTER", "SETSLOT", self.slot, self.action, self.peer)
+
+    def send_expiring(self, cluster):
+        """Returns False if the server cannot do this, or has refused the command.
+
+        A frozen master that raises its epoch when it wakes up can undo its failover, and with it
+        all later writes. Valkey needs no script: it waits for its replicas to acknowledge SETSLOT.
+        """
+        info = cluster.read_info(self.node, "server")
+        if get_product(info) == "valkey" or "server_time_usec" not in info:
+            return False
+        deadline = int(info["server_time_usec"]) // 1000 + self.lifetime
+        reply = cluster.call(self.node, "EVAL_RO", EXPIRING_SETSLOT, 0, deadline, self.slot,
+                             self.action, self.peer, may_fail=True)
+        if str(reply).startswith("LATE"):
+            raise Stop(f"SETSLOT has reached {cluster.name(self.node)} after more than "
+                       f"{self.lifetime} ms, so it was not executed.")
+        return not isinstance(reply, Exception)
 
     def run(self, cluster, _backup):
         try:
@@ -40,7 +66,7 @@ class SetSlot:
 
 
 class Announce(SetSlot):
-    """SETSLOT NODE for the master that claims the slot. AwaitOwner checks the result."""
+    """SETSLOT NODE that names the master that claims the slot. AwaitOwner checks the result."""
 
     def run(self, cluster, _backup):
         try:
@@ -60,8 +86,8 @@ class Handover(SetSlot):
     The plan may be minutes old by now, so this checks again that there are none.
     """
 
-    def __init__(self, move):
-        super().__init__(move.destination, move.slot, "NODE", move.destination)
+    def __init__(self, move, lifetime):
+        super().__init__(move.destination, move.slot, "NODE", move.destination, lifetime)
         self.move = move
 
     def run(self, cluster, backup):
@@ -84,7 +110,15 @@ class Handover(SetSlot):
                        "A node has failed, or another program is at work.")
         if databases and now.views[source].owners.count(source) == 1:
             self.check_last_slot(cluster, now)
-        super().run(cluster, backup)
+        try:
+            super().run(cluster, backup)
+        except Stop as stop:
+            if destination in cluster.connections:
+                raise
+            raise Stop(*stop.args, f"If {now.name(destination)} is frozen and a replica has "
+                       "replaced it, end its process. It may have taken the slot just before it "
+                       "froze, and could then undo the failover when it wakes up.",
+                       is_master_down=stop.is_master_down) from stop
 
     def check_last_slot(self, cluster, snapshot):
         """A master that loses its last slot follows the new owner, and so drops its other keys."""
@@ -164,7 +198,7 @@ class AwaitUp:
 
 @dataclass
 class AwaitReplicas:
-    """Waits until each replica that is not down has all that its master had when the wait began."""
+    """Waits until each replica has all that its master had when the wait began."""
 
     masters: list  # None for all
     targets: dict = field(default_factory=dict)  # (master, its replication ID) -> offset
@@ -175,25 +209,30 @@ class AwaitReplicas:
 
     def find_lag(self, cluster, snapshot, master, replica):
         """Returns a clause about the replica, or None."""
-        if replica in snapshot.absent:
-            return None if snapshot.is_down(replica) else snapshot.absent[replica].value
         expected = cluster.read_info(master, "replication")
         history = expected.get("master_replid")
         target = self.targets.setdefault((master, history), int(expected["master_repl_offset"]))
-        info = cluster.read_info(replica, "replication")
-        if info.get("master_link_status") != "up" or info.get("master_replid") != history:
-            return "is not in sync with it"
-        missing = target - int(info["master_repl_offset"])
-        return f"is {missing:,} bytes behind" if missing > 0 else None
+        if snapshot.is_down(replica):  # It counts while it is connected, as when it is frozen.
+            offset = next((link["offset"] for link in list_links(expected)
+                           if f"{link['ip']}:{link['port']}" == snapshot.address(replica)), target)
+        elif replica in snapshot.absent:
+            return snapshot.absent[replica].value
+        else:
+            info = cluster.read_info(replica, "replication")
+            if info.get("master_link_status") != "up" or info.get("master_replid") != history:
+                return "is not in sync with it"
+            offset = info["master_repl_offset"]
+        return f"is {target - int(offset):,} bytes behind" if int(offset) < target else None
 
     def find_problem(self, cluster, snapshot):
         for master in self.masters or snapshot.list_masters():
             for replica in snapshot.list_replicas(master):
                 if lag := self.find_lag(cluster, snapshot, master, replica):
-                    return Problem(f"{snapshot.address(replica)}, a replica of "
+                    return Problem(f"{snapshot.name(replica)}, a replica of "
                                    f"{snapshot.name(master)}, {lag}",
                                    "If that master failed now, keys could be lost. Wait until the "
-                                   "replica has caught up. If it does not, look at its log.")
+                                   "replica has caught up. If it does not, look at its log.",
+                                   REPLY_SECONDS if snapshot.is_down(replica) else None)
         return None
 
     def run(self, cluster, _backup):

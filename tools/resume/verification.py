@@ -1,7 +1,10 @@
 """Decides whether the repair is complete."""
 
+from .dead_masters import list_unreplaced_masters
+from .inspection import read_infos
 from .steps import AwaitOwner, AwaitReplicas, AwaitUp
 from .stray_keys import check_stray_keys
+from .text import Stop
 from .views import Problem
 
 
@@ -28,11 +31,22 @@ def find_open_slot(snapshot):
     return None
 
 
+def check_failed_masters(cluster, snapshot):
+    """A master without slots has the moved keys if it was a new destination."""
+    if snapshot.list_failed_masters():
+        read_infos(cluster, snapshot)
+        if masters := list_unreplaced_masters(snapshot):
+            raise Stop(f"No running master is known to have replaced {snapshot.names(masters)}. If "
+                       "a reshard was moving a slot there, its moved keys are missing.",
+                       is_master_down=True)
+
+
 def verify(cluster, moves):
     """Returns the views if the cluster is as report.describe_health() says, or raises Stop."""
     owners = AwaitOwner({move.slot: move.destination for move in moves})
     snapshot = cluster.wait(lambda now: find_disagreement(now) or owners.find_problem(now))
     check_stray_keys(cluster, snapshot, snapshot.list_masters())
+    check_failed_masters(cluster, snapshot)
     replicas = AwaitReplicas(None)
     return cluster.wait(lambda now: (
         find_disagreement(now) or owners.find_problem(now) or find_open_slot(now)

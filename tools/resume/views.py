@@ -80,6 +80,12 @@ def parse_map(reply):
     return {name.decode(): value for name, value in zip(reply[::2], reply[1::2])}
 
 
+def list_links(info):
+    """Returns the fields of each replica that is connected to a master."""
+    return [dict(pair.split("=", 1) for pair in value.split(","))
+            for name, value in info.items() if re.fullmatch(r"slave\d+", name)]
+
+
 def count_keys(info):
     """Returns the number of keys in each database that has some. DBSIZE can omit hidden keys."""
     return {int(name[2:]): int(re.match(r"keys=(\d+)", value)[1])
@@ -99,6 +105,11 @@ def hides_keys(info):
     return is_at_least(info, 8, 4)
 
 
+def was_promoted(info):
+    """Returns whether a master has been a replica since its start."""
+    return bool(info.get("master_replid2", "").strip("0"))
+
+
 def get_product(info):
     """Returns the first part of the names of the server and its command-line client."""
     return "valkey" if "valkey_version" in info else "redis"
@@ -110,7 +121,11 @@ class Absence(enum.Enum):
     REFUSED = "refuses connections"
     DISPLACED = "has lost its address to another node"
     LOADING = "is loading its data"
+    BUSY = "is busy with a script"
     SILENT = "does not reply"
+
+
+RUNNING = (Absence.LOADING, Absence.BUSY)  # The node has replied, but with an error.
 
 
 @dataclass
@@ -136,6 +151,11 @@ class Snapshot:
     min_replicas: dict = field(default_factory=dict)  # master -> min-replicas-to-write, if not 0
     sizes: dict = field(default_factory=dict)  # slot -> SlotSize, if some master has a maxmemory
 
+    @property
+    def safe_delay(self):
+        """The milliseconds for which a master can be silent without any risk of a failover."""
+        return (self.node_timeout or 0) // 2 or 1000
+
     def own(self, node):
         """Returns what a running node says about itself."""
         return self.views[node].nodes[node]
@@ -153,7 +173,7 @@ class Snapshot:
         return entries[0].address if entries and entries[0].host else node
 
     def name(self, node):
-        is_running = node in self.views or self.absent.get(node) is Absence.LOADING
+        is_running = node in self.views or self.absent.get(node) in RUNNING
         return self.address(node) + ("" if is_running else " (down)")
 
     def names(self, nodes):
@@ -164,7 +184,7 @@ class Snapshot:
 
     def is_down(self, node):
         """Returns whether a node does not reply, and all others have flagged it as failed."""
-        return (node not in self.views and self.absent.get(node) is not Absence.LOADING
+        return (node not in self.views and self.absent.get(node) not in RUNNING
                 and all(listed.is_failed for listed in self.list_entries(node)))
 
     def find_claimant(self, slot):
@@ -180,6 +200,11 @@ class Snapshot:
                 break
             node = entries[-1].master
         return node
+
+    def list_failed_masters(self):
+        """Returns the masters that are not known to run, including those that were replaced."""
+        return sorted((node for node, absence in self.absent.items()
+                       if absence not in RUNNING and self.find_root(node) == node), key=self.name)
 
     def list_replicas(self, master):
         """Returns the running and the absent nodes that replicate a master."""

@@ -257,7 +257,7 @@ class ResumePlanner {
  public:
   ResumePlanner(const ClusterViews& views, Planner& planner) : views_(views), planner_(planner) {}
 
-  // Gives each slot an owner that all nodes know. It moves no key.
+  // Gives each slot an owner that all nodes know, and lets clients reach its keys. It moves none.
   void restore_service(const std::vector<Move>& moves) {
     for (const Move& move : moves) check_move_has_begun(move);
     const auto outdated = filter_to_vector(moves, [&](auto& move) { return is_outdated(move); });
@@ -268,6 +268,10 @@ class ResumePlanner {
     for (const Move& move : outdated) await_owner(move, move.owner);
     for (const Move& move : moves) {
       if (move.owner == kNoNodeIndex) assign(move);
+    }
+    for (const Move& move : moves) {
+      if (move.needs_migration() && move.obstacle.empty() && !move.may_have_marked_itself)
+        reopen_if_begun(move);
     }
   }
 
@@ -287,12 +291,10 @@ class ResumePlanner {
 
   // After a failover on both sides, only the keys on the destination show that a move has begun.
   void finish_move_if_begun(const Move& move) {
-    const std::optional<std::string> zero = count_keys(move.to, move.slot);
-    Plan& steps = planner_.plan().steps;
-    const std::size_t count = steps.size();
+    const OnlyIf has_begun = test_keys(move).value();
+    const std::size_t first = planner_.plan().steps.size();
     move_keys({move});
-    for (Step& step : std::span(steps).subspan(count))
-      step.only_if = {{std::to_string(count)}, {Test::is_not, zero.value()}};
+    make_conditional(first, has_begun);
   }
 
   void check_other_masters(const Move& move) {
@@ -360,6 +362,38 @@ class ResumePlanner {
     return "OK 0 OK";
   }
 
+  // Appends steps that count the destination's keys, and returns the condition that it has some.
+  std::optional<OnlyIf> test_keys(const Move& move) {
+    const std::optional<std::string> zero = count_keys(move.to, move.slot);
+    if (!zero) return std::nullopt;
+    return OnlyIf{{std::to_string(planner_.plan().steps.size())}, {Test::is_not, *zero}};
+  }
+
+  // Applies a condition to the steps from index `first` on.
+  void make_conditional(std::size_t first, const OnlyIf& condition) {
+    for (Step& step : std::span(planner_.plan().steps).subspan(first)) step.only_if = condition;
+  }
+
+  void open_slot(const Move& move, const std::optional<OnlyIf>& condition) {
+    const std::size_t first = planner_.plan().steps.size();
+    const bool is_importing = imports(move.to, move.slot);
+    if (!is_importing) setslot(move, move.to, "IMPORTING", move.from);
+    setslot(move, move.from, "MIGRATING", move.to);
+    if (is_importing) setslot(move, move.to, "IMPORTING", move.from);
+    if (condition) make_conditional(first, *condition);
+  }
+
+  // Clients reach the moved keys only while the slot is open on both sides.
+  void reopen_if_begun(const Move& move) {
+    const NodeIndex* const target = find_or_null(views_.get_own(move.from).migrating, move.slot);
+    if (target && *target == move.to && imports(move.to, move.slot)) return;
+    std::optional<OnlyIf> condition = test_keys(move);
+    if (!condition) return;
+    open_slot(move, condition);
+    condition->condition.test = Test::is;
+    if_still_closed_[move.slot] = *condition;
+  }
+
   void expect_key_count(NodeIndex node, Slot slot, Test test) {
     if (const auto zero = count_keys(node, slot))
       planner_.plan().steps.back().expect = {{test, *zero}};
@@ -412,10 +446,7 @@ class ResumePlanner {
 
   void migrate(const Move& move, bool has_source_imported) {
     await_up({move.from, move.to});
-    const bool is_importing = imports(move.to, move.slot);
-    if (!is_importing) setslot(move, move.to, "IMPORTING", move.from);
-    setslot(move, move.from, "MIGRATING", move.to);
-    if (is_importing) setslot(move, move.to, "IMPORTING", move.from);
+    open_slot(move, if_still_closed_[move.slot]);
     planner_.migrate_keys(move.from, move.to, /*replace=*/true);
     planner_.send(move.to, {"CLUSTER", "NODES"}).expect = {
         test_slot(Test::importing, move, move.from)};
@@ -429,7 +460,8 @@ class ResumePlanner {
 
   const ClusterViews& views_;
   Planner& planner_;
-  std::map<NodeIndex, std::uint64_t> moved_counts_;  // slots, by source
+  std::map<NodeIndex, std::uint64_t> moved_counts_;        // slots, by source
+  std::map<Slot, std::optional<OnlyIf>> if_still_closed_;  // set by reopen_if_begun()
 };
 
 }  // namespace

@@ -211,12 +211,17 @@ def test_the_last_writes_are_only_in_the_file_of_the_master(start, file):
     cluster.assert_moved(b)
 
 
-def test_a_replica_with_the_keys_of_another_shard_is_not_promoted(start):
+@pytest.mark.parametrize("source_fails", [False, True])
+def test_a_replica_of_another_shard_is_not_promoted(start, live_options, source_fails):
     cluster = start(replicas=1, settings=NO_FAILOVER)
-    _, _, _, a1, d = cluster.interrupt(destination=cluster.add_node())
+    a, _, _, a1, d = cluster.interrupt(destination=cluster.add_node())
     assert d("CONFIG", "SET", "repl-diskless-sync-delay", 1000) == "OK"
     assert a1("CLUSTER", "REPLICATE", d.id) == "OK"
-    cluster.kill(d, waits=False)
+    if live_options.dialect.startswith("redis-7"):  # Only the time since its last link shows it.
+        wait_until(lambda: get_field(a1, "master_link_status") == "down" and (
+            not source_fails or int(get_field(a1, "master_link_down_since_seconds")) > 4))
+    for node in [d] + [a] * source_fails:
+        cluster.kill(node, waits=False)
     assert "TAKEOVER" not in cluster.resume("--apply", status=2)
 
 
@@ -310,7 +315,8 @@ def test_a_third_master_has_keys_of_the_open_slot(start, closed):
     if closed != "neither":
         setslot(a if closed == "source" else b, "STABLE")
     with cluster.keep_values():
-        assert f"keys of it on {c.address}" in cluster.resume("--apply", status=2)
+        text = cluster.resume("--apply", status=2 if closed == "neither" else 1)
+        assert f"keys of it on {c.address}" in text
         cluster.follow("{b}needed", "{b}unneeded")
         cluster.resume("--apply")
     cluster.assert_moved(b)
@@ -484,6 +490,20 @@ def test_a_key_with_a_few_large_elements_evicts_nothing(start):
     assert get_field(b, "evicted_keys") == "0"
 
 
+def test_saving_a_large_copy_evicts_nothing(start):
+    cluster = start()
+    a, b, _ = cluster.nodes
+    assert a("SET", "b", os.urandom(10**7)) == "OK"
+    cluster.interrupt(["b"], "COPY")
+    assert a("SET", "b", 1) == "OK"
+    limit = int(get_field(b, "used_memory")) + 4 * 10**6
+    assert b("CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru") == "OK"
+    assert "to send its copy" in cluster.resume("--apply", status=1)
+    cluster.follow()
+    cluster.resume("--apply", status=3)
+    assert get_field(b, "evicted_keys") == "0"
+
+
 def test_the_destination_fills_up_after_the_plan(start):
     cluster = start()
     a, b, _ = cluster.interrupt()
@@ -549,7 +569,7 @@ def test_the_destination_has_too_few_databases(start, live_options):
     setslot(a, "STABLE")
     assert a("SET", "b", 1) == "OK"
     with cluster.keep_values():
-        assert "Give it a replica with a greater value" in cluster.resume("--apply", status=2)
+        assert "Give it a replica with a greater value" in cluster.resume("--apply", status=1)
         cluster.settings = "--cluster-databases 2"
         cluster.fail_over(heir := cluster.add_node(d))
         cluster.kill(d)

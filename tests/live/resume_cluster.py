@@ -312,7 +312,8 @@ class Cluster(servers.Cluster):
         copy = self.directory / f"copy-{master.port}-0"
         if (copy / "appendonlydir").exists() or not (copy / "dump.rdb").exists():
             return (copy / "appendonlydir").exists()
-        output = self.run_shell([command.replace("COPY", copy.name) + " || true"])
+        command = command.replace("COPY/SNAPSHOT", f"{copy.name}/dump")
+        output = self.run_shell([command + " || true"])
         return any(int(each) > offset for each in re.findall(r"'(\d+)'", output))
 
     def run_printed_shell(self, lines):

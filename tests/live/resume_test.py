@@ -105,6 +105,27 @@ def test_source_becomes_a_replica(start):
     assert a("ROLE")[0] == "slave"
 
 
+def test_a_promoted_source_becomes_a_replica(start):
+    cluster = start()
+    cluster.drain_source()
+    a1 = cluster.add_node(cluster.nodes[0])
+    a, b, *_ = cluster.interrupt()
+    cluster.kill(a)
+    cluster.wait_for_promotion(a1)
+    cluster.resume("--apply")
+    cluster.assert_moved(b)
+
+
+def test_a_user_without_scripts_is_warned(start, live_options):
+    cluster = start(replicas=2)
+    _, b, *_ = cluster.interrupt()
+    assert b("ACL", "SETUSER", "default", "-@scripting") == "OK"
+    for args in ([], ["--apply"]):
+        is_warned = "gets no deadline" in cluster.resume(*args)
+        assert is_warned == live_options.dialect.startswith("redis")
+    cluster.assert_moved(b)
+
+
 def test_migrate_gets_the_address_that_the_source_lists(start):
     cluster = start()
     _, b, _ = cluster.interrupt()
@@ -359,6 +380,7 @@ def test_a_full_sync_delays_only_the_keys(start, stage):
     wait_until(lambda: b.info("cluster_state") == "ok")
     assert f"{b1.address}, a replica of {b.address}" in cluster.finish_program(program, None)
     assert program.returncode in (1, 2) and b("CLUSTER", "COUNTKEYSINSLOT", SLOT) == "20"
+    assert a1("GET", KEYS[0]) == f"-ASK {SLOT} {b.address}"
     b1.process.kill()
     assert re.search(f"Not checked: .*{b1.address}", cluster.resume("--apply"))
     cluster.assert_moved(b)
@@ -396,7 +418,7 @@ def test_another_replica_does_not_prolong_the_outage(start, state):
 
 
 def test_a_frozen_replica_is_no_success(start):
-    cluster = start(replicas=2)
+    cluster = start(replicas=2, settings="--replica-announce-ip localhost")
     _, b, _, _, b1 = cluster.interrupt()
     cluster.freeze(b1)
     cluster.finish_program(program := cluster.start_program("--apply"), None)

@@ -17,9 +17,16 @@ def get_offset(info):
 
 
 def has_synchronized(info):
-    """Returns whether a replica has had a link to a master since its start."""
-    return (info.get("master_link_status") == "up"
-            or info.get("master_link_down_since_seconds", "-1") != "-1")
+    """Returns whether a replica has had a link to its master since its start.
+
+    Older versions of Redis also count a link to a former master. Newer ones count the attempts
+    since the link was lost, and those since the replica got this master.
+    """
+    if info.get("master_link_status") == "up":
+        return True
+    attempts = info.get("master_total_sync_attempts")
+    return (info.get("master_link_down_since_seconds", "-1") != "-1"
+            and (attempts is None or attempts != info["master_current_sync_attempts"]))
 
 
 def continues_history(snapshot, master, replica):
@@ -58,7 +65,7 @@ def find_doubt(snapshot, offsets, master, replica):
     """Returns why the replica may lack writes that exist elsewhere, as a clause, or None."""
     info, name = snapshot.infos[replica], snapshot.name(replica)
     if not has_synchronized(info):
-        return f"{name} has not synchronized since its start, so its keys may be of any age"
+        return f"{name} has not synchronized with that master since its start"
     if master not in offsets:
         return "no node shows the offset that the master had reached"
     if snapshot.find_root(replica) != master:
@@ -152,13 +159,12 @@ def advise_start(snapshot, master, condition):
     """Returns the paragraphs of the last step, which begins with the condition."""
     marks = list_missing_marks(snapshot, master)
     text = (f"5. {condition}, start {snapshot.address(master)} with its files, and run this "
-            "program again. If INFO keyspace shows fewer keys on it than on its copy, the guide "
-            "says how to put them back.")
+            "program again. A master deletes the keys of other slots when it starts. If clients "
+            "then miss keys, the guide says how to put them back from the copy.")
     if not marks:
         return [text]
-    return ["A master deletes the keys of other slots when it starts. So before you start "
-            f"{snapshot.address(master)}, append this to the line with 'myself' in its nodes.conf, "
-            "after a space:", [" ".join(marks)], text]
+    return [text + " To prevent that, first make sure that the line with 'myself' in its "
+            "nodes.conf has this, or append it after a space:", [" ".join(marks)]]
 
 
 def advise_promotion(snapshot, master, replicas, heir):
@@ -168,14 +174,15 @@ def advise_promotion(snapshot, master, replicas, heir):
     return [
         f"2. Make sure that the process of {snapshot.address(master)} has ended. If it still runs, "
         "it has all keys. Then make it reachable again, and skip the rest.",
-        "3. Look at the copy of its directory. It has later writes if it has an append-only file, "
-        f"or a snapshot with an offset above {get_offset(info)}:",
-        [f"$ {get_product(info)}-check-rdb COPY/dump.rdb | grep repl-offset"],
-        f"4. If it has none, promote {snapshot.name(heir)}, and run this program again. Do not "
-        "start the old master with its files afterwards.",
+        "3. Look at the copy of its directory. The master has saved later writes if there is an "
+        "append-only file, or if this prints, for its snapshot (dbfilename, if that file exists), "
+        f"an offset above {get_offset(info)}:",
+        [f"$ {get_product(info)}-check-rdb COPY/SNAPSHOT.rdb | grep repl-offset"],
+        f"4. If it has saved no later writes, promote {snapshot.name(heir)}, and run this program "
+        "again. Do not start the old master with its files afterwards.",
         [snapshot.format_command(heir, "CLUSTER FAILOVER TAKEOVER")],
         *following * bool(others),
-        *advise_start(snapshot, master, "Only if it has later writes")]
+        *advise_start(snapshot, master, "Only if it has saved later writes")]
 
 
 def advise_comparison(snapshot, master):
@@ -185,14 +192,17 @@ def advise_comparison(snapshot, master):
         f"2. If the process of {name} still runs, it has all keys. Make it reachable again, and "
         "skip the rest.",
         "3. Load the latest copy of each node on a server without cluster mode, and list its keys "
-        "once it is ready. Omit --appendonly yes if the copy has no append-only file."
+        "once it is ready. Omit --appendonly yes if the copy has no append-only file, and add the "
+        "node's dbfilename, appendfilename and appenddirname unless they are the defaults. Use "
+        "another terminal, without REDISCLI_AUTH or VALKEYCLI_AUTH: this server has no password."
         + " Repeat --scan with -n for each other database." * (product == "valkey"),
         [f'$ {product}-server --port 7777 --bind 127.0.0.1 --save "" --dir COPY --appendonly yes &',
          f"$ {cli} INFO keyspace",
-         f"$ {cli} --scan | sort > COPY.keys",
+         f"$ {cli} --scan | sort | tee COPY.keys | wc -l",
          f"$ {cli} SHUTDOWN NOSAVE"],
-        "4. Compare the lists, and the values of some keys that clients write often. If the copy "
-        f'of {name} lacks something, see "If a master is down" in {GUIDE}.',
+        "4. Check that each list has as many keys as you expect from INFO and from the size of the "
+        "files. Compare the lists, and the values of some keys that clients write often. If the "
+        f'copy of {name} lacks something, see "If a master is down" in {GUIDE}.',
         *advise_start(snapshot, master, "If that copy lacks nothing")]
 
 

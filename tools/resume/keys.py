@@ -46,6 +46,10 @@ def ask(cluster, node, database, commands, may_fail=False):
     return replies[1::2]
 
 
+def has_key(cluster, node, database, key):
+    return ask(cluster, node, database, [("EXISTS", key)]) == [1]
+
+
 def read_copy(cluster, node, database, key, may_fail=False):
     """Returns None if the node lacks the key."""
     replies = ask(cluster, node, database, [("PTTL", key), ("DUMP", key)], may_fail)
@@ -69,6 +73,9 @@ def are_equal(cluster, move, database, key, first, second):
     if first.payload == second.payload:
         return True
     # A payload also depends on the encoding, and on the order of a hash table.
+    shorter, longer = sorted([len(first.payload), len(second.payload)])
+    if longer > max(2 * shorter, BYTES_PER_MIGRATE):
+        return False
     value = read_value(cluster, move.source, database, key)
     return value is not None and value == read_value(cluster, move.destination, database, key)
 
@@ -87,6 +94,18 @@ def compare_small_copies(cluster, move, database, key):
             return None
         copies.append(read_copy(cluster, node, database, key, may_fail=True))
     return are_equal(cluster, move, database, key, *copies) if all(copies) else None
+
+
+def find_shortage(cluster, node, database, key):
+    """Returns advice if the reply with a large key could exceed a node's maxmemory, or None."""
+    (size,) = ask(cluster, node, database, [measure(key)], may_fail=True) or [None]
+    if not size or size <= BYTES_PER_MIGRATE:
+        return None
+    info, needed = cluster.read_info(node, "memory"), 3 * size  # It may be read twice.
+    free = find_free_memory(info)
+    if free is None or needed <= free:
+        return None
+    return advise_on_maxmemory(cluster.name(node), info, needed)
 
 
 def read_sizes(cluster, node, database, keys):
@@ -166,6 +185,7 @@ class MoveKeys:
     move: Move
     target: Node  # the destination in the view of the source, which has to connect to it
     timeout: int  # ms
+    evictions: int = None  # the destination's count when this step began
     is_change = True
 
     def describe(self, snapshot):
@@ -176,6 +196,7 @@ class MoveKeys:
     def run(self, cluster, backup):
         for database in count_keys(cluster.read_info(self.move.source, "keyspace")):
             self.move_database(cluster, backup, database)
+        self.check_memory(cluster, 0)
 
     def move_database(self, cluster, backup, database):
         source, slot = self.move.source, self.move.slot
@@ -190,7 +211,7 @@ class MoveKeys:
             if refused:
                 self.delete_copies(cluster, backup, database, refused)
             previous, count = keys, count + len(keys) - len(refused)
-            if time.monotonic() > reported + 1:
+            if count and time.monotonic() > reported + 1:
                 report(f"    {count:,} keys of database {database} so far")
                 reported = time.monotonic()
 
@@ -199,9 +220,9 @@ class MoveKeys:
         source, user, password = self.move.source, cluster.options.user, cluster.options.password
         auth = () if password is None else (b"AUTH2", user, password) if user else (
             b"AUTH", password)
-        refused, info = [], cluster.read_info(self.move.destination, "default")
+        refused, has_limit = [], True
         for group, size in group_by_size(keys, read_sizes(cluster, source, database, keys)):
-            self.check_memory(info, size)
+            has_limit = has_limit and self.check_memory(cluster, size)
             try:
                 cluster.call(source, "MIGRATE", self.target.host, self.target.port, b"", database,
                              self.timeout, *auth, b"KEYS", *group, seconds=TRANSFER_SECONDS)
@@ -211,9 +232,6 @@ class MoveKeys:
                 if "BUSYKEY" not in str(failure.error):
                     raise
                 refused += group
-            if find_free_memory(info) is not None:
-                before, info = info, cluster.read_info(self.move.destination, "default")
-                self.check_evictions(before, info, size)
         return refused
 
     def advise_on_timeout(self):
@@ -222,36 +240,44 @@ class MoveKeys:
                 f"that cluster-node-timeout is at least {8 * self.timeout} on all nodes, and add",
                 [f"--timeout {4 * self.timeout}"]]
 
-    def check_memory(self, info, size):
-        """Raises Stop if these bytes could exceed the destination's maxmemory."""
-        free, needed = find_free_memory(info), estimate_memory(info, SlotSize(size, size))
-        if free is not None and needed > free:
-            raise Stop(f"{self.target.address} is too close to its maxmemory to take the rest of "
-                       f"slot {self.move.slot}.",
-                       *advise_on_maxmemory(self.target.address, info, needed))
+    def check_memory(self, cluster, size):
+        """Returns whether the destination has a maxmemory.
 
-    def check_evictions(self, before, after, size):
-        """The estimate can be wrong, and clients take memory too."""
-        if count := int(after["evicted_keys"]) - int(before["evicted_keys"]):
-            raise Stop(f"{self.target.address} has reached its maxmemory and evicted "
-                       f"{format_count(count, 'key')} while slot {self.move.slot} moved.",
-                       *advise_on_maxmemory(self.target.address, after,
-                                            estimate_memory(after, SlotSize(size, size))))
+        Raises Stop if it has no room for these bytes, or if it has evicted keys after all.
+        """
+        info = cluster.read_info(self.move.destination, "default")
+        if (free := find_free_memory(info)) is None:
+            return False
+        if self.evictions is None:
+            self.evictions = int(info["evicted_keys"])
+        needed = estimate_memory(info, SlotSize(size, size))
+        if count := int(info["evicted_keys"]) - self.evictions:
+            problem = f"has reached its maxmemory and evicted {format_count(count, 'key')}"
+        elif size and needed > free:
+            problem = f"is too close to its maxmemory to take the rest of slot {self.move.slot}"
+        else:
+            return True
+        raise Stop(f"{self.target.address} {problem}.",
+                   *advise_on_maxmemory(self.target.address, info, needed))
 
     def delete_copies(self, cluster, backup, database, keys):
         """Deletes the destination's copy of those keys that both sides have, unless one changes."""
         source, destination, saved = self.move.source, self.move.destination, []
         for key in keys:
-            if not ask(cluster, source, database, [("TYPE", key)]):
+            if not has_key(cluster, source, database, key):
                 continue  # It has moved, and clients may be writing to it.
+            if advice := find_shortage(cluster, destination, database, key):
+                raise Stop(f"{self.target.address} is too close to its maxmemory to send its copy "
+                           f"of {format_key(database, key)}.", *advice)
             ask(cluster, destination, database, [("WATCH", key)])
             copy = read_copy(cluster, destination, database, key)
             # A source never regains a key of an open slot. If it still has this one, no client has
             # reached the copy before WATCH.
-            kept = copy and read_copy(cluster, source, database, key)
-            if not kept:
+            if not copy or not has_key(cluster, source, database, key):
                 continue
-            if are_equal(cluster, self.move, database, key, kept, copy):
+            kept = (not find_shortage(cluster, source, database, key)
+                    and read_copy(cluster, source, database, key))
+            if kept and are_equal(cluster, self.move, database, key, kept, copy):
                 backup.duplicates.add(database, key, copy)
             else:
                 backup.replaced.add(database, key, copy)

@@ -32,6 +32,12 @@ class Move:
         return self.owner not in (None, self.destination)
 
 
+def must_reopen(snapshot, move):
+    """Returns whether moved keys are out of the clients' reach, as after a failover on Redis."""
+    return (move.needs_migration and not snapshot.is_open(move.slot, move.source, move.destination)
+            and snapshot.has_keys(move.destination, move.slot) is not False)
+
+
 def find_moves(snapshot, requests):
     """Returns the moves of the slots in snapshot.keys, and a Stop if no key may move, or None.
 
@@ -247,7 +253,7 @@ def check_other_masters(snapshot, move):
             databases = [each for each, keys in snapshot.keys[master, slot].items() if keys]
             marked = move.destination if snapshot.list_marked_destinations(slot) else None
             advice = advise_on_stray_keys(snapshot, master, snapshot.infos[master], slot, databases,
-                                          marked)
+                                          marked, must_reopen(snapshot, move))
         else:
             advice = ["If the slot was moving there, name that node with --slot and --to. If you "
                       f"are sure of {name(move.destination)}, mark it as the destination:",
@@ -311,8 +317,10 @@ def estimate_memory(info, size):
 def advise_on_maxmemory(address, info, needed):
     megabytes = (int(info["used_memory"]) + 2 * needed) // MEGABYTE + 16  # with a margin
     effect = "refuse them" if info["maxmemory_policy"] == "noeviction" else "evict other keys"
-    return [f"The keys and their buffers need about {needed / MEGABYTE:,.1f} MB, so it could "
-            f"{effect}. If its host and those of its replicas have the memory, raise the limit:",
+    used, limit = (int(info[name]) / MEGABYTE for name in ("used_memory", "maxmemory"))
+    return [f"It uses {used:,.1f} of {limit:,.1f} MB, and the keys and their buffers need about "
+            f"{needed / MEGABYTE:,.1f} MB more, so it could {effect}. If its host and those of its "
+            "replicas have the memory, raise the limit, and run this program again at once:",
             [f"{address}> CONFIG SET maxmemory {megabytes}mb"]]
 
 

@@ -6,6 +6,7 @@ After any step, a new run finds the moves that remain.
 from dataclasses import dataclass
 
 from .keys import MoveKeys
+from .moves import must_reopen
 from .steps import (Announce, AwaitOwner, AwaitReplicas, AwaitUp, DisconnectReplicas, Handover,
                     SetSlot)
 from .text import Stop
@@ -41,6 +42,14 @@ def hand_over(snapshot, move):
             AwaitOwner({move.slot: move.destination})]
 
 
+def open_slot(snapshot, move):
+    steps = [SetSlot(move.destination, move.slot, "IMPORTING", move.source),
+             SetSlot(move.source, move.slot, "MIGRATING", move.destination)]
+    if move.slot in snapshot.views[move.destination].importing:
+        steps.reverse()  # The state between the two must not look like an old snapshot.
+    return steps
+
+
 def has_unresponsive_replica(snapshot, master):
     """Returns whether a Valkey master waits for more replicas than can acknowledge a command."""
     info = snapshot.infos[master]
@@ -51,7 +60,7 @@ def has_unresponsive_replica(snapshot, master):
 
 
 def plan_service(snapshot, moves):
-    """Returns the steps after which each slot has an owner that all nodes know."""
+    """Returns the steps after which all nodes know the owners, and clients reach all keys."""
     steps, outdated = [], {}
     # Gossip is not enough: a Redis master ignores it for a slot that it imports, and so can list a
     # failed owner forever. This needs no knowledge of the move.
@@ -69,7 +78,9 @@ def plan_service(snapshot, moves):
     steps += [AwaitOwner(outdated)] if outdated else []
 
     unowned = [move for move in moves if not move.owner]
-    steps += [DisconnectReplicas(master) for master in sorted({m.destination for m in unowned})
+    closed = [move for move in moves if must_reopen(snapshot, move)]
+    masters = {move.destination for move in unowned + closed} | {move.source for move in closed}
+    steps += [DisconnectReplicas(master) for master in sorted(masters)
               if has_unresponsive_replica(snapshot, master)]
     for move in unowned:  # Only the end of an import raises the config epoch.
         peers = [move.source] if move.source else [
@@ -77,7 +88,7 @@ def plan_service(snapshot, moves):
         if peers and move.slot not in snapshot.views[move.destination].importing:
             steps += [SetSlot(move.destination, move.slot, "IMPORTING", peers[0])]
         steps += hand_over(snapshot, move)
-    return steps
+    return steps + [step for move in closed for step in open_slot(snapshot, move)]
 
 
 def plan_migration(snapshot, moves, timeout):
@@ -90,10 +101,7 @@ def plan_migration(snapshot, moves, timeout):
     masters = [master for master in sorted(masters) if snapshot.list_replicas(master)]
     steps = [AwaitReplicas(masters)] if masters else []
     for move in moves:
-        opening = [SetSlot(move.destination, move.slot, "IMPORTING", move.source),
-                   SetSlot(move.source, move.slot, "MIGRATING", move.destination)]
-        if move.slot in snapshot.views[move.destination].importing:
-            opening.reverse()  # The state between the two must not look like an old snapshot.
+        opening = [] if must_reopen(snapshot, move) else open_slot(snapshot, move)
         target = snapshot.views[move.source].nodes[move.destination]
         steps += [AwaitUp([move.source, move.destination]), *opening]
         steps += [MoveKeys(move, target, timeout)]

@@ -12,7 +12,7 @@ from .keys import Backup, compare_small_copies
 from .moves import find_moves, list_conflicts
 from .plan import make_plan
 from .text import Stop, format_slots, report, report_paragraphs
-from .verification import verify
+from .verification import check_failed_masters, verify
 
 MAX_COMPARED_KEYS = 10_000  # without --apply; each takes a few round trips
 
@@ -86,13 +86,13 @@ class Repair:
         if not plan.list_phases():
             if plan.obstacle:
                 raise plan.obstacle
-            reports.report_no_move(plan, verify(cluster, []))
+            reports.report_no_move(plan, verify(cluster, plan))
         elif not self.options.apply:
             reports.report_plan(plan, compare_conflicts(cluster, plan), self.options)
+            self.headline = "\nIt would then stop. Once it has taken these steps, this remains:"
             if plan.obstacle:
-                report()
-                self.headline = "It would then stop. Once service is restored, this remains to do:"
                 raise plan.obstacle
+            check_failed_masters(plan.snapshot)
         else:
             try:
                 result = self.apply()
@@ -108,6 +108,9 @@ class Repair:
         report(f"Finishing the move of {format_slots(slots)}.")
         for move in plan.moves:
             reports.report_move(snapshot, move)
+        for warning in reports.list_warnings(plan):
+            report()
+            report_paragraphs(warning)
         masters = {master for move in plan.moves for master in (move.owner, move.destination)}
         cluster.watch = FailoverWatch(cluster, snapshot, sorted(masters - {None}))
         for title, steps in plan.list_phases():
@@ -119,9 +122,10 @@ class Repair:
                 report("  " + step.describe(snapshot))
                 step.run(cluster, self.backup)
         if plan.obstacle:
-            self.headline = ("Stopped halfway. All nodes know the owners again, but the remaining "
-                             "keys cannot move yet.")
+            self.headline = "Stopped halfway. The first phase is done, but no key can move yet."
             raise plan.obstacle
-        result = verify(cluster, plan.moves)
+        self.headline = "Stopped halfway. The move is finished, but the cluster is not verified."
+        self.status = Status.HALFWAY
+        result = verify(cluster, plan)
         self.backup.duplicates.remove()
         return result

@@ -2,6 +2,7 @@
 
 import collections
 
+from .dead_masters import list_unreplaced_masters
 from .inspection import MAX_LISTED_KEYS
 from .moves import list_conflicts
 from .text import GUIDE, format_count, format_key, format_slots, report, report_paragraphs
@@ -37,9 +38,19 @@ def report_move(snapshot, move):
         report("  Keys that both sides have: unknown")
 
 
+def list_warnings(plan):
+    """Returns the notes that matter with --apply too."""
+    snapshot = plan.snapshot
+    return [f"This user cannot send EVAL_RO to {snapshot.name(master)}, so SETSLOT NODE gets no "
+            "deadline. If that node freezes and is replaced, end its process at once."
+            for master in sorted({move.destination for move in plan.moves})
+            if not snapshot.runs_scripts and get_product(snapshot.infos[master]) == "redis"
+            and snapshot.list_replicas(master)]
+
+
 def list_notes(plan, options):
     """Returns what the user must know and this program cannot check."""
-    snapshot, notes = plan.snapshot, []
+    snapshot, notes = plan.snapshot, list_warnings(plan)
     if None in snapshot.keys.values():
         notes.append("Before any other change, --apply looks at the hidden keys, with SETSLOT "
                      "IMPORTING and STABLE in one transaction. It may then refuse.")
@@ -69,6 +80,8 @@ def describe_plan(plan):
                  "the destination hides its keys. ")
     if plan.obstacle:
         text += "--apply can restore service, but it cannot move the remaining keys yet. "
+    elif list_unreplaced_masters(snapshot):
+        text += "--apply can finish it, but the keys of a failed master are not accounted for. "
     return text + "Nothing was changed."
 
 

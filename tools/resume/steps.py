@@ -213,8 +213,9 @@ class AwaitReplicas:
         history = expected.get("master_replid")
         target = self.targets.setdefault((master, history), int(expected["master_repl_offset"]))
         if snapshot.is_down(replica):  # It counts while it is connected, as when it is frozen.
-            offset = next((link["offset"] for link in list_links(expected)
-                           if f"{link['ip']}:{link['port']}" == snapshot.address(replica)), target)
+            # A link can have another address than its node, but a working one has no lag.
+            offset = min((int(link["offset"]) for link in list_links(expected)
+                          if link["state"] == "online" and int(link["lag"]) > 1), default=target)
         elif replica in snapshot.absent:
             return snapshot.absent[replica].value
         else:

@@ -94,10 +94,12 @@ def check_stray_keys(cluster, snapshot, masters):
         raise Stop(*paragraphs)
 
 
-def advise_on_stray_keys(snapshot, holder, info, slot, databases, destination=None):
+def advise_on_stray_keys(snapshot, holder, info, slot, databases, destination=None,
+                         is_reopened=False):
     """Returns paragraphs that say what to do with the holder's keys of a slot that has an owner.
 
-    `destination` is the master to which the views say that the slot is moving.
+    `destination` is the master to which the views say that the slot is moving. `is_reopened` says
+    that the slot will be open on both sides, whatever the snapshot shows.
     """
     owner, view = snapshot.find_claimant(slot), snapshot.views[holder]
     paragraphs = [] if destination else [
@@ -105,9 +107,10 @@ def advise_on_stray_keys(snapshot, holder, info, slot, databases, destination=No
         "this program with",
         [f"--slot {slot} --to {snapshot.address(holder)} --apply"]]
     # An owner that migrates the slot refuses new keys with ASK.
-    target = destination if destination and slot in snapshot.views[owner].migrating else owner
+    is_migrating = is_reopened or slot in snapshot.views[owner].migrating
+    target = destination if destination and is_migrating else owner
     commands = [(holder, "CLUSTER SETSLOT", slot, "IMPORTING", owner)]
-    if target != owner and slot not in snapshot.views[target].importing:
+    if target != owner and not is_reopened and slot not in snapshot.views[target].importing:
         commands.insert(0, (target, "CLUSTER SETSLOT", slot, "IMPORTING", owner))
     for database in databases:
         commands += [(holder, "SELECT", database)] * (databases != [0]) + [

@@ -31,22 +31,24 @@ def find_open_slot(snapshot):
     return None
 
 
-def check_failed_masters(cluster, snapshot):
+def check_failed_masters(snapshot, replaced=()):
     """A master without slots has the moved keys if it was a new destination."""
-    if snapshot.list_failed_masters():
-        read_infos(cluster, snapshot)
-        if masters := list_unreplaced_masters(snapshot):
-            raise Stop(f"No running master is known to have replaced {snapshot.names(masters)}. If "
-                       "a reshard was moving a slot there, its moved keys are missing.",
-                       is_master_down=True)
+    if masters := set(list_unreplaced_masters(snapshot)) - set(replaced):
+        raise Stop(f"No running master is known to have replaced {snapshot.names(masters)}. If a "
+                   "reshard was moving a slot there, its moved keys are missing.",
+                   is_master_down=True)
 
 
-def verify(cluster, moves):
+def verify(cluster, plan):
     """Returns the views if the cluster is as report.describe_health() says, or raises Stop."""
-    owners = AwaitOwner({move.slot: move.destination for move in moves})
+    owners = AwaitOwner({move.slot: move.destination for move in plan.moves})
     snapshot = cluster.wait(lambda now: find_disagreement(now) or owners.find_problem(now))
     check_stray_keys(cluster, snapshot, snapshot.list_masters())
-    check_failed_masters(cluster, snapshot)
+    if snapshot.list_failed_masters():
+        read_infos(cluster, snapshot)
+        # The successor of a failed master leaves its shard if it has given away its last slot.
+        failed = set(plan.snapshot.list_failed_masters())
+        check_failed_masters(snapshot, failed - set(list_unreplaced_masters(plan.snapshot)))
     replicas = AwaitReplicas(None)
     return cluster.wait(lambda now: (
         find_disagreement(now) or owners.find_problem(now) or find_open_slot(now)

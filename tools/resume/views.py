@@ -148,6 +148,7 @@ class Snapshot:
     # select it, and an entry is None if the master hides its keys.
     keys: dict = field(default_factory=dict)
     node_timeout: int = None  # ms; None if CONFIG GET is not available
+    runs_scripts: bool = False  # This user may send EVAL_RO. It is not tried on Valkey.
     min_replicas: dict = field(default_factory=dict)  # master -> min-replicas-to-write, if not 0
     sizes: dict = field(default_factory=dict)  # slot -> SlotSize, if some master has a maxmemory
 
@@ -243,6 +244,11 @@ class Snapshot:
                  for slot, owner in enumerate(view.owners) if owner == node}
         return {slot for slot in slots if not self.find_claimant(slot)}
 
+    def is_open(self, slot, source, destination):
+        """Returns whether clients can reach the keys of a slot on both of these masters."""
+        return (self.views[source].migrating.get(slot) == destination
+                and slot in self.views[destination].importing)
+
     def has_keys(self, master, slot):
         """Returns None if the master hides them."""
         keys = self.keys[master, slot]
@@ -259,6 +265,12 @@ class Problem:
     seconds: int = None  # how long it can last if it does end, where that is known
 
 
+def lacks_majority(view):
+    """Returns whether a node reaches at most half of the masters that own slots."""
+    voters = [view.nodes[node] for node in set(view.owners) - {None}]
+    return 2 * sum(not (each.is_failed or each.is_suspected) for each in voters) <= len(voters)
+
+
 def find_outdated_entry(snapshot, viewer, node):
     """Returns a Problem if one line of a view may be about to change, or None.
 
@@ -271,6 +283,9 @@ def find_outdated_entry(snapshot, viewer, node):
                 own.is_master and (listed.is_failed or listed.is_suspected
                                    or listed.epoch < own.epoch)):
             return Problem(f"{name(viewer)} has an outdated view of {name(node)}", CHECK_LINKS)
+    elif listed.is_suspected and listed.is_master and lacks_majority(snapshot.views[viewer]):
+        return Problem("most masters do not reply, so no replica can be elected", advice=None,
+                       seconds=ELECTION_SECONDS)
     elif not listed.is_failed and listed.master not in snapshot.views:
         return Problem(f"{listed.address} {snapshot.absent[node].value}, but {name(viewer)} has "
                        "not flagged it as failed", advice=None)

@@ -212,14 +212,11 @@ def test_the_last_writes_are_only_in_the_file_of_the_master(start, file):
 
 
 @pytest.mark.parametrize("source_fails", [False, True])
-def test_a_replica_of_another_shard_is_not_promoted(start, live_options, source_fails):
+def test_a_replica_of_another_shard_is_not_promoted(start, source_fails):
     cluster = start(replicas=1, settings=NO_FAILOVER)
     a, _, _, a1, d = cluster.interrupt(destination=cluster.add_node())
     assert d("CONFIG", "SET", "repl-diskless-sync-delay", 1000) == "OK"
     assert a1("CLUSTER", "REPLICATE", d.id) == "OK"
-    if live_options.dialect.startswith("redis-7"):  # Only the time since its last link shows it.
-        wait_until(lambda: get_field(a1, "master_link_status") == "down" and (
-            not source_fails or int(get_field(a1, "master_link_down_since_seconds")) > 4))
     for node in [d] + [a] * source_fails:
         cluster.kill(node, waits=False)
     assert "TAKEOVER" not in cluster.resume("--apply", status=2)
@@ -271,6 +268,7 @@ def test_only_the_file_of_a_stopped_replica_has_the_keys(start):
 def test_most_masters_are_down(start):
     cluster = start(replicas=2)
     a, b, _, _, b1 = cluster.interrupt()
+    assert b("MSET", *(f"{{c}}{n // 2}" for n in range(600))) == "OK"
     assert a("WAIT", 1, 0) == b("WAIT", 1, 0) == "1"
     cluster.kill(a, waits=False)
     cluster.kill(b, waits=False)
@@ -493,6 +491,7 @@ def test_a_key_with_a_few_large_elements_evicts_nothing(start):
 def test_saving_a_large_copy_evicts_nothing(start):
     cluster = start()
     a, b, _ = cluster.nodes
+    cluster.databases = [0]
     assert a("SET", "b", os.urandom(10**7)) == "OK"
     cluster.interrupt(["b"], "COPY")
     assert a("SET", "b", 1) == "OK"

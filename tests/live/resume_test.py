@@ -116,13 +116,11 @@ def test_a_promoted_source_becomes_a_replica(start):
     cluster.assert_moved(b)
 
 
-def test_a_user_without_scripts_is_warned(start, live_options):
+def test_a_missing_deadline_is_reported(start):
     cluster = start(replicas=2)
     _, b, *_ = cluster.interrupt()
-    assert b("ACL", "SETUSER", "default", "-@scripting") == "OK"
-    for args in ([], ["--apply"]):
-        is_warned = "gets no deadline" in cluster.resume(*args)
-        assert is_warned == live_options.dialect.startswith("redis")
+    assert b("ACL", "SETUSER", "default", "-client|kill") == "OK"
+    assert "no deadline" in cluster.resume("--apply")
     cluster.assert_moved(b)
 
 
@@ -290,7 +288,7 @@ def test_a_frozen_source_is_noticed_and_overwrites_nothing(start):
         assert b("MGET", *KEYS) == ["new"] * len(KEYS)
 
 
-def test_a_frozen_destination_does_not_take_the_slot_later(start):
+def test_a_frozen_destination_does_not_take_the_slot_later(start, live_options):
     cluster = start(replicas=2)
     _, b, _, _, b1 = cluster.interrupt()
     with Relay(b, b"\r\nNODE\r\n") as relay:
@@ -300,8 +298,11 @@ def test_a_frozen_destination_does_not_take_the_slot_later(start):
         relay.release()
         assert "end its process" in cluster.finish_program(program, 1)
         cluster.resume("--apply", *name_move(b1))
-        cluster.thaw(b)
-        wait_until(lambda: "slave" in (b("ROLE")[0], b1("ROLE")[0]))
+        if live_options.dialect.startswith("redis-7.0"):  # It has no deadline, as the output says.
+            b.process.kill()
+        else:
+            cluster.thaw(b)
+            wait_until(lambda: "slave" in (b("ROLE")[0], b1("ROLE")[0]))
     log = (b.directory / "log").read_text()
     assert "after importing slot" not in log and "New configEpoch" not in log
     cluster.assert_moved(b1)

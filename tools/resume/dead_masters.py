@@ -5,11 +5,25 @@ delete them too, from memory and from their files. All advice therefore begins w
 promotion is recommended only if nothing suggests that a node or a file has more.
 """
 
+from dataclasses import dataclass
+
+from redis.crc import key_slot
+
 from .inspection import read_infos, read_shards
 from .text import GUIDE
 from .views import CHECK_LINKS, Absence, count_keys, get_product, was_promoted
 
 CLOCK_TOLERANCE = 1  # s. A replica reports whole seconds since it lost its link.
+SAMPLED_KEYS = 20
+
+
+@dataclass
+class Evidence:
+    """The replies that only this advice needs, in addition to a Snapshot."""
+
+    offsets: dict  # ID -> the greatest that the node has announced; Redis 6.2 shows none
+    strict: set  # the replicas that refuse SAVE without a link to their master
+    sampled_slots: dict  # replica -> the slots of some of its keys, unless it hides them
 
 
 def get_offset(info):
@@ -19,8 +33,8 @@ def get_offset(info):
 def has_synchronized(info):
     """Returns whether a replica has had a link to its master since its start.
 
-    Older versions of Redis also count a link to a former master. Newer ones count the attempts
-    since the link was lost, and those since the replica got this master.
+    A link to a former master counts too, except on newer versions of Redis. Those count the
+    attempts since the link was lost, and the attempts since the replica got this master.
     """
     if info.get("master_link_status") == "up":
         return True
@@ -35,14 +49,23 @@ def continues_history(snapshot, master, replica):
     return snapshot.infos[replica].get("master_replid") in histories - {None}
 
 
-def read_announced_offsets(cluster, snapshot):
-    """Returns the greatest offset that each node has sent to any other. Redis 6.2 shows none."""
+def sample_slots(cluster, snapshot, node):
+    keys = [key for database in count_keys(snapshot.infos[node]) for key in cluster.call_all(
+        node, [("RANDOMKEY",)] * SAMPLED_KEYS, database, may_fail=True)]
+    return {key_slot(key) for key in keys if isinstance(key, bytes)}
+
+
+def read_evidence(cluster, snapshot):
     offsets = {}
     for viewer in snapshot.views:
         for node in (node for shard in read_shards(cluster, viewer) or [] for node in shard):
             name = node["id"].decode()
             offsets[name] = max(offsets.get(name, 0), node["replication-offset"])
-    return offsets
+    replicas = [node for node in snapshot.views if not snapshot.own(node).is_master]
+    strict = {node for node in replicas
+              if cluster.read_setting(node, "replica-serve-stale-data") == b"no"}
+    return Evidence(offsets, strict,
+                    {node: sample_slots(cluster, snapshot, node) for node in replicas})
 
 
 def find_seconds_since_reply(snapshot, master):
@@ -61,9 +84,16 @@ def list_members(snapshot, master):
     return sorted(members, key=lambda node: (node != master, snapshot.name(node)))
 
 
-def find_doubt(snapshot, offsets, master, replica):
+def belongs_to_shard(snapshot, slot, members):
+    """Returns whether some view shows that a shard owns a slot, or is to get it."""
+    named = {view.owners[slot] for view in snapshot.views.values()}
+    return bool((named | snapshot.list_marked_destinations(slot)).intersection(members))
+
+
+def find_doubt(snapshot, evidence, master, replica):
     """Returns why the replica may lack writes that exist elsewhere, as a clause, or None."""
     info, name = snapshot.infos[replica], snapshot.name(replica)
+    offsets, members = evidence.offsets, list_members(snapshot, master)
     if not has_synchronized(info):
         return f"{name} has not synchronized with that master since its start"
     if master not in offsets:
@@ -73,8 +103,11 @@ def find_doubt(snapshot, offsets, master, replica):
     for other in snapshot.list_masters():
         if continues_history(snapshot, other, replica):
             return f"{name} has the keys of {snapshot.name(other)}, which it has replicated before"
+    slots = evidence.sampled_slots[replica]
+    if slots and not any(belongs_to_shard(snapshot, slot, members) for slot in slots):
+        return f"the keys of {name} seem to be those of another shard"
     greatest = max(get_offset(snapshot.infos[node]) if node in snapshot.infos
-                   else offsets.get(node, 0) for node in list_members(snapshot, master))
+                   else offsets.get(node, 0) for node in members)
     if get_offset(info) < greatest:
         return f"{name} is behind: the shard had reached offset {greatest:,}"
     if (int(info.get("master_link_down_since_seconds", 0))
@@ -212,7 +245,7 @@ def advise_forgetting(snapshot, master):
             [snapshot.format_command(node, "CLUSTER FORGET", master) for node in snapshot.views]]
 
 
-def advise_on_shard(snapshot, offsets, strict, master):
+def advise_on_shard(snapshot, evidence, master):
     """Returns paragraphs about one master that does not reply."""
     name = snapshot.address(master)
     replicas = [node for node in list_members(snapshot, master)
@@ -224,7 +257,7 @@ def advise_on_shard(snapshot, offsets, strict, master):
     if replicas:
         facts = [f"The shard of {name} has these running nodes:",
                  format_table(snapshot, [successor] * bool(successor) + replicas)]
-    copies = advise_copies(snapshot, master, replicas, strict)
+    copies = advise_copies(snapshot, master, replicas, evidence.strict)
     if successor:
         return [*facts, f"{snapshot.name(successor)} has already replaced that master. A node that "
                 "follows it deletes the keys that it lacks.", *copies,
@@ -232,7 +265,7 @@ def advise_on_shard(snapshot, offsets, strict, master):
                 advise_following(snapshot, replicas, successor)]
     heir = max(replicas, default=None, key=lambda node: (
         has_synchronized(snapshot.infos[node]), get_offset(snapshot.infos[node])))
-    if doubt := find_doubt(snapshot, offsets, master, heir) if heir else "it reads no files":
+    if doubt := find_doubt(snapshot, evidence, master, heir) if heir else "it reads no files":
         return [*facts, f"This program cannot know which node has the latest keys, because "
                 f"{doubt}. A master that lacks keys makes its replicas delete them too, so do not "
                 "choose one yet.", *copies, *advise_comparison(snapshot, master),
@@ -249,6 +282,11 @@ def is_needed(snapshot, master):
         for view in snapshot.views.values())
 
 
+def list_unaccounted_masters(snapshot):
+    """Returns the unreplaced masters about which the search for moves decides nothing."""
+    return [node for node in list_unreplaced_masters(snapshot) if not is_needed(snapshot, node)]
+
+
 def find_last_master(snapshot, master):
     """Returns the latest of the failed masters in the shard of this one."""
     failed = [node for node in list_members(snapshot, master)
@@ -260,12 +298,9 @@ def advise_on_dead_masters(cluster):
     """Returns paragraphs about each master that no running node can reach, from fresh replies."""
     snapshot = cluster.read_views()
     read_infos(cluster, snapshot)
-    offsets = read_announced_offsets(cluster, snapshot)
-    unreplaced = list_unreplaced_masters(snapshot)
-    strict = {node for node in snapshot.views
-              if cluster.read_setting(node, "replica-serve-stale-data") == b"no"}
+    evidence, unreplaced = read_evidence(cluster, snapshot), list_unreplaced_masters(snapshot)
     masters = {find_last_master(snapshot, node) for node in snapshot.list_failed_masters()
                if all(each.is_failed or each.is_suspected for each in snapshot.list_entries(node))
                and (node in unreplaced or is_needed(snapshot, node))}
     return [paragraph for master in sorted(masters, key=snapshot.name)
-            for paragraph in advise_on_shard(snapshot, offsets, strict, master)] or [CHECK_LINKS]
+            for paragraph in advise_on_shard(snapshot, evidence, master)] or [CHECK_LINKS]

@@ -9,7 +9,7 @@ from .keys import read_sizes
 from .moves import check_failed_shards, find_free_memory
 from .options import parse_address
 from .text import Stop
-from .views import SlotSize, count_keys, get_product, hides_keys, is_at_least, parse_map
+from .views import SlotSize, count_keys, hides_keys, is_at_least, parse_map
 
 MAX_LISTED_KEYS = 100_000  # per node, slot and database; more would block the server
 
@@ -37,13 +37,9 @@ def read_infos(cluster, snapshot):
 
 
 def read_settings(cluster, snapshot):
-    """Sets Snapshot.node_timeout, runs_scripts and min_replicas."""
+    """Sets Snapshot.node_timeout and Snapshot.min_replicas."""
     if timeout := cluster.read_setting(next(iter(snapshot.views)), "cluster-node-timeout"):
         snapshot.node_timeout = int(timeout)
-    snapshot.runs_scripts = all(
-        get_product(snapshot.infos[master]) == "redis"
-        and cluster.call(master, "EVAL_RO", b"return 1", 0, may_fail=True) == 1
-        for master in snapshot.list_masters())
     snapshot.min_replicas = {
         master: int(cluster.read_setting(master, "min-replicas-to-write") or 1)
         for master in snapshot.list_masters() if "min_slaves_good_slaves" in snapshot.infos[master]}

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from .stray_keys import advise_on_stray_keys
 from .text import Stop, format_slots
-from .views import SlotSize, hides_keys, was_promoted
+from .views import SlotSize, hides_keys, is_valkey_8, was_promoted
 
 BYTES_PER_MIGRATE = 100_000  # The source is blocked meanwhile, so a larger key moves alone.
 MEGABYTE = 2**20
@@ -231,7 +231,7 @@ def may_have_marked_itself(snapshot, move):
     SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
     """
     info = snapshot.infos[move.destination]
-    if hides_keys(info) or not info.get("valkey_version", "7.").startswith("7."):
+    if hides_keys(info) or is_valkey_8(info):
         return False
     if "cmdstat_restore-asking" in info:  # It has received keys since its start.
         return False

@@ -37,7 +37,7 @@ def announce(snapshot, slot, owner, source=None):
 
 
 def hand_over(snapshot, move):
-    return [Handover(move, snapshot.safe_delay),
+    return [Handover(move, snapshot.find_lifetime(move.destination)),
             *announce(snapshot, move.slot, move.destination, move.source),
             AwaitOwner({move.slot: move.destination})]
 
@@ -68,7 +68,7 @@ def plan_service(snapshot, moves):
     for slot in snapshot.list_interrupted_slots():
         owner = snapshot.find_claimant(slot)
         if slot in ended:
-            steps += [Announce(owner, slot, "NODE", owner, snapshot.safe_delay),
+            steps += [Announce(owner, slot, "NODE", owner, snapshot.find_lifetime(owner)),
                       *announce(snapshot, slot, owner, ended[slot].source)]
         elif owner and any(view.owners[slot] != owner for view in snapshot.views.values()):
             steps += announce(snapshot, slot, owner)

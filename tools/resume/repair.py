@@ -92,7 +92,7 @@ class Repair:
             self.headline = "\nIt would then stop. Once it has taken these steps, this remains:"
             if plan.obstacle:
                 raise plan.obstacle
-            check_failed_masters(plan.snapshot)
+            check_failed_masters(plan.snapshot, plan.snapshot)
         else:
             try:
                 result = self.apply()

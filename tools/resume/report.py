@@ -2,7 +2,7 @@
 
 import collections
 
-from .dead_masters import list_unreplaced_masters
+from .dead_masters import list_unaccounted_masters
 from .inspection import MAX_LISTED_KEYS
 from .moves import list_conflicts
 from .text import GUIDE, format_count, format_key, format_slots, report, report_paragraphs
@@ -41,11 +41,10 @@ def report_move(snapshot, move):
 def list_warnings(plan):
     """Returns the notes that matter with --apply too."""
     snapshot = plan.snapshot
-    return [f"This user cannot send EVAL_RO to {snapshot.name(master)}, so SETSLOT NODE gets no "
-            "deadline. If that node freezes and is replaced, end its process at once."
+    return [f"{snapshot.name(master)} is older than Redis 7.4 and Valkey 8, so SETSLOT NODE gets "
+            "no deadline. If that node freezes and is replaced, end its process at once."
             for master in sorted({move.destination for move in plan.moves})
-            if not snapshot.runs_scripts and get_product(snapshot.infos[master]) == "redis"
-            and snapshot.list_replicas(master)]
+            if not snapshot.find_lifetime(master) and snapshot.list_replicas(master)]
 
 
 def list_notes(plan, options):
@@ -80,7 +79,7 @@ def describe_plan(plan):
                  "the destination hides its keys. ")
     if plan.obstacle:
         text += "--apply can restore service, but it cannot move the remaining keys yet. "
-    elif list_unreplaced_masters(snapshot):
+    elif list_unaccounted_masters(snapshot):
         text += "--apply can finish it, but the keys of a failed master are not accounted for. "
     return text + "Nothing was changed."
 

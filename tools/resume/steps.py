@@ -4,21 +4,15 @@ describe() returns the line of a step. run() executes it, or raises Stop. `is_ch
 it can change the cluster.
 """
 
+import re
 from dataclasses import dataclass, field
 
 import redis
 
 from .cluster import REPLY_SECONDS, CommandError
 from .stray_keys import check_stray_keys
-from .text import Stop, format_slots
-from .views import Problem, count_keys, get_product, list_links, parse_info
-
-# Executes CLUSTER SETSLOT with the other arguments, unless the time in ms is later than the first.
-EXPIRING_SETSLOT = b"""local now = redis.call('TIME')
-if now[1] * 1000 + now[2] / 1000 > tonumber(ARGV[1]) then
-  return redis.error_reply('LATE command')
-end
-return redis.call('CLUSTER', 'SETSLOT', unpack(ARGV, 2))"""
+from .text import Stop, format_slots, report
+from .views import Problem, count_keys, list_links, parse_info
 
 
 @dataclass
@@ -27,7 +21,7 @@ class SetSlot:
     slot: int
     action: str
     peer: str
-    lifetime: int = None  # ms; for a command that can raise the node's config epoch
+    lifetime: int = None  # ms, or None for no limit; for a command that can raise a config epoch
     is_change = True
 
     def describe(self, snapshot):
@@ -35,25 +29,25 @@ class SetSlot:
                                         self.peer) + f"  # {snapshot.name(self.peer)}")
 
     def send(self, cluster):
-        if not self.lifetime or not self.send_expiring(cluster):
-            cluster.call(self.node, "CLUSTER", "SETSLOT", self.slot, self.action, self.peer)
+        command = ("CLUSTER", "SETSLOT", self.slot, self.action, self.peer)
+        guard = self.make_guard(cluster) if self.lifetime else []
+        *results, reply = cluster.call_all(self.node, [*guard, command], may_fail=True)
+        if isinstance(reply, Exception):
+            raise CommandError(cluster.name(self.node), command, reply)
+        for error in (result for result in results if isinstance(result, Exception)):
+            report(f"    It had no deadline, because CLIENT KILL has failed: {error}")
 
-    def send_expiring(self, cluster):
-        """Returns False if the server cannot do this, or has refused the command.
+    def make_guard(self, cluster):
+        """Returns commands that close this connection if they arrive after the lifetime.
 
         A frozen master that raises its epoch when it wakes up can undo its failover, and with it
-        all later writes. Valkey needs no script: it waits for its replicas to acknowledge SETSLOT.
+        all later writes. A server ignores the rest of a pipeline once the connection is closed.
         """
-        info = cluster.read_info(self.node, "server")
-        if get_product(info) == "valkey" or "server_time_usec" not in info:
-            return False
-        deadline = int(info["server_time_usec"]) // 1000 + self.lifetime
-        reply = cluster.call(self.node, "EVAL_RO", EXPIRING_SETSLOT, 0, deadline, self.slot,
-                             self.action, self.peer, may_fail=True)
-        if str(reply).startswith("LATE"):
-            raise Stop(f"SETSLOT has reached {cluster.name(self.node)} after more than "
-                       f"{self.lifetime} ms, so it was not executed.")
-        return not isinstance(reply, Exception)
+        reply = cluster.call(self.node, "CLIENT", "INFO", may_fail=True)
+        if not (match := isinstance(reply, bytes) and re.match(rb"id=(\d+) .*? age=(\d+)", reply)):
+            return []
+        age = int(match[2]) + max(self.lifetime // 1000, 2)  # An age counts whole seconds.
+        return [("CLIENT", "KILL", "ID", int(match[1]), "MAXAGE", age, "SKIPME", "no")]
 
     def run(self, cluster, _backup):
         try:

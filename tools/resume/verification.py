@@ -1,6 +1,6 @@
 """Decides whether the repair is complete."""
 
-from .dead_masters import list_unreplaced_masters
+from .dead_masters import list_unaccounted_masters, list_unreplaced_masters
 from .inspection import read_infos
 from .steps import AwaitOwner, AwaitReplicas, AwaitUp
 from .stray_keys import check_stray_keys
@@ -31,9 +31,13 @@ def find_open_slot(snapshot):
     return None
 
 
-def check_failed_masters(snapshot, replaced=()):
-    """A master without slots has the moved keys if it was a new destination."""
-    if masters := set(list_unreplaced_masters(snapshot)) - set(replaced):
+def check_failed_masters(snapshot, before):
+    """A master without slots has the moved keys if it was a new destination.
+
+    `before` is the Snapshot of the plan, which can show a successor that has left its shard since.
+    """
+    replaced = set(before.list_failed_masters()) - set(list_unaccounted_masters(before))
+    if masters := set(list_unreplaced_masters(snapshot)) - replaced:
         raise Stop(f"No running master is known to have replaced {snapshot.names(masters)}. If a "
                    "reshard was moving a slot there, its moved keys are missing.",
                    is_master_down=True)
@@ -46,9 +50,7 @@ def verify(cluster, plan):
     check_stray_keys(cluster, snapshot, snapshot.list_masters())
     if snapshot.list_failed_masters():
         read_infos(cluster, snapshot)
-        # The successor of a failed master leaves its shard if it has given away its last slot.
-        failed = set(plan.snapshot.list_failed_masters())
-        check_failed_masters(snapshot, failed - set(list_unreplaced_masters(plan.snapshot)))
+        check_failed_masters(snapshot, plan.snapshot)
     replicas = AwaitReplicas(None)
     return cluster.wait(lambda now: (
         find_disagreement(now) or owners.find_problem(now) or find_open_slot(now)

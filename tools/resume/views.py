@@ -97,6 +97,11 @@ def is_at_least(info, *version):
     return tuple(map(int, info["redis_version"].split("."))) >= version
 
 
+def is_valkey_8(info):
+    """Returns whether a server is Valkey 8.0 or later."""
+    return not info.get("valkey_version", "7.").startswith("7.")
+
+
 def hides_keys(info):
     """Returns whether a node hides its keys of the slots that it neither owns nor imports.
 
@@ -148,7 +153,6 @@ class Snapshot:
     # select it, and an entry is None if the master hides its keys.
     keys: dict = field(default_factory=dict)
     node_timeout: int = None  # ms; None if CONFIG GET is not available
-    runs_scripts: bool = False  # This user may send EVAL_RO. It is not tried on Valkey.
     min_replicas: dict = field(default_factory=dict)  # master -> min-replicas-to-write, if not 0
     sizes: dict = field(default_factory=dict)  # slot -> SlotSize, if some master has a maxmemory
 
@@ -156,6 +160,11 @@ class Snapshot:
     def safe_delay(self):
         """The milliseconds for which a master can be silent without any risk of a failover."""
         return (self.node_timeout or 0) // 2 or 1000
+
+    def find_lifetime(self, master):
+        """Returns safe_delay, or None if the master lacks CLIENT KILL MAXAGE to enforce it."""
+        info = self.infos[master]
+        return self.safe_delay if is_at_least(info, 7, 4) or is_valkey_8(info) else None
 
     def own(self, node):
         """Returns what a running node says about itself."""

@@ -45,6 +45,7 @@ class SetSlot:
         """
         reply = cluster.call(self.node, "CLIENT", "INFO", may_fail=True)
         if not (match := isinstance(reply, bytes) and re.match(rb"id=(\d+) .*? age=(\d+)", reply)):
+            report("    It has no deadline, because CLIENT INFO has failed.")
             return []
         age = int(match[2]) + max(self.lifetime // 1000, 2)  # An age counts whole seconds.
         return [("CLIENT", "KILL", "ID", int(match[1]), "MAXAGE", age, "SKIPME", "no")]

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "models/node/event_loop.h"
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
@@ -21,7 +22,8 @@ bool has_work(const Todo& todo) {
          todo.handle_manual_failover || todo.reconcile_jobs || !todo.cancel_jobs_reason.empty();
 }
 
-void run_failover_work(Context& context, const Todo& todo) {
+// `todo` is a Todo or a LoopWork.
+void run_failover_work(Context& context, const auto& todo) {
   if (todo.handle_manual_failover) {
     manual_failover_step(context);
     election_step(context);
@@ -32,6 +34,7 @@ void run_failover_work(Context& context, const Todo& todo) {
 
 // Redis 3.0 reads each flag just before the corresponding work and clears all flags at the end.
 void before_sleep_single_pass(Context& context) {
+  defer_work(context);
   run_failover_work(context, context.todo);
   if (context.todo.update_state) update_state(context);
   if (context.todo.save) save_config(context, context.todo.fsync);
@@ -57,6 +60,7 @@ void before_sleep(Context& context) {
   constexpr int kMaxPasses = 8;
   if (context.uses_handover()) handover::reconcile(context);
   resume_deferred_tasks(context);
+  defer_work(context);
   for (int pass = 0; has_work(context.todo); ++pass) {
     SIM_ASSERT(pass < kMaxPasses, "deferred work keeps requesting more work");
     const Todo todo = std::exchange(context.todo, Todo{});
@@ -71,8 +75,23 @@ void before_sleep(Context& context) {
     if (todo.save) save_config(context, todo.fsync);
     if (todo.broadcast) broadcast_pong(context);
     resume_deferred_tasks(context);
+    defer_work(context);
   }
   context.todo = {};
+}
+
+void continue_iteration(Context& context) {
+  SIM_ASSERT(context.loop != nullptr);
+  EventLoop& loop = *context.loop;
+  // A timed run has no power loss, so it does not matter whether the file has been synced.
+  if (std::exchange(loop.save_end, std::nullopt)) write_config(context, /*fsync=*/true);
+  if (std::exchange(loop.has_read_flags, true)) return;
+  LoopWork work = std::exchange(loop.work, {});
+  run_failover_work(context, work);
+  before_sleep(context);
+  if (context.rule(Rule::todo_read_live)) work.take_flags(loop.work);
+  if (work.save) begin_save(context, work.fsync);
+  if (work.broadcast) broadcast_pong(context);
 }
 
 }  // namespace slotlab::node

@@ -12,4 +12,9 @@ namespace slotlab::node {
 // SOURCE: Redis 7.0.15, clusterBeforeSleep in src/cluster.c.
 void before_sleep(Context& context);
 
+// For a timed run. Completes a save that has ended, and then does the work at the end of the
+// iteration unless that has been done. end_iteration() must follow.
+// REQUIRES: the context has an EventLoop.
+void continue_iteration(Context& context);
+
 }  // namespace slotlab::node

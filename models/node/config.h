@@ -48,11 +48,13 @@ struct NodeSettings {
   // A new link waits for clusterCron, as on a server. Only timed runs spend that time.
   bool connects_in_cron = false;
   std::function<sim::Instant()> clock = {};  // set only in timed runs
-  sim::Duration sync_delay = {};             // repl-diskless-sync-delay; likewise
-  bool power_loss = false;                   // track the synced and written nodes.conf separately
-  bool can_crash = true;                     // false: no crash faults, so nodes.conf is not tracked
-  bool full_coverage = true;                 // cluster-require-full-coverage
-  bool allow_replica_migration = true;       // cluster-allow-replica-migration
+  // Likewise. Returns the time that the next save of nodes.conf takes.
+  std::function<sim::Duration(bool fsync)> sample_save_time = {};
+  sim::Duration sync_delay = {};        // repl-diskless-sync-delay; likewise
+  bool power_loss = false;              // track the synced and written nodes.conf separately
+  bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
+  bool full_coverage = true;            // cluster-require-full-coverage
+  bool allow_replica_migration = true;  // cluster-allow-replica-migration
   // The nodes whose configuration file sets cluster-replica-no-failover.
   std::vector<sim::ActorId> no_failover = {};
   sim::Duration node_timeout = sim::milliseconds(15000);

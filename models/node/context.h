@@ -1,6 +1,6 @@
 // The context passed to every node handler: the state, settings, output effects and deferred-work
 // flags. Handlers set a flag instead of, for example, writing nodes.conf. before_sleep() then does
-// the work in the server's order, atomically with the handler.
+// the work in the server's order, atomically with the handler; for timed runs, see event_loop.h.
 // SOURCE: Redis 7.0.15, clusterState.todo_before_sleep and clusterBeforeSleep in src/cluster.c.
 #pragma once
 
@@ -49,6 +49,8 @@ struct ReasonFacts {
   std::string_view message = {};
 };
 
+struct EventLoop;
+
 struct Context {
   NodeState& state;
   const NodeSettings& settings;
@@ -61,6 +63,7 @@ struct Context {
   bool reply_later = false;                 // set by a command that replies in a later event
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
   Settings new_settings = {};               // set by CONFIG SET; they apply after the event
+  EventLoop* loop = nullptr;                // set in a timed run
 
   DurableState& config() { return state.config; }
   VolatileState& memory() { return state.memory; }

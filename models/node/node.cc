@@ -46,11 +46,12 @@ void Node::finish_event(Context& event) {
   resume_after_migrate(event);
   before_sleep(event);
   run_postponed_commands(event);
-  if (!event.new_settings) return;
+  if (!event.new_settings) return hold_outputs(event);
   settings_ = event.new_settings;
   Context reconfigured = context(event.effects);
   reconfigured.todo.update_state = true;
   before_sleep(reconfigured);
+  hold_outputs(reconfigured);
 }
 
 Node::Node(Settings settings, NodeState state)
@@ -116,6 +117,14 @@ void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& m
   finish_event(ctx);
 }
 
+void Node::wake(sim::Effects& effects) {
+  Context ctx = context(effects);
+  continue_iteration(ctx);
+  finish_event(ctx);
+  Context finished = context(effects);
+  end_iteration(finished);
+}
+
 void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
   context(effects).record(Effect::retry, Trigger::sync);
 }
@@ -124,6 +133,8 @@ void Node::crash(sim::CrashKind kind, sim::Effects& effects) {
   const auto before = effects.wants_notes ? std::optional(state_) : std::nullopt;
   Settings next = settings_->served ? settings_->served->saved : nullptr;  // undoes CONFIG SET
   if (settings_->upgrade) next = settings_->upgrade;
+  state_.unlogged.insert(loop_.unflushed_deletions.begin(), loop_.unflushed_deletions.end());
+  loop_ = {};
   discard_volatile_state(state_, settings_->upgrade ? *next : *settings_, kind);
   if (next) settings_ = next;
   if (before) record_discarded_state(context(effects), *before);
@@ -138,6 +149,7 @@ void Node::restart(sim::Effects& effects) {
   before_sleep(ctx);
   if (settings_->heartbeats == Heartbeats::ping_pong) ping_all_peers(ctx);
   notify_disconnected(ctx);
+  hold_outputs(ctx);
 }
 
 void Node::resume() {

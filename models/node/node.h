@@ -11,6 +11,7 @@
 
 #include "models/node/config.h"
 #include "models/node/context.h"
+#include "models/node/event_loop.h"
 #include "models/node/state.h"
 #include "sim/system/actor.h"
 
@@ -35,6 +36,8 @@ class Node final : public sim::Actor {
   bool accepts_while_blocked(sim::ActorId from, std::uint8_t stream) const override;
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
+  std::optional<sim::Wakeup> next_wakeup() const override { return loop_.wakeup; }
+  void wake(sim::Effects& effects) override;
   void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
   void crash(sim::CrashKind kind, sim::Effects& effects) override;
   void restart(sim::Effects& effects) override;
@@ -45,11 +48,17 @@ class Node final : public sim::Actor {
   std::vector<sim::Fact> local_view() const override;
 
  private:
-  Context context(sim::Effects& effects) { return {state_, *settings_, effects}; }
+  Context context(sim::Effects& effects) {
+    return {.state = state_,
+            .settings = *settings_,
+            .effects = effects,
+            .loop = settings_->sample_save_time ? &loop_ : nullptr};
+  }
   void finish_event(Context& event);  // runs the deferred work; invalidates `event`
 
   Settings settings_;
   NodeState state_;
+  EventLoop loop_;  // only in timed runs, which compare no states
 };
 
 }  // namespace slotlab::node

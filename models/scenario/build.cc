@@ -495,8 +495,8 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
   if (live != nullptr) {
-    std::tie(settings.served, settings.random_seed, settings.clock) =
-        std::tie(live->served, live->random_seed, live->clock);
+    std::tie(settings.served, settings.random_seed, settings.clock, settings.sample_save_time) =
+        std::tie(live->served, live->random_seed, live->clock, live->sample_save_time);
   }
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);

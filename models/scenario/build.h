@@ -34,8 +34,9 @@ struct LiveOptions {
   std::shared_ptr<const node::ServedSettings> served = {};
   // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
   bool retransmits = false;
-  std::optional<std::uint64_t> random_seed = {};  // see node::NodeSettings
-  std::function<sim::Instant()> clock = {};       // likewise
+  std::optional<std::uint64_t> random_seed = {};                   // see node::NodeSettings
+  std::function<sim::Instant()> clock = {};                        // likewise
+  std::function<sim::Duration(bool fsync)> sample_save_time = {};  // likewise
   // Only the scenario can then send WAIT, without which replicas need not acknowledge each write.
   // ActorRoles::initial_keys stays empty, since the monitor has a list of its own.
   bool is_timed_run = false;

@@ -17,6 +17,10 @@ inline constexpr std::uint32_t kMaxKeys = 5'000'000;  // in a scenario, without 
 inline constexpr std::uint32_t kDefaultTraffic = 1000,
                                kMaxTraffic = 100'000;  // commands per second
 
+// From the fork for a snapshot until the child writes its first bytes.
+// SOURCE: 80 atomic migrations on each of Redis 8.8.0 and Valkey 9.1.0.
+inline constexpr sim::Duration kForkTime = sim::milliseconds(3);
+
 // A time that is uniformly distributed in [min, max].
 struct TimeRange {
   sim::Duration min = {}, max = {};
@@ -28,7 +32,8 @@ enum class Delay : std::uint8_t {
   latency,          // of one message
   command,          // the execution of any command
   key,              // additionally, for each key of a MIGRATE
-  config_write,     // additionally, for a command that writes nodes.conf
+  config_write,     // a save of nodes.conf, whatever has caused it
+  config_fsync,     // additionally, for a save that waits for the disk
   socket_write,     // for each packet of the cluster bus; a node writes them after its replies
   reconnect,        // from a restart until the node's first packets leave
   snapshot_key,     // for each key in the snapshot of an atomic migration
@@ -38,8 +43,8 @@ enum class Delay : std::uint8_t {
   after_last_step,  // until a fault's window closes, if it is open at the end
 };
 inline constexpr std::array kDelayNames = {
-    "latency",      "command", "key",   "config-write", "socket-write",   "reconnect",
-    "snapshot-key", "restart", "pause", "partition",    "after-last-step"};
+    "latency",   "command",      "key",     "config-write", "config-fsync", "socket-write",
+    "reconnect", "snapshot-key", "restart", "pause",        "partition",    "after-last-step"};
 
 // How the time of Delay::key is spent, in this order. The source is blocked throughout.
 struct KeyTimes {

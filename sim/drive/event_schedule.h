@@ -11,7 +11,16 @@ namespace slotlab::sim {
 
 struct ScheduledEvent {
   // Events that are due at the same instant run in this order, but calls rank as deliveries.
-  enum class Kind : std::uint8_t { planned, delivery, call, step, fault, recovery };
+  enum class Kind : std::uint8_t {
+    planned,
+    busy_wakeup,
+    delivery,
+    call,
+    idle_wakeup,
+    step,
+    fault,
+    recovery
+  };
   Kind kind = Kind::planned;
   std::uint32_t target = 0;     // Index of the plan entry, link, actor or fault rule.
   std::uint32_t step_code = 0;  // Steps only.

@@ -45,10 +45,6 @@ void LinkClocks::schedule_head(LinkId id, Instant at) {
   clocks_[id].due = schedule(schedule_, at, {.kind = ScheduledEvent::Kind::delivery, .target = id});
 }
 
-void LinkClocks::delay_writes(ActorId sender, Instant until) {
-  last_writes_[index(sender)] = std::max(last_writes_[index(sender)], until);
-}
-
 std::size_t LinkClocks::count_sent(LinkId id, Instant now) const {
   const std::span<const Transit> transits = clocks_[id].transits.items();
   const auto is_unsent = [&](const Transit& each) { return each.departure > now; };

@@ -23,8 +23,10 @@ class LinkClocks {
   // Whether the receiver has begun to work on the present head of the link.
   bool is_started(LinkId id) const { return clocks_[id].is_started; }
   void mark_started(LinkId id) { clocks_[id].is_started = true; }
-  void schedule_head(LinkId id, Instant at);         // REQUIRES: it is not scheduled.
-  void delay_writes(ActorId sender, Instant until);  // Its next write begins no earlier.
+  void schedule_head(LinkId id, Instant at);  // REQUIRES: it is not scheduled.
+  // Returns when the actor ends its last write; see SendTime.
+  Instant get_write_end(ActorId sender) const { return last_writes_[index(sender)]; }
+  void cancel_writes(ActorId sender) { last_writes_[index(sender)] = {}; }
   // Removes the head's arrival time. Call this just before delivering it.
   void take_head(LinkId id);
   // Returns how many of the link's oldest messages have left their sender.

@@ -32,8 +32,9 @@ struct Activity {
   bool is_blocked = false, is_silent = false;  // as last seen
   std::optional<Instant> paused_since = {};
   Instant busy_until = {};
-  Instant next_input = {};   // just after that, so that the expired timers come first
-  Duration later_work = {};  // WorkTime::after of the message that it has started
+  Instant next_input = {};            // just after that, so that the expired timers come first
+  std::optional<Wakeup> wakeup = {};  // as last seen
+  TimerHandle wakeup_timer = {};
   std::deque<QueuedCall> calls = {};
   TimerHandle first_call = {};
   std::vector<LinkId> inputs = {};
@@ -183,6 +184,9 @@ class TimedDriver::Impl {
         return take(resolve_delivery(due.target));
       case ScheduledEvent::Kind::call:
         return execute_queued_call(static_cast<ActorId>(due.target), level);
+      case ScheduledEvent::Kind::busy_wakeup:
+      case ScheduledEvent::Kind::idle_wakeup:
+        return execute_wakeup(static_cast<ActorId>(due.target), level);
       case ScheduledEvent::Kind::step:
         return take(resolve_step(static_cast<ActorId>(due.target), due.step_code));
       case ScheduledEvent::Kind::fault:
@@ -200,14 +204,18 @@ class TimedDriver::Impl {
 
   bool is_busy(ActorId id) const { return activities_[index(id)].busy_until > now_; }
 
-  void start_work(ActorId id, Duration work) {
-    if (work.us == 0) return;
+  // The caller updates the timers that depend on World::is_silent().
+  void keep_busy(ActorId id, Instant until) {
     Activity& activity = activities_[index(id)];
-    activity.busy_until = saturating_add(now_, work);
-    activity.next_input = saturating_add(activity.busy_until, microseconds(1));
-    if (work < kMinSilence) return;
-    world_.set_busy(id, true);
-    refresh_activity(id);
+    if (until <= std::max(now_, activity.busy_until)) return;
+    activity.busy_until = until;
+    activity.next_input = saturating_add(until, microseconds(1));
+    if (until - now_ >= kMinSilence) world_.set_busy(id, true);
+  }
+
+  void start_work(ActorId id, Duration work) {
+    keep_busy(id, saturating_add(now_, work));
+    if (work >= kMinSilence) refresh_activity(id);
   }
 
   std::optional<Action> resolve_delivery(LinkId link) {
@@ -220,18 +228,12 @@ class TimedDriver::Impl {
     Activity& activity = activities_[index(to)];
     if (options_.work_time && !links_.is_started(link) && activity.next_input <= now_) {
       links_.mark_started(link);
-      const WorkTime work = options_.work_time(world_.process(to), *world_.link(link).front());
-      start_work(to, work.before);
-      activity.later_work = work.after;
+      start_work(to, options_.work_time(world_.process(to), *world_.link(link).front()));
     }
     const Instant ready = activity.get_ready_time(links_.is_started(link));
     if (ready > now_) {
       links_.schedule_head(link, ready);
       return std::nullopt;
-    }
-    if (activity.later_work.us > 0) {
-      start_work(to, std::exchange(activity.later_work, {}));
-      links_.delay_writes(to, activity.busy_until);
     }
     return deliver;
   }
@@ -260,6 +262,29 @@ class TimedDriver::Impl {
     activity.calls.pop_front();
     schedule_call(to);
     return &call(first.from, to, std::move(first.message), level);
+  }
+
+  void schedule_wakeup(ActorId id) {
+    Activity& activity = activities_[index(id)];
+    if (!activity.wakeup || schedule_.contains(activity.wakeup_timer)) return;
+    const auto [at, is_busy] = *activity.wakeup;
+    activity.wakeup_timer = schedule(
+        schedule_, std::max({now_, at, activity.get_ready_time(is_busy)}),
+        {.kind = is_busy ? ScheduledEvent::Kind::busy_wakeup : ScheduledEvent::Kind::idle_wakeup,
+         .target = static_cast<std::uint32_t>(index(id))});
+  }
+
+  World::Event* execute_wakeup(ActorId id, TraceLevel level) {
+    const Activity& activity = activities_[index(id)];
+    if (activity.is_blocked || !world_.system().is_up(world_.environment(), id)) return nullptr;
+    if (activity.get_ready_time(activity.wakeup.value().is_busy) > now_) {
+      schedule_wakeup(id);
+      return nullptr;
+    }
+    World::Event& event = begin_event(level);
+    world_.wake(id, level, event);
+    update_timers(make_step_action(id, 0), event, /*consumed_budget=*/false);
+    return &event;
   }
 
   std::optional<Action> resolve_planned(std::size_t entry) {
@@ -324,6 +349,7 @@ class TimedDriver::Impl {
       since = world_.environment().status[a] == Status::paused ? std::optional(since.value_or(now_))
                                                                : std::nullopt;
       schedule_call(ActorId{a});
+      schedule_wakeup(ActorId{a});
     }
     links_.sync_all(now_);
     steps_.refresh_all(now_);
@@ -337,8 +363,14 @@ class TimedDriver::Impl {
       activity.busy_until = activity.next_input = now_;
       activity.calls.clear();
       schedule_.cancel(activity.first_call);
+      links_.cancel_writes(id);
     }
     if (!is_busy(id)) world_.set_busy(id, false);
+    const std::optional<Wakeup> wakeup = world_.process(id).next_wakeup();
+    if (std::exchange(activity.wakeup, wakeup) != wakeup) schedule_.cancel(activity.wakeup_timer);
+    keep_busy(id, links_.get_write_end(id));
+    if (wakeup && wakeup->is_busy) keep_busy(id, wakeup->at);
+    schedule_wakeup(id);
     const bool was_blocked = std::exchange(activity.is_blocked, world_.process(id).is_blocked());
     if (was_blocked && !activity.is_blocked) {
       schedule_call(id);

@@ -11,10 +11,13 @@
 //   work      An actor can be busy with a message for some time, and does nothing else meanwhile.
 //             A crash before its handler has run leaves no trace of the message.
 //             As in an event loop, the expired timers then precede the next message.
+//   wakeup    An actor can also be busy after a handler, or leave work until it has handled all
+//             input. See Process::next_wakeup().
 //   fault     See TimedOptions::random_faults and TimedOptions::plan.
 //   recovery  Occurs after a random delay, unless the fault rule or the options disable it.
 //
-// Simultaneous events run in this order: planned events, deliveries, steps, faults, recoveries.
+// Simultaneous events run in the order of ScheduledEvent::Kind: planned events, then deliveries
+// before steps, then faults and recoveries.
 // Remaining ties are broken by scheduling order. Each category has its own random stream, so
 // changing the latency, for example, does not change the operator's delays.
 #pragma once
@@ -47,14 +50,8 @@ struct RecordOptions {
 
 // The time from a handler's send until the message leaves its sender.
 struct SendTime {
-  Duration write = {};  // An actor makes such writes one after the other.
+  Duration write = {};  // An actor makes such writes one after the other, and is busy meanwhile.
   Duration wait = {};   // It follows the write, and delays no message on another link.
-};
-
-// The time for which a message keeps its receiver busy.
-struct WorkTime {
-  Duration before = {};  // its handler runs
-  Duration after = {};   // The handler's messages that need a write wait for it.
 };
 
 struct TimedOptions {
@@ -62,8 +59,8 @@ struct TimedOptions {
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
   std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.
-  // Optional. Returns the work that a message on a link is for its receiver.
-  std::function<WorkTime(const Process& receiver, const Message&)> work_time = {};
+  // Optional. Returns how long a message on a link keeps its receiver busy before the handler runs.
+  std::function<Duration(const Process& receiver, const Message&)> work_time = {};
   // A periodic step that becomes enabled is already at a random point of its period. Otherwise all
   // such steps occur in bursts.
   bool random_phases = false;

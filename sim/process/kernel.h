@@ -50,12 +50,30 @@ struct DirectoryEntry {
   char path[kMaxPathBytes] = {};  // relative to the working directory, which is ""
 };
 
+// The system calls that take virtual time on a machine. Its process does nothing else meanwhile.
+struct CallTimes {
+  struct Range {
+    std::int64_t min = 0, max = 0;  // microseconds, uniformly distributed
+  };
+  // For a file that was opened by a path with this prefix: its first write, and each fsync.
+  char path_prefix[32] = {};
+  Range file_write, file_sync;
+  // Each write, in either direction, to a connection to this port of the machine.
+  std::uint16_t port = 0;
+  Range socket_write;
+  Range fork;  // only in the child
+  std::uint64_t random = 0;
+};
+
 struct Machine {
   std::int64_t clock_offset = 0;       // microseconds
   std::int64_t wall_clock_offset = 0;  // of CLOCK_REALTIME from the other clocks, in microseconds
+  // Whether data from another machine has arrived since it last ran, or just before it last ran.
+  bool has_new_peer_data = false, has_read_peer_data = false;
   std::uint64_t changes = 0;  // incremented whenever a blocked call might be able to continue
   Ref<DirectoryEntry> entries;
   std::uint32_t ip = kLoopbackIp;
+  CallTimes call_times;
 };
 
 // An open file description.
@@ -79,9 +97,10 @@ struct File {
   State state = State::unconnected;
   bool nonblocking = false, append = false;
   bool end_of_input = false, end_of_output = false;
-  bool awaits_space = false;   // a writer found the stream full
-  int error = 0;               // an errno value
-  int native_descriptor = -1;  // of a library
+  bool is_timed = false, was_written = false;  // of a regular file; see CallTimes
+  bool awaits_space = false;                   // a writer found the stream full
+  int error = 0;                               // an errno value
+  int native_descriptor = -1;                  // of a library
   std::uint32_t references = 0;
   Ref<Machine> machine;
   Ref<Inode> inode;
@@ -92,6 +111,7 @@ struct File {
   std::uint32_t remote_ip = kLoopbackIp;
   std::uint16_t local_port = 0, remote_port = 0;
   std::size_t bytes_in_flight = 0;
+  std::int64_t input_work = 0;                         // microseconds; see Segment::work
   std::int64_t receive_timeout = 0, send_timeout = 0;  // microseconds; 0 is unlimited
 };
 
@@ -106,6 +126,7 @@ struct Task {
   int pid = 0, parent_pid = 0;
   std::int64_t wake_time = 0;      // on the machine's clock
   std::uint64_t seen_changes = 0;  // the task is runnable if Machine::changes differs
+  std::int64_t busy_until = 0;     // the end of its call on the kernel's clock, or 0; see CallTimes
   std::uint64_t pending_signals = 0;
   Child children[16];
   Ref<File> files[kMaxDescriptors];

@@ -202,16 +202,17 @@ const Stream* Network::find_next() const {
   return queue_.empty() ? nullptr : &ends_.at(queue_.begin()->second);
 }
 
-void Network::send(End& end, Segment::Type type, std::string bytes) {
-  const Duration latency =
-      end.immediate ? Duration{} : sample_latency() + link(end.from, end.to).delay;
-  end.in_flight.push_back({type, std::move(bytes), next_serial_++, now() + latency});
+void Network::send(End& end, Segment::Type type, std::string bytes, Duration work) {
+  Duration latency = end.immediate ? Duration{} : link(end.from, end.to).delay;
+  if (!end.immediate && !(latency_.spares_caller && is_external(end)))
+    latency = latency + sample_latency();
+  end.in_flight.push_back({type, std::move(bytes), next_serial_++, now() + latency, work});
   if (end.in_flight.size() == 1) schedule(end);
 }
 
-void Network::write(StreamId stream, std::string bytes) {
+void Network::write(StreamId stream, std::string bytes, Duration work) {
   End& end = ends_.at(stream);
-  if (!end.sender_closed && !bytes.empty()) send(end, Segment::Type::data, std::move(bytes));
+  if (!end.sender_closed && !bytes.empty()) send(end, Segment::Type::data, std::move(bytes), work);
 }
 
 Segment Network::pop(End& end) {
@@ -269,6 +270,8 @@ void Network::receive(End& end, const Segment& segment) {
     socket->state = File::State::connected;
     socket->end_of_input |= segment.type == Type::fin;
     kernel_->append(socket->input, segment.bytes.data(), segment.bytes.size());
+    socket->input_work += static_cast<std::int64_t>(segment.work.us);
+    (*kernel_)[socket->machine].has_new_peer_data |= !is_external(end);
     kernel_->notify(*socket);
   } else if (segment.type != Type::syn_ack) {
     end.input += segment.bytes;

@@ -34,6 +34,7 @@ class Network {
   Duration sample_latency();
   void route(SocketAddress address, HostId host) { routes_[address] = host; }
   void reroute(HostId from, HostId to);  // all addresses of `from`
+  bool has_listener(SocketAddress address) const { return listeners_.contains(address); }
   // A host without power neither sends nor receives.
   void set_powered(HostId host, bool powered);
   // Executes a request that concerns one of the host's sockets.
@@ -48,7 +49,7 @@ class Network {
 
   StreamId connect(SocketAddress address, bool immediate);
   bool is_immediate(StreamId connection) const { return ends_.at(connection).immediate; }
-  void write(StreamId stream, std::string bytes);
+  void write(StreamId stream, std::string bytes, Duration work = {});
   std::string read(StreamId connection);
   bool is_open(StreamId connection) const { return !ends_.at(connection).end_of_input; }
   void close(StreamId connection);
@@ -108,7 +109,7 @@ class Network {
   bool is_deliverable(const End& end) const;
   void schedule(End& end);
   void schedule_all();
-  void send(End& end, Segment::Type type, std::string bytes = {});
+  void send(End& end, Segment::Type type, std::string bytes = {}, Duration work = {});
   Segment pop(End& end);
   void discard_in_flight(End& end);
 

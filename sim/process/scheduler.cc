@@ -1,6 +1,7 @@
 // The processes and the event loop of a Simulation.
 #include <csignal>
 #include <cstring>
+#include <utility>
 
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
@@ -51,6 +52,7 @@ void Simulation::start(HostId host, const Program& program) {
 }
 
 void Simulation::crash(HostId host, CrashKind kind) {
+  SIM_ASSERT(!before_inspection_);
   if (kind == CrashKind::power_loss) {
     network_.set_powered(host, false);
     kernel_.drop_unsynced(machine(host));
@@ -77,6 +79,7 @@ std::int64_t Simulation::find_wake_time(const ScheduledProcess& process) const {
   if (hosts_[process.host].status != Status::up) return kNoDeadline;
   const Task& task = kernel_[process.task];
   const Machine& host = kernel_[task.machine];
+  if (task.busy_until > kernel_.now) return task.busy_until;
   if (task.seen_changes != host.changes) return kernel_.now;
   if (task.wake_time == kNoDeadline) return kNoDeadline;
   return std::max(kernel_.now, task.wake_time - host.clock_offset);
@@ -92,6 +95,7 @@ std::optional<Instant> Simulation::next_due() const {
 
 // At equal times, processes precede segments, and older processes precede newer ones.
 bool Simulation::step(Instant deadline) {
+  SIM_ASSERT(!before_inspection_);
   std::int64_t time = kNoDeadline;
   std::size_t next = 0;
   for (std::size_t i = 0; i < processes_.size() && time > kernel_.now; ++i) {
@@ -134,9 +138,13 @@ void Simulation::flush(StreamId connection) {
 void Simulation::activate(std::size_t index) {
   const ScheduledProcess& process = processes_[index];
   ++hosts_[process.host].activations;
+  Machine& host = machine(process.host);
+  const bool continues_call = kernel_[process.task].busy_until != 0;
+  host.has_read_peer_data = std::exchange(host.has_new_peer_data, false) || continues_call;
   std::optional<Termination> end = process.guest->run(process.task, hang_cpu_time_);
   handle_requests(process.host, process.guest.get());
-  if (end) handle_termination(index, std::move(*end));
+  if (!end) return;
+  before_inspection_ ? remove_process(index) : handle_termination(index, std::move(*end));
 }
 
 void Simulation::handle_requests(HostId host, Guest* sender) {
@@ -144,6 +152,7 @@ void Simulation::handle_requests(HostId host, Guest* sender) {
     std::string payload(std::min(request.size, kernel_.requests.size()), '\0');
     kernel_.consume(kernel_.requests, payload.data(), payload.size());
     if (request.type == Request::Type::output) {
+      if (before_inspection_) continue;
       std::string& output = hosts_[host].output;
       output += payload;
       hosts_[host].output_bytes += payload.size();
@@ -201,7 +210,44 @@ struct Simulation::Snapshot {
   std::vector<ScheduledProcess> processes;
 };
 
+bool Simulation::is_busy(HostId host) const {
+  return std::ranges::any_of(processes_, [&](const ScheduledProcess& process) {
+    return process.host == host && kernel_[process.task].busy_until != 0;
+  });
+}
+
+bool Simulation::is_disturbed_by_inspection(HostId host) const {
+  const Machine& state = machine(host);
+  const bool has_call_times = state.call_times.port != 0 || state.call_times.path_prefix[0] != '\0';
+  return has_call_times && (is_busy(host) || state.has_new_peer_data || state.has_read_peer_data);
+}
+
+void Simulation::begin_inspection(HostId host) {
+  SIM_ASSERT(status(host) == Status::up && !before_inspection_);
+  std::string bytes(reinterpret_cast<const char*>(&kernel_), kernel_.used);
+  before_inspection_ = std::make_shared<Snapshot>(
+      Snapshot{&kernel_, std::move(bytes), network_, {}, {}, std::exchange(processes_, {})});
+  const ScheduledProcess& original =
+      *find_by(before_inspection_->processes, &ScheduledProcess::host, host);
+  processes_.push_back({host, original.task, original.guest->copy()});
+  machine(host).call_times = {};
+  Task& task = kernel_[original.task];
+  task.busy_until = 0;
+  for (const Ref<File> each : task.files) {
+    if (each && kernel_[each].state == File::State::connected) kernel_.clear(kernel_[each].input);
+  }
+}
+
+void Simulation::end_inspection() {
+  const std::shared_ptr<Snapshot> before = std::exchange(before_inspection_, nullptr);
+  SIM_ASSERT(before != nullptr);
+  processes_ = std::move(before->processes);
+  std::memcpy(static_cast<void*>(&kernel_), before->kernel.data(), before->kernel.size());
+  network_ = std::move(before->network);
+}
+
 std::shared_ptr<const Simulation::Snapshot> Simulation::save() {
+  SIM_ASSERT(!before_inspection_);
   std::string bytes(reinterpret_cast<const char*>(&kernel_), kernel_.used);
   return std::make_shared<const Snapshot>(Snapshot{&kernel_, std::move(bytes), network_, hosts_,
                                                    terminations_, copy_processes(processes_)});
@@ -209,6 +255,7 @@ std::shared_ptr<const Simulation::Snapshot> Simulation::save() {
 
 void Simulation::restore(const Snapshot& snapshot) {
   SIM_ASSERT(snapshot.origin == &kernel_);
+  before_inspection_.reset();
   processes_.clear();
   std::memcpy(static_cast<void*>(&kernel_), snapshot.kernel.data(), snapshot.kernel.size());
   network_ = snapshot.network;

@@ -120,8 +120,8 @@ void Simulation::reseed(std::uint64_t seed, const LatencyProfile& latency) {
   network_.reseed(Random(seed).stream("latency"), latency);
 }
 
-void Simulation::write(StreamId connection, std::string_view bytes) {
-  network_.write(connection, std::string(bytes));
+void Simulation::write(StreamId connection, std::string_view bytes, Duration work) {
+  network_.write(connection, std::string(bytes), work);
   if (network_.is_immediate(connection)) flush(connection);
 }
 

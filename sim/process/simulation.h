@@ -1,7 +1,7 @@
 // Runs unmodified programs deterministically, with a virtual clock, seeded randomness, and a
 // simulated network and file system. One process runs at a time, until all its threads block, and
-// computing takes no virtual time. No real socket or file is created.
-// See docs/internals/architecture.md.
+// computing takes no virtual time; see set_call_times() for what does. No real socket or file is
+// created. See docs/internals/architecture.md.
 //
 // A Simulation must be used and destroyed by the thread that created it; the kernel kills its
 // processes when that thread ends. Simulations are independent of each other, and are much faster
@@ -110,6 +110,9 @@ class Simulation {
   void step_wall_clock(HostId host, std::int64_t step_us);
   // Replaces the source of future latencies and entropy, typically after restore().
   void reseed(std::uint64_t seed, const LatencyProfile& latency = {});
+  // Lets some of the host's system calls take time, from now on. By default, none does.
+  void set_call_times(HostId host, const CallTimes& times) { machine(host).call_times = times; }
+  bool is_busy(HostId host) const;  // A process of the host is in such a call.
   void set_hang_cpu_time(Duration limit) { hang_cpu_time_ = limit; }
 
   // The caller's connections, identified by their outgoing stream. Their buffers are unlimited.
@@ -117,7 +120,7 @@ class Simulation {
   // An `immediate` connection is for inspection. It has no latency and ignores network faults, and
   // write() runs the receiving host, and no other, until it blocks.
   StreamId connect(std::uint16_t port, bool immediate = false, IpAddress ip = kSharedIp);
-  void write(StreamId connection, std::string_view bytes);
+  void write(StreamId connection, std::string_view bytes, Duration work = {});  // see Segment
   // Removes and returns the bytes that have arrived.
   std::string read(StreamId connection) { return network_.read(connection); }
   // False once refused, reset or closed by the peer.
@@ -135,6 +138,17 @@ class Simulation {
   std::shared_ptr<const Snapshot> save();
   // A snapshot can be restored any number of times. REQUIRES: this simulation saved it.
   void restore(const Snapshot& snapshot);
+
+  // Inspection. With call times, an immediate connection is not enough: a busy process would not
+  // reply, and an idle one might begin work that it has left for its next wakeup.
+
+  // Whether either can be the case. A process leaves such work only after it has heard from a peer.
+  bool is_disturbed_by_inspection(HostId host) const;
+  // Replaces the host's program with a copy, which ends its call at once, sees no pending input and
+  // has no output. Until end_inspection(), time stands still, and only immediate connections to
+  // this host may be used. REQUIRES: the host is up, and no inspection has begun.
+  void begin_inspection(HostId host);
+  void end_inspection();  // Undoes all that has happened since begin_inspection().
 
   // Returns a hash of every delivered segment with its time, all output and all files.
   std::uint64_t digest() const;
@@ -165,6 +179,8 @@ class Simulation {
   std::vector<HostState> hosts_;
   std::vector<Termination> terminations_;
   std::vector<ScheduledProcess> processes_;  // oldest first
+
+  std::shared_ptr<Snapshot> before_inspection_;  // has the original processes
 };
 
 }  // namespace slotlab::sim::process

@@ -59,6 +59,7 @@ struct LatencyProfile {
   Duration max = microseconds(250);
   std::uint32_t slow_per_mille = 0;  // this share of the segments, 0..1000, takes longer ...
   Duration slow_max = {};            // ... by up to this time
+  bool spares_caller = false;        // the connections of kExternalHost have no latency
   bool operator==(const LatencyProfile&) const = default;
 };
 
@@ -86,6 +87,7 @@ struct Segment {
   std::string bytes = {};    // of one write
   std::uint64_t serial = 0;  // the order of sending, over all streams
   Instant due = {};
+  Duration work = {};  // The process that reads these bytes is then busy for this long.
 };
 
 struct Stream {

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -141,6 +142,14 @@ enum class CrashKind : std::uint8_t {
   power_loss,    // data written after the last sync is lost
 };
 
+// When a process goes on with work that its handlers have left for later.
+struct Wakeup {
+  Instant at = {};  // It may be in the past.
+  // It does nothing else until then. Otherwise it first handles all input that has arrived.
+  bool is_busy = false;
+  bool operator==(const Wakeup&) const = default;
+};
+
 class Process {
  public:
   virtual ~Process() = default;
@@ -162,6 +171,10 @@ class Process {
   virtual bool accepts_while_blocked(ActorId /*from*/, std::uint8_t /*stream*/) const {
     return false;
   }
+  // Only the timed driver calls these two, so a process may ask for a wakeup only under that. The
+  // result may change in any handler. wake() waits while the process is paused or blocked.
+  virtual std::optional<Wakeup> next_wakeup() const { return std::nullopt; }
+  virtual void wake(Effects&) { SIM_ASSERT(false, "this process has asked for no wakeup"); }
   // Handles a call that got no reply, because `to` was unreachable or the reply was dropped.
   virtual void on_call_failed(ActorId /*to*/, const Message& /*request*/, Effects&) {}
 

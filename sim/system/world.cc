@@ -367,6 +367,14 @@ void World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level,
   host.apply_effects(from, effects, no_loss);
 }
 
+void World::wake(ActorId id, TraceLevel level, Event& event) {
+  Host host(*this, event, level);
+  Effects effects = host.effects();
+  mutable_process(id).wake(effects);
+  Host::Loss no_loss;
+  host.apply_effects(id, effects, no_loss);
+}
+
 // Charges the step's budget, if any, and with `drop_reply` the budget of the fault rule.
 void World::charge_budgets(ActorId id, StepCode code, bool drop_reply) {
   const EnabledStep* step = find_by(enabled_steps(id), &EnabledStep::code, code);

@@ -71,6 +71,8 @@ class World : public SystemView {
   // proxy external clients. No driver chooses this event, so it has no action or label.
   Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level = TraceLevel::notes);
   void call(ActorId from, ActorId to, MessagePtr message, TraceLevel level, Event& event);
+  // Runs Process::wake(). This event has no action or label either.
+  void wake(ActorId id, TraceLevel level, Event& event);
   // Drops all but the oldest `count` messages of a link, for a driver that knows that the others
   // have not left their sender. REQUIRES: the link has that many.
   void truncate_link(LinkId id, std::size_t count) { links_[id].keep_first(count); }

@@ -38,6 +38,7 @@ foreach(server IN LISTS servers)
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
   simulated_test(process_cluster Binaries)
+  simulated_test(node_time Backends/NodeTime)
   simulated_test(process_soak Soak exhaustive)
 
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")

@@ -119,7 +119,7 @@ class Cluster {
 
   // Sends a command without waiting. The call has no timeout; disconnect() abandons it. The node
   // is busy for `work` before the command takes effect. Calls can be pipelined.
-  // REQUIRES: `node` exists. `work` is zero except on model nodes in a timed run.
+  // REQUIRES: `node` exists. `work` is zero except in a timed run.
   virtual CallId send_async(const std::string& node, protocol::Args args,
                             std::uint32_t connection = 0, sim::Duration work = {}) = 0;
   // Returns the state of a call without waiting. May be used in the predicate of advance(). A
@@ -143,6 +143,11 @@ class Cluster {
   // REQUIRES: `node` exists.
   virtual properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) = 0;
+  // The same, but the run goes on exactly as it would without the call. An ordinary query changes
+  // the random numbers of a binary. This one is slower, because it copies the process.
+  virtual properties::NodeSnapshot peek_node(const std::string& node) {
+    return snapshot_node(node);
+  }
   properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
 
   // Returns false only if the node is known to store no key in `slot`, not even a hidden one.
@@ -161,6 +166,8 @@ class Cluster {
   // Whether a timeout may yet change a node, given that all FAIL flags are right. Only the model
   // can rule that out.
   virtual bool may_time_out() const { return true; }
+  // Whether the node is in a save, or has otherwise not finished the work of its last input.
+  virtual bool is_busy(const std::string& node) = 0;
   // Whether a partition separates the node from one that is not down, in either direction.
   virtual bool is_partitioned(const std::string& node) const = 0;
   // Reports all later faults and events to `listener`, or to none if it is null.

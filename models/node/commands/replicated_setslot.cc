@@ -11,6 +11,7 @@
 
 #include "models/node/before_sleep.h"
 #include "models/node/blocked_clients.h"
+#include "models/node/event_loop.h"
 #include "models/node/failover/manual.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/modules.h"
@@ -107,6 +108,8 @@ void finish_setslot(Context& context, const Caller& caller, const Args& args) {
   }
   context.record(Effect::end_setslot);
   Reply reply = resume_setslot(context, args);
+  // SOURCE: Valkey 8.0.1, beforeSleep, in which blockedBeforeSleep follows clusterBeforeSleep.
+  defer_work_to_next_iteration(context);
   before_sleep(context);
   send_reply(context, caller, std::move(reply));
 }

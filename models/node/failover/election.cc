@@ -272,9 +272,12 @@ void take_over(Context& context, Trigger trigger) {
     set_owner(context, slot, context.me(), Trigger::failover);
   context.schedule_job_reconciliation();
   update_state(context);
-  // The server saves immediately. The model saves at the end of the same atomic step.
   context.todo.save = true;
   context.todo.fsync = true;
+  // Most releases save right here, which only a timed run can tell from a save after the handler.
+  // SOURCE: clusterFailoverReplaceYourMaster; traces of Redis 8.8.0 and Valkey 9.1.0.
+  if (context.loop != nullptr && !context.settings.dialect.descends_from(Release::valkey_9))
+    save_config(context, /*fsync=*/true);
   announce(context);
   reset_manual_failover(context);
   if (context.rule(Rule::promotion_checks_keys)) verify_config_with_data(context);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "models/node/event_loop.h"
 #include "models/node/failover/manual.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
@@ -147,6 +148,8 @@ void take_slots(Context& context, Job& job) {
   // Redis keeps the old cluster size, and thus the old quorum, until another event updates it.
   context.todo.update_state |= is_source_driven(context);
   context.todo.broadcast = context.todo.reconcile_jobs = true;
+  // SOURCE: Valkey 9.1.0, where clusterBeforeSleep itself calls performSlotImportJobFailover.
+  if (is_source_driven(context)) defer_work_to_next_iteration(context);
   job.phase = JobPhase::done;
   job.last_error.clear();
   replicate_job(context, job);

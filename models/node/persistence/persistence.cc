@@ -1,9 +1,10 @@
-// Save, crash and restart. A handler and its save are one atomic step, so torn writes are not
-// modelled and config_file_atomic does not affect the state.
+// Save, crash and restart. A save replaces the file in one step, so torn writes are not modelled
+// and config_file_atomic does not affect the state.
 #include "models/node/persistence/persistence.h"
 
 #include <algorithm>
 
+#include "models/node/event_loop.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replica_validity.h"
@@ -93,6 +94,10 @@ DurableState to_saved_config(const DurableState& config, const NodeSettings& set
 }
 
 void save_config(Context& context, bool fsync) {
+  context.loop != nullptr ? begin_save(context, fsync) : write_config(context, fsync);
+}
+
+void write_config(Context& context, bool fsync) {
   if (!context.settings.can_crash) return;
   NodeState& state = context.state;
   state.written = state.config;  // reuses the existing allocation

@@ -11,8 +11,10 @@ namespace slotlab::node {
 // the importing state of a migrating slot, and a current epoch implied by the config epochs.
 DurableState to_saved_config(const DurableState& config, const NodeSettings& settings);
 
-// Writes nodes.conf. SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.
+// Saves nodes.conf. That takes time in a timed run, and write_config() follows at its end.
+// SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.
 void save_config(Context& context, bool fsync);
+void write_config(Context& context, bool fsync);  // replaces the file at once
 
 // Applies a crash. Only nodes.conf and the AOF or, without persist_keys, dump.rdb survive.
 void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <utility>
 
+#include "models/node/event_loop.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/node/served_settings.h"
@@ -229,6 +230,8 @@ void delete_keys_in_slot(Context& context, SlotClass slot, Trigger trigger) {
     if (is_trim) continue;
     if (context.rule(Rule::dirty_deletion_propagated)) {
       replicate_delete(context, slot, {name});
+      if (context.loop != nullptr && context.settings.persist_keys)
+        context.loop->unflushed_deletions.push_back({name, {.slot = slot, .stored = *stored}});
     } else if (keeps_unlogged(context)) {
       context.state.unlogged[name] = {.slot = slot, .stored = *stored};
     }

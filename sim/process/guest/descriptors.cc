@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
 #include "sim/process/guest/guest.h"
 #include "sim/random/random.h"
@@ -65,7 +66,10 @@ long read_stream(File& file, char* out, std::size_t size) {
   if (file.input.size() == 0) return -file.error;
   note_progress();
   if (file.peer) kernel().notify_space(kernel()[file.peer]);
-  return static_cast<long>(kernel().consume(file.input, out, size));
+  const std::size_t count = kernel().consume(file.input, out, size);
+  const std::int64_t work = std::exchange(file.input_work, 0);
+  spend_time({work, work});
+  return static_cast<long>(count);
 }
 
 long read_event(File& file, char* out, std::size_t size) {
@@ -94,7 +98,16 @@ int await_space(File& file) {
   return file.end_of_output ? EPIPE : file.error;
 }
 
+bool is_timed_socket(File& file) {
+  const auto is_on_timed_port = [](const File& end) {
+    return end.local_port == kernel()[end.machine].call_times.port;
+  };
+  return file.kind == Kind::socket &&
+         (is_on_timed_port(file) || (file.peer && is_on_timed_port(kernel()[file.peer])));
+}
+
 long write_stream(File& file, Parts parts, std::size_t size) {
+  if (is_timed_socket(file)) spend_time(machine().call_times.socket_write);
   std::size_t written = 0;
   while (written < size) {
     if (const int error = await_space(file))
@@ -115,6 +128,8 @@ long write_stream(File& file, Parts parts, std::size_t size) {
 }
 
 void write_regular(File& file, Parts parts) {
+  if (file.is_timed && !file.was_written) spend_time(machine().call_times.file_write);
+  file.was_written = true;
   Inode& inode = kernel()[file.inode];
   if (file.append) file.position = inode.data.size();
   for (const iovec& part : parts) {

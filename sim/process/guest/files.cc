@@ -116,6 +116,8 @@ long sys_open(const char* path, int flags) {
   if ((flags & O_TRUNC) != 0) kernel().truncate(*inode, 0);
   File& file = open_file(inode->is_directory ? Kind::directory : Kind::regular, flags);
   file.inode = kernel().ref(*inode);
+  const string_view prefix = machine().call_times.path_prefix;
+  file.is_timed = !prefix.empty() && resolved->starts_with(prefix);
   ++inode->references;
   if (inode->is_directory) list_directory(*resolved, file.input);
   return install(file);
@@ -184,6 +186,7 @@ long sys_truncate(const char* path, long size) {
 
 long sys_fsync(File& file) {
   if (!file.inode) return -EINVAL;
+  if (file.is_timed) spend_time(machine().call_times.file_sync);
   kernel().sync(kernel()[file.inode]);
   return 0;
 }

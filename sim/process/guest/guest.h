@@ -67,6 +67,8 @@ inline std::int64_t local_time() { return kernel().now + machine().clock_offset;
 std::int64_t to_microseconds(const timespec& time);
 // Blocks until the deadline or any change on the machine. May return early.
 void await_change(std::int64_t deadline);
+// Suspends all threads for a random time in `range`. Signals and input wait.
+void spend_time(CallTimes::Range range);
 // Lets time pass if the process keeps polling without transferring any data.
 void throttle_polling();
 void note_progress();

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "sim/process/guest/guest.h"
+#include "sim/random/random.h"
 
 asm(R"(
   .pushsection .text
@@ -195,6 +196,7 @@ long fork_process(int* child_tid) {
   for (Thread& thread : threads) thread.tid = 0;
   current->tid = pid;
   if (child_tid != nullptr) *child_tid = pid;
+  spend_time(machine().call_times.fork);
   raise_pending(task->pending_signals);
   return 0;
 }
@@ -214,6 +216,16 @@ void await_change(std::int64_t deadline) {
   is_busy = false;
   busy_time = 0;
   block(deadline, true);
+}
+
+void spend_time(CallTimes::Range range) {
+  if (range.max == 0) return;
+  const auto count = static_cast<std::uint64_t>(range.max - range.min + 1);
+  const auto extra = static_cast<std::int64_t>(splitmix64(machine().call_times.random) % count);
+  task->busy_until = kernel().now + range.min + extra;
+  task->wake_time = 0;
+  while (kernel().now < task->busy_until) suspend();
+  task->busy_until = 0;
 }
 
 bool start_busy_period() {

@@ -40,7 +40,7 @@ faults:
 network: {heartbeats: ping-pong, streams: 2, max-heartbeats-in-flight: 2, max-messages-in-flight: 8}
 timed-runs: {keys: 5, batch: 2, latency: 1ms-2ms, command: 1ms, key: 5us, config-write: 3ms,
              restart: 1s-2s, pause: 3s, partition: 4s, after-last-step: 1s, traffic: 50,
-             socket-write: 5us-9us, reconnect: 2ms, snapshot-key: 3us}
+             config-fsync: 2ms, socket-write: 5us-9us, reconnect: 2ms, snapshot-key: 3us}
 servers:
   require-full-coverage: false
   allow-replica-migration: false

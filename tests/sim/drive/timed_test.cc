@@ -29,7 +29,7 @@ TEST(TimedDriver, EventsOccurAtExpectedTimes) {
 
 TEST(TimedDriver, BusyActorHandlesItsMessageThenItsTimersThenTheNextMessage) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.work_time = [](const Process&, const Message&) { return WorkTime{milliseconds(5)}; };
+  options.work_time = [](const Process&, const Message&) { return milliseconds(5); };
   options.horizon = milliseconds(12);
   const RunResult result =
       run(heartbeat_spec(
@@ -42,15 +42,6 @@ TEST(TimedDriver, BusyActorHandlesItsMessageThenItsTimersThenTheNextMessage) {
   EXPECT_EQ(of_n0, (Lines{"+1.000ms n0 sends its heartbeat 1", "+6.200ms n1 -> n0: heartbeat",
                           "+6.200ms n0 sends its heartbeat 1", "+11.201ms n2 -> n0: heartbeat",
                           "+11.201ms n0 sends its heartbeat 1"}));
-}
-
-TEST(TimedDriver, WritesWaitForTheWorkAfterTheHandler) {
-  TimedOptions options = fixed_latency(microseconds(200));
-  options.send_time = [](const Message&, Random&) { return SendTime{.write = microseconds(10)}; };
-  options.work_time = [](auto&, auto&) { return WorkTime{.after = milliseconds(5)}; };
-  EXPECT_EQ(
-      format_events(run(ping_pong_spec({.serves = 1}), options)),
-      (Lines{"+1.000ms A serves ball 1", "+1.210ms A -> B: ball 1", "+6.420ms B -> A: ball 1"}));
 }
 
 TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {

@@ -37,7 +37,8 @@ operator:
     - {step: 2, to: A, send: CLUSTER ADDSLOTS 5}
     - {step: 3, to: A, send: CLUSTER SAVECONFIG}
 faults: [{abort: operator}]
-timed-runs: {latency: 100us, command: 100us, config-write: 700us, after-last-step: 1ms}
+timed-runs: {latency: 100us, command: 100us, config-write: 699us, config-fsync: 1us,
+             after-last-step: 1ms}  # A save begins 1 us after its command, so a step takes 1 ms.
 """
 
 
@@ -74,7 +75,7 @@ def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconf
     path, runs, samples = write_file(QUARTER), 120, pytestconfig.getoption("scenarios") or 100
     seeds = range(SEED, SEED + runs * samples, runs)
     results = [estimate(slotlab, path, "--runs", runs, seed=seed) for seed in seeds]
-    assert {result["window_us"] for result in results} == {4000}
+    assert {result["window_us"] for result in results} == {4001}
     damage = [result["failed"] for result in results]
     for each in damage:  # SOURCE: Clopper and Pearson (1934). Each bound leaves a tail of 2.5 %.
         tails = {"low": range(each["runs"], runs + 1), "high": range(each["runs"] + 1)}
@@ -195,7 +196,7 @@ def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
 
 @pytest.mark.parametrize("value", ["0us", "2ms-1ms", "1ms-2ms-3ms", "5", "3601s"])
 def test_invalid_conditions(slotlab, write_file, value):
-    path = write_file(QUARTER.replace("700us", value))
+    path = write_file(QUARTER.replace("699us", value))
     slotlab.expect_error(f"{path}:11:", "check", path)
 
 
@@ -377,10 +378,29 @@ def test_every_slot_and_key_moves(slotlab, write_file):
     assert result["extent"]["keys_lost"] == {"median": 2100, "worst": 2100, "runs": 2}
 
 
+@pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
+def test_an_unrelated_fault_leaves_the_window_of_another_as_it_is(slotlab, write_file, dialect):
+    """On Valkey, the loss needs a crash while B waits for its replica in step 4. On Redis, a crash
+    that came after the reply to that step would leave the move done."""
+    results = []
+    for earlier in ("", "{crash: C1, restart: never, before-step: 1}, "):
+        path = write_file(f"""title: t
+cluster: {{masters: 3, replicas: 1}}
+operator: {{migrate: 7, from: A, to: B}}
+faults: [{earlier}{{crash: B, restart: never, between-steps: [3, 4]}}]
+""")
+        runs = estimate(slotlab, path, "--dialect", dialect, "--traffic", 0, "--runs", 150)
+        results.append({name: each["runs"] for name, each in runs["outcomes"].items()})
+    if dialect == "redis-8":
+        assert [each["outage"] for each in results] == [150, 150]
+    else:  # Real servers lose data in about half of such trials.
+        assert min(each["data loss"] for each in results) > 10
+
+
 def test_the_duration_is_that_of_all_steps(slotlab, write_file):
     text = QUARTER.replace("DELSLOTS 5", "SETSLOT 5-20 STABLE").replace("ADDSLOTS 5", "MYID")
     result = estimate(slotlab, write_file(text), "--crash", "none", "--runs", 1, status=0)
-    assert result["extent"]["duration_us"]["median"] == 16 * 1000 + 300 + 1000
+    assert result["extent"]["duration_us"]["median"] == 16 * 1000 + 300 + 1001
 
 
 @pytest.mark.long

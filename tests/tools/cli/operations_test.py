@@ -37,11 +37,16 @@ def test_clients_wait_for_a_busy_node(slotlab, write_file, dialect, work):
     assert 0.9 * SECOND < runs["extent"]["unavailable_us"]["median"] < 2.5 * SECOND
 
 
-@pytest.mark.parametrize("work", ["key", "config-write"])
-def test_a_node_that_is_busy_for_long_is_replaced(slotlab, write_file, work):
-    status, runs = check(slotlab, write_file(move_one_key(f"{work}: 15s", timeout_ms=1000)))
+def test_a_node_that_is_busy_for_long_is_replaced(slotlab, write_file):
+    status, runs = check(slotlab, write_file(move_one_key("key: 15s", timeout_ms=1000)))
     assert runs["extent"]["failovers"]["runs"] == runs["stopped_runs"] == RUNS
     assert status != 0
+
+
+def test_saves_that_outlast_the_node_timeout_have_no_outcome(slotlab, write_file):
+    """Each node that flags a silent one has to save, and is then silent itself."""
+    status, runs = check(slotlab, write_file(move_one_key("config-write: 15s", timeout_ms=1000)))
+    assert status == 3 and runs["runs"] == 0 and "quiescent" in runs["unchecked"]
 
 
 def test_migrate_times_out_only_if_the_destination_is_too_slow(slotlab, write_file):

@@ -193,9 +193,10 @@ def test_write_pause_of_a_stalled_source_expires(slotlab, write_file):
 
 
 def test_timed_source_can_stall_before_it_hands_over(slotlab, write_file):
-    # The source is in that state for about 30 % of the window, so a false alarm is below 1e-9.
-    timing = "timed-runs: {pause: 11s, socket-write: 10ms}\n"
-    timed = time_runs(slotlab, write_file(IMPORT + "faults: [{pause: A}]\n" + timing), runs=100,
+    # The source is in that state for about 13 % of the window, so a false alarm is below 1e-9.
+    # When it wakes, it first writes its overdue pings. The destination's save must outlast them.
+    timing = "timed-runs: {pause: 11s, socket-write: 10ms, config-write: 50ms}\n"
+    timed = time_runs(slotlab, write_file(IMPORT + "faults: [{pause: A}]\n" + timing), runs=200,
                       status=1)
     assert count(timed, "outage") + count(timed, "data loss") > 0
 

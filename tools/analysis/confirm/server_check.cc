@@ -383,7 +383,6 @@ class SimulatedServers final : public Servers {
   frequency::Backend make_backend() const override {
     const auto start = [binaries = given_.binaries](scenario::Scenario scenario,
                                                     std::uint64_t seed) {
-      const scenario::TimeRange range = scenario.timing.get(scenario::Delay::latency);
       scenario.faults.clear();
       const sim::Duration sync_delay = scenario::select_sync_delay(scenario.servers);
       scenario.servers.options.push_back(
@@ -391,9 +390,10 @@ class SimulatedServers final : public Servers {
       const auto servers = std::make_shared<cluster::ProcessCluster>(
           scenario,
           cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
-      return [servers, range, seed, saved = servers->save()]() -> cluster::Cluster& {
+      return [servers, timing = scenario.timing, seed,
+              saved = servers->save()]() -> cluster::Cluster& {
         servers->restore(*saved);
-        servers->simulation().reseed(seed, {range.min, range.max});
+        servers->begin_timed_run(timing, seed);
         return *servers;
       };
     };

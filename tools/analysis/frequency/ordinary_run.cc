@@ -31,7 +31,7 @@ constexpr sim::Duration kHeartbeatRound = sim::seconds(6);
 // A rule in one of its windows. Its `offset` is the time for which that is open.
 using OpenWindow = PlannedFault;
 
-// A window closes when the command that completes its last step takes effect.
+// A window closes with the reply that completes its last step.
 sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_faults,
                              sim::Duration end) {
   if (open.rule.kind == sim::FaultKind::abort && open.rule.actors.size() == 1) {
@@ -43,8 +43,8 @@ sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_f
   if (!open.rule.window) return end;
   const auto& times = without_faults.step_times.at(open.rule.window->operator_name);
   if (open.window.first >= times.size() || open.window.first > open.window.last) return {};
-  if (open.window.last + 1 < times.size()) end = times[open.window.last].last_command;
-  return {end.us - std::min(end, times[open.window.first].start).us};
+  if (open.window.last + 1 < times.size()) end = times[open.window.last + 1];
+  return {end.us - std::min(end, times[open.window.first]).us};
 }
 
 // Returns the windows of each fault, which has one for each slot that moves in turn.
@@ -64,10 +64,9 @@ std::string describe_planned_fault(const scenario::Scenario& scenario, PlannedFa
   std::string origin = "the start";
   if (fault.window.first > 0 && !fault.rule.window) {
     const std::string& name = scenario.operators.front().name.value;
-    const std::vector<run::StepTimes>& times = outcome.step_times.at(name);
-    fault.offset =
-        fault.offset + (fault.window.first < times.size() ? times[fault.window.first].start
-                                                          : outcome.last_steps.at(name));
+    const std::vector<sim::Duration>& times = outcome.step_times.at(name);
+    fault.offset = fault.offset + (fault.window.first < times.size() ? times[fault.window.first]
+                                                                     : outcome.last_steps.at(name));
   } else if (fault.window.first > 0) {
     const oper::Plan& steps = scenario.get_operator(fault.rule.window->operator_name).steps;
     origin = "step " + steps[fault.window.first - 1].label.value;
@@ -104,13 +103,13 @@ std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutco
 
 // Another run is a little faster or slower, so its last steps would get too few or too many faults.
 // The offsets therefore count from the step in which the first fault is due.
-void anchor_faults(const std::vector<run::StepTimes>& times, std::vector<PlannedFault>& faults) {
+void anchor_faults(const std::vector<sim::Duration>& times, std::vector<PlannedFault>& faults) {
   if (faults.empty()) return;
   const sim::Duration first = std::ranges::min_element(faults, {}, &PlannedFault::offset)->offset;
-  const auto step = std::ranges::upper_bound(times, first, {}, &run::StepTimes::start) - 1;
+  const auto step = std::ranges::upper_bound(times, first) - 1;
   for (PlannedFault& fault : faults) {
     fault.window.first = static_cast<std::uint32_t>(step - times.begin());
-    fault.offset.us -= step->start.us;
+    fault.offset.us -= step->us;
   }
 }
 
@@ -276,6 +275,32 @@ bool is_done(const std::optional<cluster::Evidence>& end) {
   return end && end->outcome.kind() == properties::OutcomeKind::done;
 }
 
+// A fault changes how long the later steps take, so the window of another can close before that one
+// is due. It then gets a new instant in the shorter window. Returns the work of the runs for this.
+std::uint64_t fit_faults_to_windows(SeedSetup& setup, sim::Random& random) {
+  std::vector<PlannedFault>& faults = setup.request.ordinary->faults;
+  const auto can_close = [](const PlannedFault& each) {
+    return each.rule.window && each.rule.window->before;
+  };
+  std::uint64_t work = 0;
+  // A new instant can move the other windows in turn, so this repeats, but only a few times.
+  bool has_moved = faults.size() > 1 && std::ranges::any_of(faults, can_close);
+  for (std::size_t pass = 0; has_moved && pass < 2 * faults.size(); ++pass) {
+    StartedRun run(setup);
+    run.execution.finish_work();
+    work += run.measure_work();
+    const RunOutcome times = run.execution.summarize();
+    has_moved = false;
+    for (PlannedFault& fault : faults) {
+      const sim::Duration length = measure_window(fault, times, /*end=*/{UINT64_MAX});
+      if (!can_close(fault) || length.us == 0 || fault.offset < length) continue;
+      fault.offset = {random.below(length.us)};
+      has_moved = true;
+    }
+  }
+  return work;
+}
+
 // Adds the instants of the starts and the faults to `setup`. Returns what is then known of the run.
 OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& setup) {
   const std::uint64_t seed = setup.request.seed;
@@ -314,8 +339,9 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
     append_range(timing.faults, added);
   }
   run.lacks_fault = !unplanned.empty();
+  run.work += fit_faults_to_windows(setup, random);
   if (operators.empty()) return run;
-  const std::vector<run::StepTimes>& times = without_faults.step_times.at(operators[0].name.value);
+  const std::vector<sim::Duration>& times = without_faults.step_times.at(operators[0].name.value);
   run.step_lengths = timed.sum_step_lengths(times);
   if (!own_run) anchor_faults(times, timing.faults);
   return run;
@@ -399,9 +425,9 @@ std::map<std::string, sim::Duration> measure_lengths(const TimedScenario& timed,
 // Whether no step of the only operator takes more than an eighth of the whole. A longer one may be
 // due to a timeout or a large key, which another run has elsewhere or not at all.
 bool has_short_steps(const RunOutcome& run) {
-  const std::vector<run::StepTimes>& times = run.step_times.begin()->second;
+  const std::vector<sim::Duration>& times = run.step_times.begin()->second;
   const auto is_long = [&](auto& step, auto& next) {
-    return next.start.us - step.start.us > run.duration.us / 8;
+    return next.us - step.us > run.duration.us / 8;
   };
   return std::ranges::adjacent_find(times, is_long) == times.end();
 }

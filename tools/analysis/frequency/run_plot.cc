@@ -55,14 +55,15 @@ std::vector<RunPlot::Bin> join_sparse_bins(const RunPlot& plot,
 
 }  // namespace
 
-std::uint64_t count_moved_slots(const run::RunContext& context) {
+std::uint64_t count_moved_slots(const run::RunContext& context, bool has_ended) {
   protocol::SlotRanges unmoved = protocol::kEverySlot;
   for (const scenario::NodeSpec& spec : context.scenario.nodes) {
     const std::string& name = spec.name.value;
     if (!context.is_up(name) &&
         contains(context.monitor.history().failovers(), name, &cluster::Failover::master))
       continue;
-    const properties::NodeSnapshot node = context.cluster.snapshot_node(name);
+    const properties::NodeSnapshot node =
+        has_ended ? context.cluster.snapshot_node(name) : context.cluster.peek_node(name);
     if (!node.view) continue;
     for (const scenario::NodeSpec& source : context.scenario.nodes) {
       if (source.slots.empty() || source.name.value == find_initial_shard(context.scenario, name))
@@ -76,7 +77,7 @@ std::uint64_t count_moved_slots(const run::RunContext& context) {
 }
 
 void PlotContext::update_reasons() {
-  if (is_model() && !request.ordinary->has_plot) return;
+  if (!request.ordinary->has_plot) return;
   const std::vector<cluster::Failover>& failovers = monitor.history().failovers();
   for (const cluster::Failover& each : std::span(failovers).subspan(plot_.marks.size())) {
     plot_.marks.push_back({elapsed(), "failover", each.successor + " replaces " + each.master});
@@ -86,10 +87,10 @@ void PlotContext::update_reasons() {
 }
 
 void PlotContext::sample_slots() {
-  if (elapsed() < next_sample_ || (is_model() && !request.ordinary->has_plot)) return;
+  if (elapsed() < next_sample_ || !request.ordinary->has_plot) return;
   const bool is_early = is_model() && elapsed() < sim::milliseconds(100);
   next_sample_.us = is_early ? 0 : 1 + elapsed().us + elapsed().us / (is_model() ? 100 : 20);
-  const std::uint64_t moved = count_moved_slots(*this);
+  const std::uint64_t moved = count_moved_slots(*this, /*has_ended=*/false);
   if (plot_.moved_slots.empty() || plot_.moved_slots.back().second != moved)
     plot_.moved_slots.emplace_back(elapsed(), moved);
 }

@@ -28,10 +28,10 @@ struct RunPlot {
 
 // Returns the number of slots that a master of another shard than at the start claims. A master
 // that is down counts until it is replaced.
-std::uint64_t count_moved_slots(const run::RunContext& context);
+std::uint64_t count_moved_slots(const run::RunContext& context, bool has_ended = true);
 
-// Samples the moved slots. A query changes the random numbers of a binary, so there it samples only
-// after a reply or a failover, but even if the request does not record. The seed then repeats.
+// Samples the moved slots if the request has a plot. That is costly on binaries, so there it
+// samples only after a reply or a failover.
 class PlotContext final : public run::RunContext {
  public:
   using RunContext::RunContext;

@@ -123,15 +123,14 @@ std::uint64_t TimedScenario::count_slots_in_a_row(const std::string& operator_na
 }
 
 std::vector<sim::Duration> TimedScenario::sum_step_lengths(
-    const std::vector<run::StepTimes>& times) const {
+    const std::vector<sim::Duration>& times) const {
   const oper::Plan& steps = with_ranges_.operators.front().steps;
   std::vector<sim::Duration> lengths(steps.size());
   for (std::size_t i = 0, phase = 0; !steps.empty() && phase + 1 < times.size(); ++i) {
     const std::optional<protocol::SlotRange>& range = steps[i % steps.size()].range;
     const std::size_t next =
         std::min<std::size_t>(phase + (range ? range->size() : 1), times.size() - 1);
-    lengths[i % steps.size()].us +=
-        times[next].start.us - times[std::exchange(phase, next)].start.us;
+    lengths[i % steps.size()].us += times[next].us - times[std::exchange(phase, next)].us;
   }
   return lengths;
 }

@@ -36,7 +36,7 @@ class TimedScenario {
   // Returns how many slots an operator moves one after the other; at least 1.
   std::uint64_t count_slots_in_a_row(const std::string& operator_name) const;
   // Sums the times of the first operator's steps by step of with_ranges().
-  std::vector<sim::Duration> sum_step_lengths(const std::vector<run::StepTimes>& times) const;
+  std::vector<sim::Duration> sum_step_lengths(const std::vector<sim::Duration>& times) const;
 
  private:
   void add_traffic(const protocol::SlotRanges& slots);

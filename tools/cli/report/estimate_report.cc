@@ -505,7 +505,8 @@ std::string describe_conditions(const Estimate& estimate) {
   add("a command", scenario::Delay::command);
   add("a key", scenario::Delay::key);
   add("saving nodes.conf", scenario::Delay::config_write);
-  if (estimate.server.empty()) add("a write to the bus", scenario::Delay::socket_write);
+  add("syncing it", scenario::Delay::config_fsync);
+  add("a write to the bus", scenario::Delay::socket_write);
   if (estimate.server.empty() && scenario::starts_atomic_migration(scenario))
     add("a key of a snapshot", scenario::Delay::snapshot_key);
   parts.push_back("node timeout " + describe_node_timeout(estimate));

@@ -2,12 +2,10 @@
 
 #include <utility>
 
-#include "models/node/replication.h"
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/properties/membership_change.h"
 #include "models/protocol/packet.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/slot_migration.h"
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
@@ -78,6 +76,17 @@ void prepare_for_timed_runs(scenario::Scenario& scenario) {
     scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
 }
 
+// The copies of the result share one random stream.
+std::function<sim::Duration(bool fsync)> make_save_sampler(const scenario::TimingSpec& timing,
+                                                           std::uint64_t seed) {
+  return [write = timing.get(scenario::Delay::config_write),
+          sync = timing.get(scenario::Delay::config_fsync),
+          random = std::make_shared<sim::Random>(sim::Random(seed).stream("saves"))](bool fsync) {
+    const std::uint64_t us = random->between(write.min.us, write.max.us);
+    return sim::Duration{us + (fsync ? random->between(sync.min.us, sync.max.us) : 0)};
+  };
+}
+
 scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            const ClusterOptions& options,
                                            std::shared_ptr<const sim::Actor> external_client,
@@ -90,6 +99,7 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   if (options.timing) {
     live.random_seed = options.seed;
     live.clock = clock;
+    live.sample_save_time = make_save_sampler(*options.timing, options.seed);
   }
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
@@ -115,7 +125,7 @@ scenario::TimeRange get_latency(const ClusterOptions& options) {
 // from 80 trials on each, see docs/reference/results.md.
 sim::Duration sample_snapshot_delay(node::AtomicMigration kind, scenario::TimeRange latency,
                                     sim::Random& random) {
-  constexpr sim::Duration kFork = sim::milliseconds(3);
+  constexpr sim::Duration kFork = scenario::kForkTime;
   constexpr sim::Duration kCronPeriod = sim::milliseconds(100),
                           kShortestWait = sim::milliseconds(43);
   const std::uint64_t round_trip_us = latency.min.us + latency.max.us;
@@ -150,11 +160,8 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
   return time;
 }
 
-// Returns the work that a message between nodes causes: a part of a MIGRATE (scenario::KeyTimes),
-// or of a SETSLOT that Valkey replicates. Each replica saves nodes.conf before it acknowledges that
-// command. The master then executes it and replies, but announces a new epoch only after its save.
-// SOURCE: a trace of the system calls of Valkey 9.1.0; see docs/internals/conformance.md.
-sim::WorkTime compute_work_time(const ClusterOptions& options, const sim::Process& receiver,
+// Returns the part of a MIGRATE that a message between nodes causes; see scenario::KeyTimes.
+sim::Duration compute_work_time(const ClusterOptions& options, const sim::Process& receiver,
                                 const sim::Message& message) {
   if (!options.timing) return {};
   const auto& node = static_cast<const node::Node&>(receiver);
@@ -164,29 +171,16 @@ sim::WorkTime compute_work_time(const ClusterOptions& options, const sim::Proces
     const bool frees_lazily = node.settings().dialect.descends_from(protocol::Release::valkey_8_0);
     return frees_lazily ? scenario::KeyTimes{times.dump, times.restore + times.removal, {}} : times;
   };
-  const auto sample_save = [&](protocol::NodeId replica, std::uint64_t offset) -> sim::Duration {
-    const auto [min, max] = options.timing->get(scenario::Delay::config_write);
-    const std::uint64_t event = offset << 16 | index(replica) << 8 | index(node.me());
-    return {sim::Random(options.seed << 40 ^ event).between(min.us, max.us)};
-  };
   if (const auto* command = sim::cast_message<protocol::Command>(message)) {
     if (is_call_of(command->args, "RESTORE-ASKING", /*min_operands=*/1))
-      return {get_times(command->args[1]).restore};
+      return get_times(command->args[1]).restore;
   } else if (const auto* write = sim::cast_message<protocol::ReplicatedCommand>(message)) {
     if (write->is_restore && write->master == node.state().memory.replicating_from)
-      return {get_times(write->key).restore};
-    if (write->kind == protocol::ReplicatedCommand::Kind::setslot)
-      return {sample_save(node.me(), write->offset)};
-  } else if (const auto* ack = sim::cast_message<protocol::ReplicationAck>(message)) {
-    const auto is_completed = [&](const node::PendingSetslot& each) {
-      return ack->offset >= each.offset && each.acknowledged.size() + 1 >= each.needed;
-    };
-    if (std::ranges::any_of(node.state().memory.pending, is_completed))
-      return {.after = sample_save(ack->replica, ack->offset)};
+      return get_times(write->key).restore;
   } else if (const auto* response = sim::cast_message<protocol::ReplyMessage>(message)) {
     const auto& migration = node.state().memory.migration;
     if (migration && !migration->copy && !response->reply.is_error())
-      return {get_times(migration->keys.front()).removal};
+      return get_times(migration->keys.front()).removal;
   }
   return {};
 }
@@ -198,11 +192,6 @@ std::unique_ptr<sim::World> make_world_without_start(sim::SystemSpec spec) {
   for (auto& actor : spec.actors) actors.push_back(std::exchange(actor, nullptr)->clone());
   return std::make_unique<sim::World>(std::make_shared<const sim::System>(std::move(spec)),
                                       std::move(actors));
-}
-
-bool replicates_setslot(const node::Node& master) {
-  return master.settings().dialect.has(protocol::Rule::setslot_replicated_first) &&
-         node::count_setslot_replicas(master.state()) > 0;
 }
 
 bool has_replica_role(const node::Node* model) {
@@ -288,8 +277,6 @@ CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args
                                     std::uint32_t connection, sim::Duration work) {
   collect_replies();  // so that an earlier reply or exit cannot complete the new call
   const ConnectionKey key = resolve_connection(node, connection);
-  if (work.us > 0 && is_call_of(args, "CLUSTER SETSLOT") && replicates_setslot(this->node(node)))
-    work = std::min(work, options_.timing->get(scenario::Delay::command).max);  // It saves later.
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = key.second;  // its current number; see `reopened_`
@@ -424,7 +411,9 @@ void SimulatedCluster::inject_together(const std::vector<sim::Fault>& faults) {
   }
   if (options_.timing) report_role_changes(nodes());
   if (!is_killed) return;
-  advance(kDrainTime);  // The peers of a crashed node detect the closed connections.
+  // The peers of a crashed node detect the closed connections. In a timed run, the operators and
+  // other faults have already waited for its last messages, and must not be any later.
+  if (!options_.timing) advance(kDrainTime);
   collect_replies();
   for (const sim::Fault& fault : faults) calls_.fail_node(fault.actor);
 }

@@ -80,6 +80,7 @@ class SimulatedCluster final : public Cluster {
                                              const std::vector<std::string>& keys) override;
   bool may_store_keys(const std::string& node, protocol::Slot slot) const override;
   bool may_time_out() const override;
+  bool is_busy(const std::string& name) override { return node(name).next_wakeup().has_value(); }
   bool is_partitioned(const std::string& node) const override;
   std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;

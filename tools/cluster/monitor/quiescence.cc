@@ -33,7 +33,7 @@ std::map<std::string, AgreedEntry> make_agreed_view(const properties::LocalView&
 
 struct Observation {
   std::vector<std::map<std::string, AgreedEntry>> views;  // of the running nodes, by node ID
-  bool is_complete = true;                                // the view of every running node is known
+  bool is_complete = true;  // the view of every running node is known, and none of them is busy
   bool is_pending = false;  // failure detection, a failover, a handshake or a sync has yet to end
 
   bool has_converged() const {
@@ -62,6 +62,7 @@ Observation observe_views(Cluster& cluster, const Membership& membership) {
   const auto members = membership.select_members(all);
   for (const properties::NodeSnapshot& node : all.nodes) {
     if (node.status != sim::Status::up) continue;
+    if (cluster.is_busy(node.name)) result.is_complete = false;
     const auto is_known = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };

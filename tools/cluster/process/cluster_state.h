@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,9 @@ struct ProcessCluster::State {
   std::map<std::string, Member> members;
   std::map<ConnectionKey, ClientConnection> connections;
   CallTable calls;
+  bool is_timed_run = false;
+  // Set while query() talks to a copy of a node: its name, and its own Member::queries.
+  std::optional<std::pair<std::string, ClientConnection>> inspected;
   // The value of Network::external_events() when replies were last read.
   std::uint64_t seen_external_events = 0;
   std::vector<ServerFailure> failures;

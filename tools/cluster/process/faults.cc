@@ -161,6 +161,7 @@ void ProcessCluster::inject(const sim::Fault& fault) {
   if (is_process_fault(fault.kind)) check_process_fault(fault, status(fault.actor));
   report_log_events();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
+  end_inspection();
   injector->apply(*this, fault);
 }
 
@@ -181,6 +182,24 @@ void ProcessCluster::inject_crash(const sim::Fault& fault) {
     find_member(fault.actor).binary.clear();  // the empty name selects the default binary
   }
   start_node(fault.actor);
+  if (state_->is_timed_run) skip_startup_sleep(fault.actor);
+}
+
+// A model node accepts commands once it has restarted, and an operator that waits for it then sends
+// at once. Valkey 9.1 sleeps for 30 ms before it listens, and the operator would have backed off by
+// then. Only the node's monotonic clock advances, since other nodes and faults must not wait.
+void ProcessCluster::skip_startup_sleep(const std::string& node) {
+  constexpr sim::Duration kStep = sim::milliseconds(1);
+  constexpr int kMaxSteps = 1000;
+  const sim::process::SocketAddress address{find_member(node).ip, endpoint(node).port};
+  const auto is_asleep = [&] {
+    return status(node) == sim::Status::up && !is_busy(node) && !network().has_listener(address);
+  };
+  for (int step = 0; step < kMaxSteps && is_asleep(); ++step) {
+    simulation_.advance_clock(host(node), kStep);
+    simulation_.step_wall_clock(host(node), -static_cast<std::int64_t>(kStep.us));
+    simulation_.settle();
+  }
 }
 
 void ProcessCluster::terminate(const std::string& node) {

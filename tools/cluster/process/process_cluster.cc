@@ -8,6 +8,7 @@
 
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
+#include "sim/random/random.h"
 #include "tools/cluster/process/cluster_state.h"
 
 namespace slotlab::cluster {
@@ -67,11 +68,12 @@ void ProcessCluster::open_connection(const std::string& node, ClientConnection& 
   if (connection.authenticating) write_command(connection, {"AUTH", options_.password});
 }
 
-void ProcessCluster::write_command(ClientConnection& connection, const protocol::Args& args) {
+void ProcessCluster::write_command(ClientConnection& connection, const protocol::Args& args,
+                                   sim::Duration work) {
   std::string bytes;
   protocol::append_request(bytes, args);
   ++connection.pending_replies;
-  simulation_.write(connection.stream, bytes);
+  simulation_.write(connection.stream, bytes, work);
 }
 
 // Discards messages that no command is waiting for, such as those of Pub/Sub.
@@ -93,6 +95,7 @@ std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& nod
 }
 
 void ProcessCluster::collect_replies() {
+  end_inspection();
   if (state_->seen_external_events == network().external_events()) return;  // no new input
   state_->seen_external_events = network().external_events();
   std::vector<ConnectionKey> closed;
@@ -108,7 +111,7 @@ void ProcessCluster::collect_replies() {
 // Like a connection pool, this function replaces an idle connection that the server has closed.
 CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
                                   std::uint32_t connection, sim::Duration work) {
-  SIM_ASSERT(work.us == 0);
+  SIM_ASSERT(work.us == 0 || state_->is_timed_run);
   find_setup(node);  // throws unless `node` names a node
   collect_replies();
   const ConnectionKey key{node, connection};
@@ -117,7 +120,7 @@ CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
     disconnect(node, connection);
   ClientConnection& client = state_->connections[key];
   if (client.stream == 0) open_connection(node, client, /*immediate=*/false);
-  write_command(client, args);
+  write_command(client, args, work);
   return state_->calls.add(key);
 }
 
@@ -139,10 +142,60 @@ void ProcessCluster::disconnect(const std::string& node, std::uint32_t connectio
   state_->calls.complete_all(entry.key(), std::nullopt);
 }
 
+void ProcessCluster::begin_timed_run(const scenario::TimingSpec& timing, std::uint64_t seed) {
+  using scenario::Delay;
+  using sim::process::CallTimes;
+  state_->is_timed_run = true;
+  const auto [min, max] = timing.get(Delay::latency);
+  simulation_.reseed(seed, {.min = min, .max = max, .spares_caller = true});
+  const auto convert = [](scenario::TimeRange range) {
+    return CallTimes::Range{static_cast<std::int64_t>(range.min.us),
+                            static_cast<std::int64_t>(range.max.us)};
+  };
+  // A server writes a temporary file with this prefix, and then renames it.
+  CallTimes times{.path_prefix = "nodes.conf",
+                  .file_write = convert(timing.get(Delay::config_write)),
+                  .file_sync = convert(timing.get(Delay::config_fsync)),
+                  .socket_write = convert(timing.get(Delay::socket_write)),
+                  .fork = convert({scenario::kForkTime, scenario::kForkTime})};
+  sim::Random random = sim::Random(seed).stream("call times");
+  for (const Endpoint& node : endpoints()) {
+    times.port = node.bus_port();
+    times.random = random.bits();
+    simulation_.set_call_times(host(node.name), times);
+  }
+}
+
+properties::NodeSnapshot ProcessCluster::peek_node(const std::string& node) {
+  is_peeking_ = true;
+  properties::NodeSnapshot result = snapshot_node(node);
+  is_peeking_ = false;
+  end_inspection();
+  return result;
+}
+
+bool ProcessCluster::is_busy(const std::string& node) {
+  end_inspection();
+  return simulation_.is_busy(host(node));
+}
+
+void ProcessCluster::end_inspection() {
+  if (!state_->inspected) return;
+  auto [node, queries] = *std::exchange(state_->inspected, std::nullopt);
+  find_member(node).queries = std::move(queries);
+  simulation_.end_inspection();
+}
+
+// Consecutive queries of one node reach the same copy, so that they can share state such as ASKING.
 std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
                                                      const protocol::Args& args) {
   if (status(node) != sim::Status::up) return std::nullopt;
   ClientConnection& connection = find_member(node).queries;
+  if (state_->inspected && state_->inspected->first != node) end_inspection();
+  if (!state_->inspected && (is_peeking_ || simulation_.is_disturbed_by_inspection(host(node)))) {
+    state_->inspected.emplace(node, connection);
+    simulation_.begin_inspection(host(node));
+  }
   if (connection.stream != 0) {                // it has been opened
     simulation_.write(connection.stream, {});  // runs the server, which may reply late or close
     read_reply(node, connection);              // discards a late reply to an earlier query
@@ -183,11 +236,11 @@ bool ProcessCluster::is_partitioned(const std::string& node) const {
 }
 
 bool ProcessCluster::advance(sim::Duration time, const std::function<bool()>& until) {
-  if (listener_ == nullptr) return simulation_.advance(time, until);
-  report_log_events();
   return simulation_.advance(time, [&] {
     report_log_events();
-    return until && until();
+    const bool is_met = until && until();
+    end_inspection();
+    return is_met;
   });
 }
 
@@ -220,6 +273,7 @@ std::optional<int> ProcessCluster::exit_status(const std::string& name) const {
 }
 
 std::shared_ptr<const ProcessCluster::SavedState> ProcessCluster::save() {
+  end_inspection();
   return std::make_shared<const SavedState>(SavedState{simulation_.save(), *state_});
 }
 

@@ -61,6 +61,7 @@ class ProcessCluster final : public Cluster {
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
+  properties::NodeSnapshot peek_node(const std::string& node) override;
   // Takes no time. `fault.actor` may also be a tool (see start_tool()), which cannot restart. An
   // empty `fault.peer` means the client of send(). A partition holds data back until it heals.
   // `drop_reply` discards the next reply of the actor to the peer, and resets that connection.
@@ -75,9 +76,16 @@ class ProcessCluster final : public Cluster {
   // Needs the DEBUG command.
   std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                              const std::vector<std::string>& keys) override;
+  bool is_busy(const std::string& node) override;
   bool is_partitioned(const std::string& node) const override;
   // The events come from the servers' logs, and need the log level `notice`.
   void set_listener(ClusterListener* listener) override;
+
+  // Begins a timed run. From now on, the network has the latency of `timing`, and the servers spend
+  // its times on saves, forks and writes to the bus. As on the model, calls have no latency.
+  // A restarted server listens at once. Only the functions of Cluster, and restore(), may be
+  // used afterwards.
+  void begin_timed_run(const scenario::TimingSpec& timing, std::uint64_t seed);
 
   // Opens a raw, unauthenticated connection to a node. If `immediate`, it has no latency and
   // ignores network faults, and each write runs the server until it blocks.
@@ -134,16 +142,20 @@ class ProcessCluster final : public Cluster {
   void start_new_node(const std::string& node);  // the first start, with its setup commands
   void finish_setup(bool blocks_gossip);
   void inject_crash(const sim::Fault& fault);
+  void skip_startup_sleep(const std::string& node);
   void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
-  void write_command(ClientConnection& connection, const protocol::Args& args);
+  void write_command(ClientConnection& connection, const protocol::Args& args,
+                     sim::Duration work = {});
   std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
   void collect_replies();    // completes the calls whose reply has arrived or connection has closed
+  void end_inspection();     // if query() has begun one
   void report_log_events();  // passes the events in new log lines to the listener
 
   ProcessClusterOptions options_;
   std::unique_ptr<sim::process::Simulation> own_simulation_;  // null if it was taken over
   sim::process::Simulation& simulation_;
   std::unique_ptr<State> state_;
+  bool is_peeking_ = false;  // query() talks only to copies of the servers
   ClusterListener* listener_ = nullptr;
   std::vector<LogReader> listener_logs_;  // of each node, if there is a listener
 };

@@ -18,15 +18,6 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
   return processes;
 }
 
-// SOURCE: Redis 8.8.0, the subcommands in clusterCommandSpecial that set CLUSTER_TODO_SAVE_CONFIG.
-bool writes_nodes_conf(const oper::Command& command) {
-  if (command.args.size() < 2 || !equals_ignore_case(command.args[0].text, "CLUSTER")) return false;
-  return std::ranges::any_of(
-      std::array{"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS",
-                 "BUMPEPOCH", "SET-CONFIG-EPOCH", "FORGET", "REPLICATE", "RESET", "SAVECONFIG"},
-      [&](const char* name) { return equals_ignore_case(command.args[1].text, name); });
-}
-
 // Returns the keys of a MIGRATE, and none for any other command.
 std::vector<std::string> list_migrated_keys(const oper::Command& command) {
   std::vector<std::string> keys;
@@ -76,29 +67,26 @@ sim::Duration ActorGroup::sample_random_pause(Member& member) {
   return sample_duration(random_, backoff, backoff + max_pause_);
 }
 
-// A server sends nothing about a command until it has executed it and written nodes.conf. So that
-// time passes before the command takes effect, and a crash within it leaves no trace of the
-// command.
+// This time passes before the command takes effect. A save that it causes is not included.
 CommandTime ActorGroup::sample_command_time(const Member& member) {
   const scenario::TimingSpec& timing = context_.scenario.timing;
-  sim::Duration fixed = sample_uniformly(random_, timing.get(scenario::Delay::command));
+  const sim::Duration fixed = sample_uniformly(random_, timing.get(scenario::Delay::command));
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
   if (op == nullptr || !op->is_running()) return {fixed, fixed};
   const std::optional<oper::Command>& command = op->plan()[op->phase()].send;
-  if (command && writes_nodes_conf(*command))
-    fixed = fixed + sample_uniformly(random_, timing.get(scenario::Delay::config_write));
   CommandTime time{fixed, fixed};
   for (const std::string& key : command ? list_migrated_keys(*command) : op->state().keys) {
     const scenario::KeyTimes parts = timing.sample_key_times(key, context_.request.seed);
     time = {time.receiver + parts.dump, time.total + parts.dump + parts.restore + parts.removal};
   }
-  return time;
+  // A binary spends the parts of the destination on the source, which is blocked in any case.
+  return context_.request.ordinary->is_model ? time : CommandTime{time.total, time.total};
 }
 
-// The model's calls have no latency, so the round trip is part of the pause.
+// The calls of a timed run have no latency, so the round trip is part of the pause. A step then
+// ends at the instant at which the node has replied, and the window of a fault ends with it.
 sim::Duration ActorGroup::sample_ordinary_pause(Member& member) {
-  sim::Duration pause = context_.request.ordinary->is_model ? context_.sample_round_trip(random_)
-                                                            : sim::microseconds(1);
+  sim::Duration pause = context_.sample_round_trip(random_);
   const sim::Duration start = find_or_default(context_.request.ordinary->starts, member.name);
   if (start > context_.elapsed()) pause.us += start.us - context_.elapsed().us;
   // Retries become rarer, so that waiting is cheap and takes at most a quarter longer than it must.
@@ -128,7 +116,7 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
   const CommandTime time = is_ordinary && !is_poll ? sample_command_time(member) : CommandTime();
   auto send = [this, &member, take = std::move(take), time] {
     // It may disable the step.
-    if (handlers_.before_step) handlers_.before_step(member.name, time.receiver);
+    if (handlers_.before_step) handlers_.before_step(member.name);
     step_time_ = time;
     take();
   };
@@ -202,13 +190,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
     member.repeated_steps = 0;
   }
   longest_command_ = std::max(longest_command_, step_time_.total);
-  if (!context_.request.ordinary || context_.request.ordinary->is_model)
-    return context_.call(member.name, name, command.args, connection, std::move(on_result),
-                         step_time_);
-  // A binary computes in no virtual time, so it gets the command that much later.
-  context_.loop.schedule(step_time_.total, [=, this, &member] {
-    context_.call(member.name, name, command.args, connection, on_result);
-  });
+  context_.call(member.name, name, command.args, connection, std::move(on_result), step_time_);
 }
 
 bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {

@@ -39,8 +39,8 @@ class ActorGroup final : private cluster::ActorHost {
   using Members = std::map<sim::ActorId, Member>;
 
   struct Handlers {
-    // Optional. Gets the actor's name, and the least time until the step takes effect.
-    std::function<void(const std::string&, sim::Duration)> before_step = {};
+    // Optional. Gets the actor's name.
+    std::function<void(const std::string&)> before_step = {};
     std::function<void()> after_reply = {};  // an actor has processed a reply or a failed call
     cluster::ExchangeHandler on_client_reply = {};  // optional; precedes `after_reply`
   };

@@ -170,10 +170,9 @@ void Execution::record_progress() {
   sample(checks);
 }
 
-void Execution::before_step(const std::string& actor, sim::Duration work) {
-  if (step_times_.contains(actor))  // It is one of the scenario's operators.
-    record_phase(actor).last_command = context_.elapsed() + work;
-  if (!is_recovering_) faults_.before_step(actor, work);
+void Execution::before_step(const std::string& actor) {
+  if (step_times_.contains(actor)) record_phase(actor);  // It is one of the scenario's operators.
+  if (!is_recovering_) faults_.before_step(actor);
 }
 
 void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
@@ -253,7 +252,7 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
   if (actors_.longest_command() > kSlowCommand && !context_.request.ordinary->is_model) {
     RunOutcome outcome = summarize();
     outcome.unchecked = {"a command takes over " + sim::to_text(kSlowCommand) +
-                         ", and only model nodes can be busy; omit --server"};
+                         ", and only the model can keep a destination busy; omit --server"};
     outcome.is_complete = false;
     return outcome;
   }
@@ -272,9 +271,9 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
   return outcome;
 }
 
-// Returns the times of the actor's present phase. The phases that it has just reached start now.
-StepTimes& Execution::record_phase(const std::string& actor) {
-  std::vector<StepTimes>& times = step_times_[actor];
+// The phases that the actor has just reached start now.
+void Execution::record_phase(const std::string& actor) {
+  std::vector<sim::Duration>& times = step_times_[actor];
   const ActorGroup::Member& member = actors_.find_member(actor);
   const std::size_t phase = member.actor->phase();
   auto& last = phases_[actor];
@@ -282,8 +281,7 @@ StepTimes& Execution::record_phase(const std::string& actor) {
   const std::size_t position = is_running ? phase : SIZE_MAX;
   if (last.first != position || (is_running && !member.sent.empty() && member.repeated_steps <= 1))
     last = {position, context_.elapsed()};
-  if (phase >= times.size()) times.resize(phase + 1, {context_.elapsed(), context_.elapsed()});
-  return times[phase];
+  if (phase >= times.size()) times.resize(phase + 1, context_.elapsed());
 }
 
 scenario::Scenario remove_random_faults(scenario::Scenario scenario) {

@@ -45,11 +45,11 @@ class Execution {
   bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
 
  private:
-  void before_step(const std::string& actor, sim::Duration work);
+  void before_step(const std::string& actor);
   cluster::Evidence observe(const cluster::SlotRanges& interrupted_slots);
   cluster::Quiescence await_quiescence(const cluster::SlotRanges& interrupted_slots);
   void sample(const std::vector<scenario::CheckSpec>& checks);
-  StepTimes& record_phase(const std::string& actor);
+  void record_phase(const std::string& actor);
 
   RunContext& context_;
   cluster::History& history_ = context_.monitor.history();
@@ -58,7 +58,7 @@ class Execution {
   Participants participants_;
   std::optional<Traffic> traffic_;
   bool is_recovering_ = false;
-  std::map<std::string, std::vector<StepTimes>> step_times_;  // see RunOutcome
+  std::map<std::string, std::vector<sim::Duration>> step_times_;  // see RunOutcome
   // By operator, its phase and its last progress. The phase of a tool restarts with each plan.
   std::map<std::string, std::pair<std::size_t, sim::Duration>> phases_;
 };

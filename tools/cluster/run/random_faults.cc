@@ -96,7 +96,7 @@ void RandomFaults::on_step() {
   ++steps_;
 }
 
-void RandomFaults::before_step(const std::string& actor, sim::Duration work) {
+void RandomFaults::before_step(const std::string& actor) {
   if (!contains(context_.scenario.operators, Sourced<std::string>{actor},
                 &scenario::OperatorSpec::name))
     return;
@@ -113,12 +113,10 @@ void RandomFaults::before_step(const std::string& actor, sim::Duration work) {
     const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
                            contains(list_fault_targets(context_.scenario, rule), actor);
     if (!closes_window && !(is_target && is_last_step)) continue;
-    // A fault that concerns an operator could not hold back a command that has been sent.
-    if (work.us == 0 || is_target || contains(rule.actors, Sourced<std::string>{actor})) {
+    // A planned fault of a node is due before the reply. One that concerns the operator could not
+    // hold back a command that has been sent.
+    if (!injection.offset || is_target || contains(rule.actors, Sourced<std::string>{actor}))
       inject(injection);
-    } else {
-      schedule({work.us - 1}, [this, &injection] { inject(injection); });
-    }
   }
 }
 

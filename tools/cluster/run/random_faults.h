@@ -31,9 +31,8 @@ class RandomFaults {
 
   // Triggers the injections that are due. Call it at the start and after each actor or script step.
   void on_step();
-  // Injects the faults for which it would be too late after the next step of `actor`, which takes
-  // effect after `work`.
-  void before_step(const std::string& actor, sim::Duration work);
+  // Injects the faults for which it would be too late after the next step of `actor`.
+  void before_step(const std::string& actor);
   // Triggers the injections that were planned for a step that the run has not reached.
   void trigger_remaining();
   // Returns true if no injection or recovery is scheduled.

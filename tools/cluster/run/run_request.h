@@ -78,8 +78,8 @@ struct PlannedFault {
 
 // Replaces the random timing, which looks for rare failures, with that of Scenario::timing.
 struct OrdinaryTiming {
-  bool is_model = false;                  // Its calls have no latency, and its nodes can be busy.
-  std::vector<PlannedFault> faults = {};  // instead of those that the seed would select
+  bool is_model = false;                             // and not server binaries
+  std::vector<PlannedFault> faults = {};             // instead of those that the seed would select
   std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
   std::uint32_t traffic = 0;                         // commands per second; see traffic.h
   bool has_plot = false;                             // REQUIRES: RunRequest::records
@@ -129,11 +129,6 @@ struct Goal {
 inline constexpr const char *kManualMigration = "migration", *kAtomicMigration = "atomic-migration";
 inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
 
-// When an operator has reached a step, and when it has last sent a command of that step.
-struct StepTimes {
-  sim::Duration start, last_command;  // since the start of the run
-};
-
 struct RunOutcome {
   std::vector<RunViolation> violations;     // no two are alike
   std::set<std::string> unchecked;          // the checks without a result, each with the reason
@@ -142,8 +137,9 @@ struct RunOutcome {
   std::vector<std::string> operations;  // the kind of each one that has started
   std::uint64_t fault_count = 0;        // see RandomFaults::count()
   sim::Duration duration;               // virtual time
-  // By operator and phase. The last element is for the time after its last completed step.
-  std::map<std::string, std::vector<StepTimes>> step_times;
+  // When each operator has reached each phase, since the start of the run. The last element is the
+  // end of its last completed step.
+  std::map<std::string, std::vector<sim::Duration>> step_times;
   std::map<std::string, sim::Duration> last_steps;  // by operator: when it has last made progress
   std::vector<sim::TraceEvent> events;
   std::map<std::string, std::string> logs;  // by node

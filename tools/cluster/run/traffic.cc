@@ -174,9 +174,9 @@ std::string Traffic::select_node(const Target& target) {
 
 void Traffic::send(Request request) {
   if (idle_clients_.empty()) {
-    cluster::ClientTiming timing{.timeout = kTrafficTimeout};
-    if (context_.request.ordinary->is_model)
-      timing.sample_round_trip = [this] { return context_.sample_round_trip(random_); };
+    const cluster::ClientTiming timing{.timeout = kTrafficTimeout, .sample_round_trip = [this] {
+                                         return context_.sample_round_trip(random_);
+                                       }};
     idle_clients_.push_back(&clients_.emplace_back(
         context_.loop, [this](const auto& exchange) { on_exchange(exchange); }, timing));
   }

@@ -135,7 +135,7 @@ def format_table(sections):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
-    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 334dcce7")
+    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 106042ba")
     parser.add_argument("server", type=os.path.abspath, help="redis-server 8")
     options = parser.parse_args()
     program, baseline = options.program, options.baseline
@@ -144,7 +144,7 @@ def main():
         try:
             sections = {
                 "SPIN": [*compare_with_spin(program)],
-                "Commit 334dcce7": [*compare_searches(program, baseline),
+                "Commit 106042ba": [*compare_searches(program, baseline),
                                     *compare_timed_runs(program, baseline)],
                 "Six Redis servers in real time": [*compare_with_servers(program, options.server)],
             }

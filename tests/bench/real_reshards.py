@@ -3,9 +3,10 @@
 
 Other comparisons run the binaries under Slotlab's scheduler, so they share its assumptions about
 time. These trials use no part of Slotlab. With --servers, they take about an hour and write
-real_reshards.json. With PROGRAM, only the model's column is computed, and compared with that file.
-With --cells, the other cells and the measured conditions stay as they are in the file. The cells
-that resume a migration need ./dev build and redis-py.
+real_reshards.json. With PROGRAM, its timed runs are compared with that file instead, and --servers
+then adds the simulated binaries to the cells with a window. With --cells, the other cells stay as
+they are in the file. The cells that resume a migration need ./dev build and redis-py. Those with a
+window need an idle machine; select them with --cells between.
 """
 
 import argparse
@@ -13,6 +14,7 @@ import binascii
 import collections
 import concurrent.futures as futures
 import contextlib
+import functools
 import hashlib
 import itertools
 import json
@@ -30,9 +32,11 @@ import time
 from statistics import mean, median
 from time import monotonic as now
 
+import outcomes
+
 Cell = collections.namedtuple(
-    "Cell", "dialect method slots keys traffic timeout victim control fields join fault recovery",
-    defaults=(None, False, 0, None, "crash", None))
+    "Cell", "dialect method slots keys traffic timeout victim control fields join fault recovery "
+    "window", defaults=(None, False, 0, None, "crash", None, None))
 REDIS, VALKEY = "redis-8", "valkey-9"
 # These cells compare the share of trials with damage.
 DAMAGE_CELLS = {
@@ -68,15 +72,27 @@ RECOVERY_CELLS = {
         Cell(DIALECTS[name], "six", 10, 500, 0, 1500, victim, recovery="fix")
     for name, victim in (("Redis", "A"), ("Redis", "B"), ("Valkey", "A"))
 }
-CELLS = DAMAGE_CELLS | OUTCOME_CELLS | RECOVERY_CELLS
+# These are cells of `crash-points --traffic 0`. They compare the share of each outcome.
+WINDOW_CELLS = {
+    f"{name}, {fault} of {victim} between {window[0]} and {window[1]}":
+        Cell(DIALECTS[name], "six", 1, 3, 0, 15000, victim, fault=fault, window=window)
+    for name, fault, victim, window in (
+        *itertools.product(["Redis"], ["failover"], "AB", outcomes.WINDOWS),
+        ("Valkey", "crash", "B", (3, 4)))
+}
+CELLS = DAMAGE_CELLS | OUTCOME_CELLS | RECOVERY_CELLS | WINDOW_CELLS
 RESUME = pathlib.Path(__file__).resolve().parents[2] / "build/release/slotlab-resume"
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
 MAX_DIFFERENCE, MAX_MISSES, MAX_WAIT_RATIO = 0.15, 2, 2
 MIN_REPAIRED, MAX_FIX_DIFFERENCE = 0.95, 0.2
+FIX_SAMPLES = 5  # The share in one sample of 30 runs has a standard deviation of 9 points.
 SLOW_TIMEOUT = 60  # s, for a reply and for the MIGRATE of a slow key, as in the model's operator
 CLIENT_TIMEOUT = 2  # s, as in the model's traffic
 STABLE_TIME = 6  # s, longer than a master waits before it leaves CLUSTERDOWN
-SOCKET_WRITE = (8, 84)  # us between bus writes, lower quartile and mean, from a trace of step 4
+# The us between bus writes, lower quartile and mean, from traces of step 4 with and without load.
+BUSY_SOCKET_WRITE, IDLE_SOCKET_WRITE = (8, 84), (10, 15)
+AFTER_LAST_STEP = 0.001  # s, as in the timed runs
+CLUSTERS_PER_ROUND = 12  # of the cells with a window
 BATCH, WORKERS, FIRST_PORT, CONNECTIONS = 10, 8, 21000, 32
 INTACT = "no damage"
 TAG = {binascii.crc_hqx(b"%d" % i, 0) % 16384: i for i in range(120000)}
@@ -189,7 +205,7 @@ def own_ranges(link):
 def start_node(cell, server, stack, port):
     settings = f"""--port {port} --bind 127.0.0.1 --cluster-enabled yes
         --cluster-node-timeout {cell.timeout} --enable-debug-command local
-        --cluster-require-full-coverage {"yes" if cell.recovery else "no"}
+        --cluster-require-full-coverage {"yes" if cell.recovery or cell.window else "no"}
         --repl-diskless-sync-delay 0 --repl-ping-replica-period 1""".split()
     directory = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
     command = [server, *settings, "--save", "", "--dir", directory]
@@ -205,7 +221,9 @@ def start_cluster(cell, server, stack):
     node = {name: Link(port) for name, port in PORT.items()}
     ids = {name: link("CLUSTER", "MYID") for name, link in node.items()}
     epochs = [3, 1, 2] if cell.method == "at-once" else random.sample([1, 2, 3], 3)
-    for link, epoch in zip(node.values(), epochs + [4, 5, 6]):  # as redis-cli, to replicas too
+    # redis-cli gives the replicas the greater epochs. In the map, a master has the greatest.
+    epochs = [3 + each for each in epochs] + [1, 2, 3] if cell.window else epochs + [4, 5, 6]
+    for link, epoch in zip(node.values(), epochs):
         link("CLUSTER", "SET-CONFIG-EPOCH", epoch)
     for name, first, last in (("A", 0, 5460), ("B", 5461, 10922), ("C", 10923, 16383)):
         node[name]("CLUSTER", "ADDSLOTSRANGE", first, last)
@@ -255,7 +273,31 @@ def add_master(cell, server, stack, node, ids):
         require(wait(lambda: "cluster_state:ok" in node["D"]("CLUSTER", "INFO")), "not ready")
 
 
-def operate(cell, source, target, slots, ids, end):
+class WindowFault:
+    """Injects the cell's fault `delay` seconds into the step that ends its window, if at all."""
+
+    def __init__(self, cell, pid, delay):
+        self.cell, self.pid, self.delay, self.is_injected = cell, pid, delay, False
+        self.replica, self.starts = Link(PORT[f"{cell.victim}1"]), {}
+
+    def begin_step(self, label):
+        self.starts[label] = now()
+
+    def await_reply(self, *links):
+        """Returns at the fault or the reply, whichever is first."""
+        step = self.cell.window[1]
+        if self.delay is None or self.is_injected or list(self.starts)[-1] != step:
+            return
+        if select.select(links, [], [], max(0, self.starts[step] + self.delay - now()))[0]:
+            return
+        self.is_injected = True
+        if self.cell.fault == "failover":
+            self.replica.send(("CLUSTER", "FAILOVER"))
+        else:
+            os.kill(self.pid, 9)
+
+
+def operate(cell, source, target, slots, ids, end, fault=None):
     """Runs a procedure. Returns the error that stopped it, its end, and the commands' times."""
     node = {name: Link(PORT[name]) for name in masters(cell)}
     timeout = SLOW_TIMEOUT * 1000 if cell.fields else 5000
@@ -263,7 +305,10 @@ def operate(cell, source, target, slots, ids, end):
 
     def send(name, kind, *words):
         nonlocal last
-        reply = node[name](*[ids.get(word, word) for word in words])
+        node[name].send([ids.get(word, word) for word in words])
+        if fault:
+            fault.await_reply(node[name])
+        reply = node[name].read()
         previous, last = last, now()
         times[kind].append((last - previous) * 1e6)  # with the operator's own time
         if isinstance(reply, Error):
@@ -282,13 +327,18 @@ def operate(cell, source, target, slots, ids, end):
                     raise OSError("the migration did not end")
                 time.sleep(0.002)
             return None, now(), {}
-        for slot, (_, name, action) in order:
+        for slot, (label, name, action) in order:
+            if fault:
+                fault.begin_step(label)
             if action:
                 send(name, "SETSLOT", "CLUSTER", "SETSLOT", slot, *action.split())
                 continue
             while batch := send(name, "GETKEYSINSLOT", "CLUSTER", "GETKEYSINSLOT", slot, BATCH):
                 send(name, "MIGRATE", "MIGRATE", "127.0.0.1", PORT[target], "", 0, timeout, "KEYS",
                      *batch)
+        if fault:
+            fault.begin_step("end")
+            fault.await_reply()
     except OSError as error:
         return "no reply" if type(error) is not OSError else str(error), now(), times
     return None, last, times
@@ -407,7 +457,7 @@ def run_procedure(cell, ids, pid, delay):
     require(not delay or (killed and killed < ends[0]), f"before the fault: {error or 'the end'}")
     record = {"stop": error, "seconds": max(ends) - begin, "rate": rate}
     if not errors[0]:
-        record["times"] = {k: (sorted(v)[len(v) // 10], mean(v)) for k, v in times[0].items()}
+        record["times"] = {k: describe_times(v) for k, v in times[0].items()}
     if cell.fields:
         require(times[0]["MIGRATE"], f"no MIGRATE ended: {error}")
         record.update(migrate_seconds=max(times[0]["MIGRATE"]) / 1e6, longest_wait_seconds=longest,
@@ -577,10 +627,67 @@ def judge_recovery(cell, server, node, writes):
         return record | {"outcome": "no outcome", "all_keys_readable": False}
 
 
+def time_commands(link):
+    """Returns the microseconds of a command without a save, with one, and with one that syncs."""
+    commands = {"plain": ("CLUSTER", "COUNTKEYSINSLOT", 0), "sync": ("CLUSTER", "SAVECONFIG"),
+                "write": ("CLUSTER", "SETSLOT", 16383, "STABLE")}
+    times = collections.defaultdict(list)
+    for kind in [*commands] * 10:
+        start = now()
+        link(*commands[kind])
+        times[kind].append((now() - start) * 1e6)
+    return times
+
+
+def assign_ports(cell, first):
+    PORT.clear()
+    PORT.update(zip(["A", "B", "C", *replicas(cell)], itertools.count(first)))
+
+
+def run_in_window(cell, node, ids, pid, delay):
+    """Runs the procedure with its fault. Without a delay, it measures the steps instead."""
+    pathlib.Path("/proc/self/timerslack_ns").write_text("1")  # A timeout is otherwise 50 us late.
+    fault = WindowFault(cell, pid, delay)
+    error, _, times = operate(cell, *moves(cell)[0], ids, None, fault)
+    time.sleep(0.25)  # A server may leave a save for its next tick.
+    require(delay is None or fault.is_injected, "the window has closed before the fault")
+    record = {"stop": error, "delay": delay, "rate": 0, "load": os.getloadavg()[0]}
+    if delay is not None:
+        require(cell.fault == "crash" or fault.replica.read() == "OK", "failover refused")
+        return record
+    require(not error, f"without a fault: {error}")
+    lengths = {a: fault.starts[b] - fault.starts[a] for a, b in itertools.pairwise(fault.starts)}
+    return record | {"steps": lengths, "commands": time_commands(node["C"]),
+                     "times": {kind: describe_times(each) for kind, each in times.items()}}
+
+
+def window_trial(cell, server, port, delay, barrier):
+    """No trial of the round that shares `barrier` starts or judges servers during a procedure."""
+    assign_ports(cell, port)
+    try:
+        with contextlib.ExitStack() as stack:
+            try:
+                processes, node, ids = start_cluster(cell, server, stack)
+            finally:
+                barrier.wait()
+            try:
+                time.sleep(1 + random.random())
+                with ACTIVE:
+                    record = run_in_window(cell, node, ids, processes[cell.victim].pid, delay)
+            finally:
+                barrier.wait()
+            if delay is None:
+                return record
+            if cell.fault == "crash":
+                del node[cell.victim]
+            return record | judge_outcome(cell, node, {})
+    except (Discard, OSError) as error:
+        return {"discarded": str(error) or type(error).__name__}
+
+
 def trial(cell, server, port, delay):
     """Without a delay, a cell with a crash only measures the duration of its procedure."""
-    PORT.clear()
-    PORT.update(zip(["A", "B", "C", *replicas(cell)], itertools.count(port)))
+    assign_ports(cell, port)
     try:
         with contextlib.ExitStack() as stack:
             processes, node, ids = start_cluster(cell, server, stack)
@@ -590,8 +697,9 @@ def trial(cell, server, port, delay):
                     load_hash(cell, node)
                 if cell.join:
                     add_master(cell, server, stack, node, ids)
+                commands = time_commands(node["C"]) if cell.dialect == REDIS else {}
                 record, writes = run_procedure(cell, ids, processes[cell.victim or "A"].pid, delay)
-                record.update(load=os.getloadavg()[0], delay=delay)
+                record.update(load=os.getloadavg()[0], delay=delay, commands=commands)
             if cell in OUTCOME_CELLS.values():
                 record |= judge_outcome(cell, node, writes)
             elif delay and cell.recovery:
@@ -607,32 +715,47 @@ def durations(records):
     return [r["seconds"] for r in records if "seconds" in r and not r["stop"] and not r["delay"]]
 
 
-def conditions(records):
-    """Each trial counts equally. A range starts at the first decile and has the measured mean."""
+def span(low, average):
+    """A range starts at the first decile and has the measured mean."""
+    low = max(1, min(low, average))
+    return f"{round(low)}us-{round(max(low, 2 * average - low))}us"
 
-    def span(low, average):
-        return f"{round(min(low, average))}us-{round(2 * average - min(low, average))}us"
 
-    # Valkey defers its work for SETSLOT to the next command, and two operators delay each other.
-    trials = [(cell, r["times"]) for name, cell in DAMAGE_CELLS.items() for r in records[name]
-              if r.get("times") and cell.dialect == REDIS and cell.method != "two"]
-    if not trials:
-        return {}
-    plain, setslot = ([mean(times[kind][i] for _, times in trials) for i in (0, 1)]
-                      for kind in ("GETKEYSINSLOT", "SETSLOT"))
-    command = plain[0] / 3  # a round trip does not tell these apart: a third of a fast one each
-    latency = [(each - command) / 2 for each in plain]
-    extra = mean(times["MIGRATE"][1] for _, times in trials) - 4 * latency[1] - command
-    per_key = [seconds * 1e6 / (cell.slots * cell.keys) for name, cell in CELLS.items()
-               if cell.method == "atomic" for seconds in durations(records[name])] or [0]
+def describe_times(times):
+    return sorted(times)[len(times) // 10], mean(times)
+
+
+def conditions(trials, socket_write):
+    """`trials` has pairs of a cell and a record. Each of them counts equally.
+
+    They must be of Redis, because Valkey replies to SETSLOT before it saves.
+    """
+    keys, migrate = ([mean(r["times"][kind][i] for _, r in trials) for i in (0, 1)]
+                     for kind in ("GETKEYSINSLOT", "MIGRATE"))
+    command = keys[0] / 3  # a round trip does not tell these apart: a third of a fast one each
+    latency = [(each - command) / 2 for each in keys]
+    extra = migrate[1] - 4 * latency[1] - command
+    plain, write, sync = (describe_times([t for _, r in trials for t in r["commands"][kind]])
+                          for kind in ("plain", "write", "sync"))
     return {
         "latency": span(*latency),
         "command": f"{round(command)}us",
-        "key": f"{max(0, round(extra / mean(min(cell.keys, BATCH) for cell, _ in trials)))}us",
-        "config-write": span(setslot[0] - plain[0], setslot[1] - plain[1]),
-        "socket-write": span(*SOCKET_WRITE),
-        "snapshot-key": span(sorted(per_key)[len(per_key) // 10], mean(per_key)),
+        "key": f"{max(1, round(extra / mean(min(cell.keys, BATCH) for cell, _ in trials)))}us",
+        "config-write": span(write[0] - plain[0], write[1] - plain[1]),
+        "config-fsync": span(sync[0] - write[0], sync[1] - write[1]),
+        "socket-write": span(*socket_write),
     }
+
+
+def busy_conditions(records):
+    # Two operators delay each other.
+    trials = [(cell, r) for name, cell in DAMAGE_CELLS.items() for r in records[name]
+              if r.get("times") and cell.dialect == REDIS and cell.method != "two"]
+    if not trials:
+        return {}
+    per_key = [seconds * 1e6 / (cell.slots * cell.keys) for name, cell in DAMAGE_CELLS.items()
+               if cell.method == "atomic" for seconds in durations(records[name])] or [0]
+    return conditions(trials, BUSY_SOCKET_WRITE) | {"snapshot-key": span(*describe_times(per_key))}
 
 
 def summarize(name, records):
@@ -661,24 +784,63 @@ def summarize(name, records):
     return result
 
 
-def save(records, versions):
-    """If only some cells have run, each gets a header of its own."""
-    cells = {name: summarize(name, each) for name, each in records.items()}
+def save(records, servers, **measured):
+    """Each cell gets a header. The conditions are renewed if all cells that use them have run."""
+    versions = [subprocess.check_output([s, "--version"], text=True).split(" sha")[0]
+                for s in servers.values()]
     load = median([r["load"] for each in records.values() for r in each if "load" in r] or [0])
     header = {"date": time.strftime("%Y-%m-%d"), "versions": versions, "cores": os.cpu_count(),
               "median_load": round(load, 1)}
-    if cells.keys() == CELLS.keys():
-        results = header | {"conditions": conditions(records), "cells": cells}
-    else:
-        results = json.loads(RESULTS.read_text())
-        results["cells"] |= {name: header | cell for name, cell in cells.items()}
+    results = json.loads(RESULTS.read_text())
+    if records.keys() == CELLS.keys() - WINDOW_CELLS.keys():
+        results |= header | {"conditions": busy_conditions(records)}
+    results["cells"] |= {name: header | summarize(name, each) | measured
+                         for name, each in records.items()}
     RESULTS.write_text(json.dumps(results, indent=2) + "\n")
+
+
+def run_round(servers, trials):
+    """Runs a trial for each pair of a cell and a delay, and returns their records."""
+    barrier = FORK.Barrier(len(trials))
+    results = [spawn(0, window_trial, cell, servers[cell.dialect], FIRST_PORT + 10 * i, delay,
+                     barrier) for i, (cell, delay) in enumerate(trials)]
+    return [result() for result in results]
+
+
+def measure_steps(servers, cell):
+    """Returns the records of two rounds without a fault."""
+    records = [r for _ in range(2) for r in run_round(servers, [(cell, None)] * CLUSTERS_PER_ROUND)]
+    if not any("steps" in r for r in records):
+        sys.exit(f"no trial without a fault has ended: {records[0]['discarded']}")
+    return [r for r in records if "steps" in r]
+
+
+def run_window_trials(servers, names, trials):
+    """The fault is due at a random instant within the median duration of its step."""
+    cells = {cell.dialect: cell for name, cell in WINDOW_CELLS.items()
+             if name in names or cell.dialect == REDIS}
+    pilots = {dialect: measure_steps(servers, cell) for dialect, cell in cells.items()}
+    measured = conditions([(cells[REDIS], r) for r in pilots[REDIS]], IDLE_SOCKET_WRITE)
+    records = {name: [] for name in names}
+
+    def sample_delay(cell):
+        lengths = [r["steps"].get(cell.window[1], AFTER_LAST_STEP) for r in pilots[cell.dialect]]
+        return random.uniform(0, median(lengths))
+
+    for dialect, each in pilots.items():
+        print(json.dumps([dialect, {step: round(1e6 * median(r["steps"][step] for r in each))
+                                    for step in each[0]["steps"]}, measured]), flush=True)
+    while missing := [name for name in names for _ in range(
+            trials - sum("outcome" in r for r in records[name]))][:CLUSTERS_PER_ROUND]:
+        plan = [(CELLS[name], sample_delay(CELLS[name])) for name in missing]
+        for name, record in zip(missing, run_round(servers, plan)):
+            records[name].append(record)
+            print(json.dumps([name, record]), flush=True)
+        save(records, servers, conditions=measured)
 
 
 def run_trials(servers, names, trials):
     """Interleaves the cells. Prints each trial, and saves the results after it."""
-    versions = [subprocess.check_output([s, "--version"], text=True).split(" sha")[0]
-                for s in servers.values()]
     records, running = {name: [] for name in names}, {}
     ports = [FIRST_PORT + 10 * i for i in range(WORKERS)]
 
@@ -700,7 +862,7 @@ def run_trials(servers, names, trials):
                 ports.append(port)
                 records[name].append(future.result())
                 print(json.dumps([name, future.result()]), flush=True)
-            save(records, versions)
+            save(records, servers)
 
 
 def join_steps(cell):
@@ -720,7 +882,7 @@ def scenario(cell, table):
         "dialect": cell.dialect,
         "cluster": {"masters": 3, "replicas": 1},
         "servers": {"node-timeout-ms": cell.timeout, "persist-keys": False,
-                    "require-full-coverage": bool(cell.recovery),
+                    "require-full-coverage": bool(cell.recovery or cell.window),
                     "options": {"repl-diskless-sync-delay": 0}},
         "timed-runs": {"keys": cell.keys, "batch": BATCH, "traffic": cell.traffic, **table},
     }
@@ -728,6 +890,10 @@ def scenario(cell, table):
         result["faults"] = [{"failover": cell.victim}]
     elif cell.victim:
         result["faults"] = [{"crash": cell.victim, "restart": "never"}]
+    if cell.window:
+        result["faults"][0] |= {name: step for name, step in zip(("after-step", "before-step"),
+                                                                 cell.window)
+                                if step not in ("start", "end")}
     if cell.method == "at-once":
         result["cluster"] = {"A": {"epoch": 3, "slots": ["0-5460"]},
                              "B": {"epoch": 1, "slots": ["5461-10922"]},
@@ -755,14 +921,15 @@ def scenario(cell, table):
     return result | {"operator": {**repeat, **stop, "steps": each}}
 
 
-def run_model(program, cell, table, part="timed_runs"):
-    """Returns a part of the report."""
+def run_model(program, cell, table, part="timed_runs", sample=0):
+    """Returns a part of the report. Different samples share no seed."""
     with tempfile.TemporaryDirectory() as directory:
         path = pathlib.Path(directory) / "cell.yaml"
         path.write_text(json.dumps(scenario(cell, table), indent=2))
         # `check` recovers a sixth as many runs as it makes, and at most 30.
-        runs = "180" if part == "recovery" else "60" if cell.slots >= 1000 else "100"
-        command = [program, "check", path, "--delays", "0", "--runs", runs, "--json"]
+        runs = 180 if part == "recovery" else 60 if cell.slots >= 1000 else 100
+        command = [program, "check", path, "--delays", "0", "--runs", str(runs),
+                   "--seed", str(1 + sample * runs), "--json"]
         output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     return json.loads(output)[part]
 
@@ -834,14 +1001,17 @@ def compare_recoveries(program, results, cells):
     print(f"{'Cell':<30}{'Real servers':>15}{'Model':>15}")
     for name, cell in cells.items():
         real = results["cells"][name]
-        model = run_model(program, cell, results["conditions"], "recovery")
+        samples = [run_model(program, cell, results["conditions"], "recovery", sample)
+                   for sample in range(FIX_SAMPLES if cell.recovery == "fix" else 1)]
         if cell.recovery == "resume":
+            (model,) = samples
             k, n = real["repaired"], real["trials"] - real["outcomes_before"].get("data loss", 0)
             good, runs = model["resume"]["outcomes"]["done"], model["runs"] - model["lost_before"]
             agrees = n > 0 and runs > 0 and min(k / n, good / runs) >= MIN_REPAIRED
         else:
             k, n = real["all_keys_readable"], real["trials"]
-            good, runs = model["fix"]["all_keys_readable"], model["runs"]
+            good = sum(model["fix"]["all_keys_readable"] for model in samples)
+            runs = sum(model["runs"] for model in samples)
             agrees = runs > 0 and is_close(good / runs, k, n, MAX_FIX_DIFFERENCE)
         errors += not agrees
         print(f"{name:<30}{f'{k} of {n}':>15}{f'{good} of {runs}':>15}"
@@ -850,10 +1020,31 @@ def compare_recoveries(program, results, cells):
     return not errors
 
 
-def compare(program, names):
+def compare_windows(program, results, cells, servers):
+    misses = 0
+    print(f"Runs with {', '.join(outcomes.NAMES)}")
+    print(f"{'Cell':<44}{'Real servers':<22}{'Model':<24}{'Simulated binary' * bool(servers)}")
+    for name, cell in cells.items():
+        real = results["cells"][name]
+        counts = [real["outcomes"].get(outcome, 0) for outcome in outcomes.NAMES]
+        file = scenario(cell, real["conditions"])
+        backends = [outcomes.count_in_scenario(program, file, outcomes.MODEL_RUNS)]
+        if servers:
+            backends.append(outcomes.count_in_scenario(program, file, outcomes.BINARY_RUNS,
+                                                       "--server", servers[cell.dialect]))
+        differs = any(outcomes.differ(counts, each) for each in backends)
+        misses += differs
+        print(f"{name:<44}{counts!s:<22}{''.join(f'{each!s:<24}' for each in backends)}"
+              f"{'differs' * differs}".rstrip(), flush=True)
+    print(f"{len(cells) - misses} of {len(cells)} cells agree")
+    return misses <= MAX_MISSES
+
+
+def compare(program, names, servers):
     results, agrees = json.loads(RESULTS.read_text()), True
     for function, group in ((compare_damage, DAMAGE_CELLS), (compare_outcomes, OUTCOME_CELLS),
-                            (compare_recoveries, RECOVERY_CELLS)):
+                            (compare_recoveries, RECOVERY_CELLS),
+                            (functools.partial(compare_windows, servers=servers), WINDOW_CELLS)):
         if cells := {name: group[name] for name in names if name in group}:
             agrees &= function(program, results, cells)
     return 0 if agrees else 1
@@ -861,20 +1052,25 @@ def compare(program, names):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    mode = parser.add_mutually_exclusive_group(required=True)
-    mode.add_argument("program", nargs="?")
-    mode.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"))
+    parser.add_argument("program", nargs="?")
+    parser.add_argument("--servers", nargs=2, metavar=("REDIS_8", "VALKEY_9"))
     parser.add_argument("--trials", type=int, default=30)
     parser.add_argument("--cells", nargs="+", default=[""], metavar="TEXT",
                         help="only the cells whose names contain one of these texts")
     options = parser.parse_args()
+    if not options.program and not options.servers:
+        parser.error("expected PROGRAM, --servers or both")
     for text in options.cells:
         if not any(text in name for name in CELLS):
             parser.error(f"no cell's name contains '{text}'")
     names = [name for name in CELLS if any(text in name for text in options.cells)]
+    servers = dict(zip((REDIS, VALKEY), options.servers or ()))
     if options.program:
-        return compare(options.program, names)
-    run_trials(dict(zip((REDIS, VALKEY), options.servers)), names, options.trials)
+        return compare(options.program, names, servers)
+    if busy := [name for name in names if name not in WINDOW_CELLS]:
+        run_trials(servers, busy, options.trials)
+    if idle := [name for name in names if name in WINDOW_CELLS]:
+        run_window_trials(servers, idle, options.trials)
     return 0
 
 

@@ -2,19 +2,20 @@
 """Compares the timed runs of the model with those of binaries under the same conditions."""
 
 import argparse
+import itertools
 import json
-import math
 import pathlib
 import subprocess
 import sys
 import tempfile
 
 import operations
+import outcomes
 
 MAX_DIFFERENCE = 0.1  # between the frequencies on the model and on a binary
-MAX_MISSES = 2  # in each of the two tables
-OPERATIONS, BINARY_RUNS, SIGNIFICANCE = 30, 30, 0.001
-OUTCOMES = ("data loss", "outage", "unfinished", "done")
+MAX_MISSES = 2  # in each of the tables
+OPERATIONS, OPERATION_RUNS = 30, 30  # the runs of a binary
+MAP_FAULTS = ("crash", "restart", "failover")
 # A short node timeout makes a run of the binaries cheap. Half of the faults outlast it.
 SETTINGS = """servers: {node-timeout-ms: 1500}
 timed-runs: {restart: 100ms-4s, pause: 100ms-4s}
@@ -67,32 +68,17 @@ def compare_questions(program, servers, runs):
     return misses
 
 
-def count_outcomes(program, scenario, runs, *backend):
-    """Returns the runs with each of OUTCOMES, and last those without any."""
-    with tempfile.TemporaryDirectory() as directory:
-        path = pathlib.Path(directory) / "operation.yaml"
-        path.write_text(json.dumps(scenario))
-        result = check(program, path, "--runs", str(runs), *backend)["timed_runs"]
-    counts = [result["outcomes"][name]["runs"] if result["runs"] else 0 for name in OUTCOMES]
-    return [*counts, runs - sum(counts)]
-
-
-def compute_p_value(a, m, b, n):
-    """Fisher's exact test, two-sided, of a in m against b in n."""
-    tables = [math.comb(m, k) * math.comb(n, a + b - k) for k in range(a + b + 1)]
-    return sum(each for each in tables if each <= tables[a]) / sum(tables)
-
-
 def compare_operations(program, servers, runs, seeds):
     misses = 0
-    print(f"Runs of the model and the binary: {', '.join(OUTCOMES)}, no outcome")
+    print(f"Runs of the model and the binary: {', '.join(outcomes.NAMES)}")
     for seed in seeds:
         scenario = operations.generate(seed)
-        model = count_outcomes(program, scenario, runs)
-        binary = count_outcomes(program, scenario, BINARY_RUNS, "--server",
-                                servers[scenario["dialect"]])
-        p = min(compute_p_value(a, runs, b, BINARY_RUNS) for a, b in zip(model, binary))
-        note = "  differs" if p < SIGNIFICANCE else "  unknown" if 2 * model[-1] > runs else ""
+        model = outcomes.count_in_scenario(program, scenario, runs)
+        binary = outcomes.count_in_scenario(program, scenario, OPERATION_RUNS, "--server",
+                                            servers[scenario["dialect"]])
+        p = min(outcomes.compute_p_value(a, runs, b, OPERATION_RUNS) for a, b in zip(model, binary))
+        is_unknown = 2 * model[-1] > runs
+        note = "  differs" if p < outcomes.SIGNIFICANCE else "  unknown" * is_unknown
         misses += bool(note)
         print(f"{seed:>3} {scenario['dialect']:<9}{scenario['title']:<24}{model!s:<22}"
               f"{binary!s:<20}p = {p:.2g}{note}", flush=True)
@@ -100,15 +86,34 @@ def compare_operations(program, servers, runs, seeds):
     return misses
 
 
+def compare_map(program, servers, runs):
+    """Compares the cells of A and B in the map of `crash-points`."""
+    cells, misses = list(itertools.product(servers, "AB", MAP_FAULTS, outcomes.WINDOWS)), 0
+    print(f"Runs of the model and the binary: {', '.join(outcomes.NAMES)}")
+    for dialect, node, fault, window in cells:
+        question = (f"--{fault}", node, "--between", f"{window[0]},{window[1]}", "--masters", "3")
+        model = outcomes.count(program, runs, *question, "--dialect", dialect)
+        binary = outcomes.count(program, outcomes.BINARY_RUNS, *question,
+                                "--server", servers[dialect])
+        is_unknown = 2 * model[-1] > runs
+        note = "  differs" if outcomes.differ(model, binary) else "  unknown" * is_unknown
+        misses += bool(note)
+        name = f"{fault} of {node} between {window[0]} and {window[1]}"
+        print(f"{dialect:<10}{name:<36}{model!s:<24}{binary!s:<20}{note}".rstrip(), flush=True)
+    print(f"{len(cells) - misses} of {len(cells)} cells agree")
+    return misses
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     for name in ("program", "redis_8", "valkey_9"):
         parser.add_argument(name)
-    parser.add_argument("--runs", type=int, default=200)
+    parser.add_argument("--runs", type=int, default=outcomes.MODEL_RUNS)
     parser.add_argument("--seed", type=int, default=0, help="of the first generated operation")
     options = parser.parse_args()
     args = options.program, {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, options.runs
-    misses = max(compare_operations(*args, range(options.seed, options.seed + OPERATIONS)),
+    misses = max(compare_map(*args),
+                 compare_operations(*args, range(options.seed, options.seed + OPERATIONS)),
                  compare_questions(*args))
     return 0 if misses <= MAX_MISSES else 1
 

@@ -145,7 +145,7 @@ class Simulation {
   // Whether either can be the case. A process leaves such work only after it has heard from a peer.
   bool is_disturbed_by_inspection(HostId host) const;
   // Replaces the host's program with a copy, which ends its call at once, sees no pending input and
-  // has no output. Until end_inspection(), time stands still, and only immediate connections to
+  // has no output. Until end_inspection(), no time passes, and only immediate connections to
   // this host may be used. REQUIRES: the host is up, and no inspection has begun.
   void begin_inspection(HostId host);
   void end_inspection();  // Undoes all that has happened since begin_inspection().

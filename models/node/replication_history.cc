@@ -11,6 +11,11 @@ namespace {
 // A server's default backlog of 1 MB holds this many commands of 256 bytes.
 constexpr std::size_t kBacklogLength = 4096;
 
+// A node that has won an election is promoted again after each demotion, until that election times
+// out. Without a clock this can repeat forever, and a search sees the cycle only if the IDs repeat
+// too. After kMaxHistories IDs, a promotion therefore reuses the last kReusedHistories in turn.
+constexpr std::uint16_t kMaxHistories = 12, kReusedHistories = 4;
+
 protocol::ReplicationId allocate_replication_id(NodeState& state) {
   return {.creator = state.config.me, .number = ++state.histories_started};
 }
@@ -40,7 +45,10 @@ void fork_history(Context& context) {
   History& history = context.memory().history;
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
   if (history.from_disk || !context.rule(Rule::resync_across_failover)) history = {};
-  if (history.id.is_set()) adopt_history(context.state, allocate_replication_id(context.state));
+  if (!history.id.is_set()) return;
+  if (!context.settings.clock && context.state.histories_started >= kMaxHistories)
+    context.state.histories_started = kMaxHistories - kReusedHistories;
+  adopt_history(context.state, allocate_replication_id(context.state));
 }
 
 void adopt_history(NodeState& state, protocol::ReplicationId id) {

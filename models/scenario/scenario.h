@@ -193,7 +193,7 @@ inline constexpr std::uint16_t kMaxLinkCapacity = 4096;
 
 struct NetworkSpec {
   bool merged_heartbeats = true;               // false: separate PING and PONG, as in the servers
-  std::uint8_t streams = 1;                    // 1..2, per ordered pair of nodes
+  std::uint8_t streams = 2;                    // 1..2, per ordered pair of nodes
   std::uint16_t max_heartbeats_in_flight = 1;  // 1..16, per stream
   // 1..kMaxLinkCapacity, per stream, of all kinds. If it is unset, `check` raises it as needed.
   std::optional<std::uint16_t> max_messages_in_flight = {};

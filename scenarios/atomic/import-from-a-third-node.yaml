@@ -13,6 +13,8 @@ operator:
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
     - {step: claim-slot, to: C, send: CLUSTER SETSLOT 3300 NODE C}
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-key-loss]
 expect: {slot-has-owner: holds, no-key-loss: violated}

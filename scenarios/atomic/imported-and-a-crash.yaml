@@ -14,6 +14,7 @@ operator:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
 faults:
   - {crash: any, max: 1}
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

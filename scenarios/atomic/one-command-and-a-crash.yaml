@@ -10,6 +10,7 @@ operator:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
   - {crash: any, max: 1}
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -15,6 +15,8 @@ operator:
 clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner, no-key-loss, no-lost-writes, linearizable]
   eventually-always: [views-agree, no-orphaned-keys, clients-terminate]

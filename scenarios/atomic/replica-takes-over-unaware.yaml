@@ -14,6 +14,8 @@ operator:
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-key-loss]
   eventually-always: [views-agree]

@@ -14,6 +14,8 @@ operator:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
     - {step: set-importing, to: C, send: CLUSTER SETSLOT 3300 IMPORTING A}
     - {step: claim-slot, to: C, send: CLUSTER SETSLOT 3300 NODE C}
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-key-loss]
   eventually-always: [views-agree]

@@ -15,6 +15,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 faults:
   - {crash: B, power-loss: true, restart: anytime}
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -19,7 +19,7 @@ operator:
     - {step: 2, to: Y, send: CLUSTER SETSLOT 7 NODE Y}
 faults:
   - {crash: X, restart: never, between-steps: [1, 2]}
-network: {suppress-heartbeats: [[A, X], [X, A], [A, Y], [Y, A]]}
+network: {streams: 1, suppress-heartbeats: [[A, X], [X, A], [A, Y], [Y, A]]}
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -20,6 +20,7 @@ operator:
 faults:
   - {crash: B, after-step: 4, restart: never}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -22,6 +22,7 @@ operator:
 faults:
   - {crash: A, after-step: 4, restart: never}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -22,6 +22,7 @@ operator:
 faults:
   - {crash: A, max: 2, restart: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

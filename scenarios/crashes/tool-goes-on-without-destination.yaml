@@ -24,6 +24,7 @@ operator:
 faults:
   - {crash: B, max: 1, between-steps: [2, 3], restart: never}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -18,6 +18,8 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, unique-epochs]

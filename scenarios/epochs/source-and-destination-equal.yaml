@@ -15,6 +15,8 @@ cluster:
 
 operator: {migrate: 7, from: A, to: B}    # the documented steps 1 to 6
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree, unique-epochs]

@@ -1,6 +1,8 @@
 # Same as guarded.yaml, with atomic slot migration. See docs/howto/migrate-under-failover.md.
+# The failure needs both connections between B and B1: an old heartbeat of B arrives on one after
+# B's claim has arrived on the other. Valkey 9.1.0 confirms it.
 title: The guarded procedure with atomic migration on Valkey
-description: No failure was found for the crash that defeats the other guarded procedures.
+description: Fails far less often, but stale heartbeats and a crash of B still defeat it.
 dialect: [valkey-9]
 
 cluster:    # anchor: a slot that never migrates
@@ -43,11 +45,11 @@ operator:
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 
-faults:    # the guide lists further faults for which no failure was found
+faults:    # the guide lists the faults for which no failure was found
   - {crash: B, after-step: enable B1, restart: never}
 
 check:
   always: [no-key-loss]
   eventually-always: [slot-has-owner, views-agree]
 
-expect: {no-key-loss: holds, slot-has-owner: holds, views-agree: holds}
+expect: {no-key-loss: permanent, slot-has-owner: permanent, views-agree: permanent}

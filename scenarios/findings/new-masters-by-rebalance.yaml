@@ -11,6 +11,8 @@ cluster:
 
 operator: {tool: rebalance 7.0, use-empty-masters: true, fair: true}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [no-key-loss, slot-has-owner]
   eventually-always: [views-agree, procedure-terminates]

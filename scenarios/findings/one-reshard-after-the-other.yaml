@@ -23,6 +23,8 @@ operator:
     - {step: 4, to: O, send: CLUSTER SETSLOT 12182 NODE O}
     - {step: 5, to: D, send: CLUSTER SETSLOT 12182 NODE O}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [no-key-loss, slot-has-owner]
   eventually-always: [views-agree]

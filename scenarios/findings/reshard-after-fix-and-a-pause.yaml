@@ -19,6 +19,8 @@ operator:
     - {step: 4, to: D, send: CLUSTER SETSLOT 12182 NODE D}
     - {step: 5, to: S, send: CLUSTER SETSLOT 12182 NODE D}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [no-key-loss]
   eventually-always: [views-agree]

@@ -27,6 +27,8 @@ operators:
       - {step: second 4, to: B, send: CLUSTER SETSLOT 8 NODE B}
       - {step: second 5, to: C, send: CLUSTER SETSLOT 8 NODE B}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [no-key-loss, slot-has-owner]
   sometimes: [procedure-done]

@@ -3,6 +3,9 @@
 # survives its promotion, so it releases the slot on the destination's next heartbeat.
 # Meanwhile its own broadcast makes the destination release the slot, which stays unowned
 # permanently.
+# Redis 7.2 loses the slot only because nodes have two connections. An old heartbeat of B arrives
+# after its claim and sets the bit, so the replica accepts an old claim of A, and reports it to B.
+# Redis 7.2.5 confirms this.
 title: Two nodes release the slot to each other
 description: A stale not-claiming bit turns two conflicting claims into an unowned slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -26,3 +29,4 @@ expect:
   slot-has-owner: holds
   procedure-done leads to views-agree: holds
   redis-7.0: {slot-has-owner: violated, procedure-done leads to views-agree: violated}
+  redis-7.2: {slot-has-owner: violated, procedure-done leads to views-agree: violated}

@@ -21,6 +21,8 @@ operator:
     - {step: claim-slot, to: A, send: CLUSTER SETSLOT 7 NODE A}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   leads-to: [{procedure-done: views-agree}]
   sometimes: [demoted]

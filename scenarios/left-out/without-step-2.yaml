@@ -21,6 +21,7 @@ operator:
 faults:
   - {crash: any, restart: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -18,6 +18,7 @@ operator:
 faults:
   - {partition: [B, C], before-step: 4, heals: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -2,7 +2,9 @@
 # steps 4 and 5. Step 5 runs first, the destination fails before step 4, and its replica is
 # promoted. The replica inherits its master's slots, which do not include slot 7. FAILOVER TAKEOVER
 # replaces the election to keep the state space small. In valkey-8.0, the replica has its master's
-# importing state and completes the import when it learns that A released the slot.
+# importing state and completes the import when it learns that A released the slot. Even so, it can
+# lose the slot again, because nodes have two connections: an old heartbeat of B arrives after B's
+# claim, and the replica then accepts an old claim of A. Valkey 9.1.0 confirms this.
 title: Wrong order with a failover of the destination
 description: A promoted replica inherits only its master's slots, so it cannot replace step 4.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
@@ -31,4 +33,3 @@ expect:
   views-agree: violated
   promoted: reached
   promoted-and-unowned: reached
-  valkey-8.0: {views-agree: holds}

@@ -25,6 +25,7 @@ operator:
 faults:
   - {crash: any, max: 1, restart: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -19,6 +19,8 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner, unique-epochs]
   eventually-always: [views-agree, no-open-slots, procedure-terminates]

@@ -22,6 +22,8 @@ operator:
 faults:
   - {drop-reply: operator, max: 2}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, procedure-terminates]

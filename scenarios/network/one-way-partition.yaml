@@ -23,6 +23,7 @@ operator:
 faults:
   - {partition: [B, A], symmetric: false, heals: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

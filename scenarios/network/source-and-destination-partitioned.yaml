@@ -22,6 +22,7 @@ operator:
 faults:
   - {partition: [A, B], max: 1, heals: anytime}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

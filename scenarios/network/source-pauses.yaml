@@ -22,6 +22,7 @@ operator:
 faults:
   - {pause: A, max: 2}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -25,6 +25,7 @@ operator:
 faults:
   - {partition: [B, C], heals: never}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -19,6 +19,8 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

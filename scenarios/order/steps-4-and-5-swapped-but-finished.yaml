@@ -1,7 +1,9 @@
 # There are no faults and the operator never aborts. The slot has no owner after step 5, but step 4
-# repairs this and the views converge. A failure between the two steps can make the loss permanent.
+# usually repairs this. A and B have two connections, however, so an old claim of A can reach B
+# after a heartbeat without the slot, and after step 4. B then returns the slot to A, which has
+# released it. Redis 7.0.15 confirms this. With `streams: 1`, the views always converge.
 title: Steps 4 and 5 swapped, procedure completed
-description: Without faults, the wrong order leaves the slot unowned only temporarily.
+description: Even without faults, the wrong order and one late heartbeat can lose the slot.
 dialect: redis-7.0
 
 cluster:
@@ -23,4 +25,4 @@ check:
   always: [slot-has-owner]
   eventually-always: [views-agree, procedure-terminates]
 
-expect: {slot-has-owner: violated, views-agree: holds, procedure-terminates: holds}
+expect: {slot-has-owner: violated, views-agree: violated, procedure-terminates: holds}

@@ -28,6 +28,8 @@ clients:
       map: {7: A}
       program: ["GET k{41432}", "GET new{41432}"]
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [bounded-redirects]
   eventually-always: [clients-terminate]

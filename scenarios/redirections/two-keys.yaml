@@ -29,6 +29,8 @@ clients:
       map: {7: A}
       program: ["MGET k{41432} l{41432}"]
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [bounded-redirects]
   eventually-always: [clients-terminate]

@@ -27,6 +27,8 @@ clients:
       map: {7: A}
       program: ["MSET k{41432} 1 l{41432} 2"]
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [bounded-redirects]
   eventually-always: [clients-terminate]

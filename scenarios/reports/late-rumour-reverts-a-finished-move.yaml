@@ -3,8 +3,11 @@
 # owns slot 8 and still claims it, so O replies with an UPDATE that lists slots 7 and 8 for S at a
 # higher epoch. D assigns slot 7 to S, which does not claim it, and deletes the keys. Since Redis
 # 7.0, a node records that an owner stopped claiming a slot and omits that slot from the UPDATE.
+# That suffices only with `streams: 1`. On the second connection, an old heartbeat of S that still
+# claims slot 7 can reach O later and erase the record. Redis 7.0.15 and 8.8.0 and Valkey 9.1.0
+# confirm this.
 title: A stale UPDATE reverts a completed migration
-description: A node with a partially updated view can make the owner release its slot.
+description: In every release, a partially updated view can make the owner release its slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 # With the IDs in the other order, every release loses slot 8 in another way (finding 6).
@@ -30,6 +33,5 @@ check:
   sometimes: [procedure-done]
 
 expect:
-  slot-has-owner: holds
+  slot-has-owner: violated
   procedure-done: reached
-  redis-3.0: {slot-has-owner: violated}

@@ -27,6 +27,7 @@ operator:
 faults:
   - {crash: X, max: 1, restart: never, before-step: add-slot}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -21,6 +21,8 @@ operator:
 faults:
   - {partition: [operator, M], max: 1}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-key-loss]
   eventually-always: [views-agree]

@@ -23,7 +23,7 @@ operator:
 faults:
   - {crash: D, max: 1, after-step: 5, restart: never}
 
-network: {suppress-heartbeats: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
+network: {streams: 1, suppress-heartbeats: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
 
 check:
   eventually-always: [failover-possible]

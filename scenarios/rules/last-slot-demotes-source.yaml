@@ -18,6 +18,9 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
+# With two streams and without the rule, an old claim of A can take the slot from B permanently.
+network: {streams: 1}
+
 check:
   leads-to: [{procedure-done: views-agree}]
   sometimes: [demoted]

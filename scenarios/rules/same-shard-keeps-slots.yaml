@@ -15,6 +15,8 @@ operator:
   steps:
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [state-ok]
   leads-to: [{procedure-done: views-agree}]

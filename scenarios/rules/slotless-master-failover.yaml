@@ -16,6 +16,7 @@ operator:
     - {step: claim-slot, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {allow-replica-migration: false}
 
 check:

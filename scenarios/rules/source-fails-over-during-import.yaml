@@ -21,6 +21,8 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   leads-to: [{procedure-done: views-agree}, {procedure-done: migration-peers-are-masters}]
 

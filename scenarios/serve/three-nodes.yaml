@@ -20,6 +20,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 3300 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 3300 NODE B}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {node-timeout-ms: 2000}
 
 check:

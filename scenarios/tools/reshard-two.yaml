@@ -12,6 +12,8 @@ cluster:
 
 operator: {tool: reshard 7.0, slots: 2, from: [B, A], to: C, may-abort: true, fair: true}
 
+network: {streams: 1}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree, no-open-slots]

@@ -8,6 +8,7 @@ cluster:    # anchor: a slot that never migrates
   B: {slots: [anchor]}
   B1: {replica-of: B, dialect: redis-7.2.11}
 
+network: {streams: 1}  # keeps the search exhaustive
 servers: {failure-detection: false}
 
 operator:

@@ -53,8 +53,7 @@ class ScenarioGenerator {
     for (int i = 0; i < 3; ++i) faults.insert(make_fault());
     text += "faults:\n";
     for (const std::string& fault : faults) text += "  - {" + fault + "}\n";
-    text +=
-        fmt::format("network: {{streams: {}, max-messages-in-flight: 64}}\n", one_in(4) ? 2 : 1);
+    text += "network: {max-messages-in-flight: 64}\n";
     const bool has_expiry = one_in(4);
     // Without the validity factor, any replica can be elected, however old its data.
     return text +

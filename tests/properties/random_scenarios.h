@@ -43,7 +43,8 @@ class RandomScenarioBuilder {
                        random_cluster();
     text += one_in(8) ? random_tool() : random_steps();
     text += random_faults();
-    if (*rc::gen::inRange(0, all_features_ ? 8 : 3) == 0) text += "network: {streams: 2}\n";
+    // Most cases have one stream, so that their exhaustive search is complete.
+    if (*rc::gen::inRange(0, all_features_ ? 8 : 3) != 0) text += "network: {streams: 1}\n";
     if (one_in(8)) {
       text +=
           "servers: {failure-detection: true, max-false-suspicions: " + random_element({"0", "1"}) +

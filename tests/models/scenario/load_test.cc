@@ -38,7 +38,7 @@ TEST(ScenarioLoad, UsesDocumentedDefaults) {
   EXPECT_FALSE(s.nodes[0].anchor);
   EXPECT_TRUE(s.operators.empty());
   EXPECT_TRUE(s.faults.empty());
-  EXPECT_EQ(s.network.streams, 1);
+  EXPECT_EQ(s.network.streams, 2);
   EXPECT_EQ(s.network.max_heartbeats_in_flight, 1);
   EXPECT_EQ(s.network.link_capacity(), 8);
   EXPECT_TRUE(s.network.merged_heartbeats);

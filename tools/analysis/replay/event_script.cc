@@ -6,6 +6,7 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/load.h"
+#include "models/scenario/tree.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
@@ -55,6 +56,14 @@ bool is_immediate(const sim::World& world, sim::Action action, bool includes_bus
          step == migrate_refused || step == job_resume;
 }
 
+bool states_streams(const scenario::Tree& file) {
+  for (std::size_t i = 0; i < file.keys.size(); ++i) {
+    if (file.keys[i].text == "network")
+      return contains(file.items[i].keys, "streams", &scenario::Key::text);
+  }
+  return false;
+}
+
 }  // namespace
 
 EventScript split_script(const std::string& text) {
@@ -76,7 +85,10 @@ std::string find_receiver(const ScriptEvent& event) {
 }
 
 scenario::Scenario load_script_cluster(const std::string& yaml) {
-  return scenario::load_for_serving("title: built-in run\n" + yaml, "built-in run");
+  const std::string name = "built-in run", text = "title: " + name + "\n" + yaml;
+  scenario::Scenario cluster = scenario::load_for_serving(text, name);
+  if (!states_streams(scenario::parse_tree(text, name))) cluster.network.streams = 1;
+  return cluster;
 }
 
 scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script) {

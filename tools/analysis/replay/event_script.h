@@ -28,7 +28,9 @@ EventScript split_script(const std::string& text);
 std::string find_connection(const ScriptEvent& event);
 std::string find_receiver(const ScriptEvent& event);  // "A" for both "A" and "A/2"
 
-// Loads a cluster from YAML without title, operators or checks. ERRORS: throws InputError.
+// Loads a cluster from YAML without title, operators or checks. A script names the link of each
+// delivery, so the cluster has one bus stream unless it states `network.streams`.
+// ERRORS: throws InputError.
 scenario::Scenario load_script_cluster(const std::string& yaml);
 // Adds one operator for each connection of the script, which sends that connection's commands.
 scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script);

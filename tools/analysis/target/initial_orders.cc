@@ -118,6 +118,13 @@ std::vector<Involvement> find_involvement_without_joins(scenario::Scenario scena
   return scenario::find_involvement(scenario);
 }
 
+bool has_goal_on_epochs(const CheckTarget& target) {
+  return std::ranges::any_of(target.properties, [](const sim::Property& each) {
+    // The name of a goal is its text.
+    return !properties::find_property(each.name) && each.name.find("epoch") != std::string::npos;
+  });
+}
+
 }  // namespace
 
 NodeIndices sort_masters(const scenario::Scenario& scenario, const NodeEpochs& epochs) {
@@ -136,12 +143,9 @@ bool has_open_epochs(const scenario::Scenario& scenario) {
 
 bool depends_on_epoch_values(const CheckTarget& target) {
   const scenario::Scenario& scenario = target.scenario.value();
-  const auto reads_epochs = [](const sim::Property& each) {  // The name of a goal is its text.
-    return !properties::find_property(each.name) && each.name.find("epoch") != std::string::npos;
-  };
   return !std::ranges::all_of(scenario.nodes, &scenario::NodeSpec::joined) ||
          sends_action(scenario, "MEET") || sends_action(scenario, "RESET") ||
-         std::ranges::any_of(target.properties, reads_epochs) || tests_epochs(scenario);
+         has_goal_on_epochs(target) || tests_epochs(scenario);
 }
 
 bool takes_new_id(const scenario::Scenario& scenario) {
@@ -159,7 +163,9 @@ InitialOrders list_epoch_orders(const CheckTarget& target, bool is_for_proof) {
   if (!has_open_epochs(scenario)) return result;
   std::vector<Involvement> involvement = find_involvement_without_joins(scenario);
   if (depends_on_epoch_values(target)) {
-    if (is_for_proof) std::ranges::fill(involvement, Involvement::full);
+    // A goal can name the epoch of any master, and the exhaustive search may be too large.
+    if (is_for_proof || has_goal_on_epochs(target))
+      std::ranges::fill(involvement, Involvement::full);
     const auto is_alone_in_class = [&](std::size_t i) { return can_contest_slots(involvement[i]); };
     result.covers_epochs =
         std::ranges::all_of(sort_masters(scenario, result.list[0].epochs), is_alone_in_class);

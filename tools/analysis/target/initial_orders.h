@@ -40,7 +40,8 @@ bool depends_on_epoch_values(const CheckTarget& target);
 bool takes_new_id(const scenario::Scenario& scenario);
 
 // Returns orders with the default IDs. The open epochs are the smallest unused numbers. If their
-// values matter, the orders cover them only with `is_for_proof`, which takes many more.
+// values matter, the orders cover them only for a goal or with `is_for_proof`, which takes many
+// more.
 // REQUIRES: `target` is a scenario.
 InitialOrders list_epoch_orders(const CheckTarget& target, bool is_for_proof);
 

@@ -13,6 +13,9 @@ cluster:
   B1: {replica-of: B}
   C1: {replica-of: C}
 
+# With two streams, a late heartbeat loses the slot even without a fault; see
+# order/steps-4-and-5-swapped-but-finished.yaml.
+network: {streams: 1}
 servers: {failure-detection: true}
 
 operator:

@@ -24,6 +24,9 @@ operator:
 faults:
   - {crash: B, max: 1, between-steps: [5, 4], restart: never}
 
+# With two streams, a late heartbeat loses the slot even without a fault; see
+# order/steps-4-and-5-swapped-but-finished.yaml.
+network: {streams: 1}
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

@@ -20,6 +20,9 @@ operator:
 faults:
   - {crash: B, between-steps: [5, 4], restart: anytime}
 
+# With two streams, a late heartbeat loses the slot even without a fault; see
+# scenarios/order/steps-4-and-5-swapped-but-finished.yaml.
+network: {streams: 1}
 servers: {failure-detection: false}  # keeps the search exhaustive
 
 check:

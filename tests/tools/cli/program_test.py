@@ -245,7 +245,7 @@ def test_assumptions_are_printed(slotlab, args):
 
 def test_assumptions_of_generated_scenarios_are_printed(slotlab):
     args = ("fuzz", "--count", 1, "--runs", 1, "--seed", 2)
-    slotlab.expect(0, "FIFO links", *args, "--json")
+    slotlab.expect(0, "1 heartbeat in flight", *args, "--json")
     slotlab.expect(0, '"missing-rules"', *args, "--json")
 
 

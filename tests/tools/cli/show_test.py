@@ -119,7 +119,7 @@ def test_reports_only_the_requested_property(slotlab):
         1,
         "'views-agree' is not violated",
         "show",
-        "scenarios/order/steps-4-and-5-swapped-but-finished.yaml",
+        "tests/data/convergence/repair-after-restart.yaml",
         "--property",
         "views-agree",
     )

@@ -13,8 +13,8 @@ FINDINGS = (
     "scenarios/findings/failover-before-all-have-heard.yaml",
     "scenarios/findings/new-masters-epoch-goes-back.yaml",
 )
-# The heartbeats that play no part in each finding. With them, Redis 7.0 has another violation
-# (scenarios/hazards/h08-stale-not-claiming-bit.yaml).
+# The heartbeats that play no part in each finding. With them, or with a second stream, Redis 7.0
+# has another violation (scenarios/hazards/h08-stale-not-claiming-bit.yaml).
 SUPPRESSED = ("[B, C, A1, [A, B], [A, A1]]", "[[B, C], [C, B]]")
 # Redis 7.0 added the rule that a replica of a replica moves to the top master.
 CHAINED_REPLICA = """\
@@ -25,7 +25,7 @@ cluster:
   A: {{slots: [7, anchor]}}
   A1: {{replica-of: A}}
   A2: {{replica-of: A}}
-network: {{suppress-heartbeats: [A1]}}
+network: {{streams: 1, suppress-heartbeats: [A1]}}
 operator:
   fair: true
   steps:
@@ -53,7 +53,7 @@ def check(slotlab, path, dialect):
 )
 def test_findings_agree_with_real_servers(slotlab, write_file, path, suppressed, dialect, verdict):
     # With the order of messages forced, 7.2.11 and 7.4.7 lose the slot and 7.0.15 keeps it.
-    network = f"network: {{suppress-heartbeats: {suppressed}}}"
+    network = f"network: {{streams: 1, suppress-heartbeats: {suppressed}}}"
     forced = write_file(re.sub("max-delays: .*", network, (ROOT / path).read_text()))
     assert check(slotlab, forced, dialect)["verdict"] == verdict
 

@@ -42,7 +42,9 @@ def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file
     # With the right names but steps 4 and 5 swapped, the slot has no owner only for a while.
     named = path.read_text().replace("IMPORTING B", "IMPORTING A")
     *head, fourth, fifth = named.replace("MIGRATING A", "MIGRATING B").splitlines()
-    swapped = write_file("\n".join([*head, fifth, fourth]))
+    # With two streams, the unreduced search would not fit.
+    network = ["network: {streams: 1}"] if options else []
+    swapped = write_file("\n".join([*head, fifth, fourth, *network]))
     report = slotlab.json("check", swapped, *options)
     assert (report["answer"], report["tolerated"]) == ("PASS", [TRANSIENT])
 

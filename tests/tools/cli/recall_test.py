@@ -10,6 +10,13 @@ from harness import ROOT
 pytestmark = pytest.mark.check_options("--no-frequency")
 
 MAX_MISSED = 2  # pairs of built-in scenario and property
+# In one dialect each, these fail only if a packet overtakes another. Only the walks find that, as
+# scenarios_test requires: two delays are too few, or for the first, have too many states.
+BEYOND_TWO_DELAYS = (
+    "scenarios/failover/guarded-atomic-valkey.yaml",
+    "scenarios/hazards/h08-stale-not-claiming-bit.yaml",
+    "scenarios/lessons/08-failover-does-not-help.yaml",
+)
 
 
 def list_properties(slotlab, *args):
@@ -32,7 +39,8 @@ def test_no_assumption_hides_a_violation(slotlab):
 
 def test_two_delays_find_the_violations_of_the_scenarios_and_no_others(slotlab):
     properties = list_properties(slotlab, "scenarios", "--delays", 2, "--max-states", "1M")
-    assert len(find_missed(properties)) <= MAX_MISSED
+    missed = [pair for pair in find_missed(properties) if pair[0] not in BEYOND_TWO_DELAYS]
+    assert len(missed) <= MAX_MISSED
     for file, each in properties:
         # A scenario whose own bound is lower may have further violations.
         if not re.search(r"(?m)^max-delays: [01]\b", (ROOT / file).read_text()):

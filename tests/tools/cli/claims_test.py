@@ -120,6 +120,14 @@ def test_two_masters_can_share_the_greatest_epoch(slotlab):
     assert check(slotlab, "tests/data/claims/shared-greatest-epoch.yaml")["answer"] == "FAIL"
 
 
+def test_a_heartbeat_can_be_overtaken_on_the_second_connection(slotlab, write_file):
+    """Valkey 9.1.0 confirms the loss."""
+    path = "tests/data/claims/two-connections.yaml"
+    assert check(slotlab, path, NO_TIMED_RUNS)["answer"] == "FAIL"
+    one_stream = write_file((ROOT / path).read_text() + "network: {streams: 1}\n")
+    assert check(slotlab, one_stream, NO_TIMED_RUNS)["answer"] == "PASS"
+
+
 def test_a_goal_can_read_an_open_epoch(slotlab):
     question = "--replicas 0 --masters 3 --crash none --goal".split()
     assert check(slotlab, *question, "C.epoch = 2 and A.epoch = 3")["answer"] == "FOUND"

@@ -33,6 +33,9 @@ void detach_from_master(Context& context) {
   if (master == kNoNode) return;
   auto message = std::make_shared<protocol::ReplicaDetach>();
   message->connection = context.memory().master_connection++;
+  // A search must see the cycle of repeated promotions; see kMaxHistories.
+  constexpr std::uint8_t kUntimedConnections = 8;
+  if (!context.settings.clock) context.memory().master_connection %= kUntimedConnections;
   message->replica = context.me();
   context.effects.send(context.actor_of(master), protocol::kReplication, std::move(message));
 }

@@ -10,6 +10,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
+#include "models/protocol/packet.h"
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 
@@ -22,6 +23,7 @@ using protocol::Slot;
 // Session actions, stored in the low eight bits of a step code.
 constexpr sim::StepCode kSendNext = 0;         // Send the next request.
 constexpr sim::StepCode kPeerUnreachable = 1;  // Detect that the node is unreachable.
+constexpr sim::StepCode kAbandon = 2;          // Send to an unresponsive node, and time out.
 
 sim::StepCode make_step_code(std::size_t session, sim::StepCode action) {
   return static_cast<sim::StepCode>(session << 8) | action;
@@ -146,6 +148,12 @@ void Clients::enabled_steps(std::vector<sim::EnabledStep>& out) const {
       unreachable.code = make_step_code(i, kPeerUnreachable);
       unreachable.guard = sim::Guard::unreachable;
       out.push_back(unreachable);
+      if (!request && can_abandon(i, enabled.peer)) {
+        unreachable.code = make_step_code(i, kAbandon);
+        unreachable.guard = sim::Guard::unresponsive;
+        unreachable.fair = false;  // The command may never leave the sender's host.
+        out.push_back(unreachable);
+      }
     }
     const bool needs_refresh = !request && (node == kUnknownNode || state_.sessions[i].refresh_due);
     if (!needs_refresh) continue;
@@ -167,6 +175,8 @@ void Clients::take(sim::StepCode code, sim::Effects& effects) {
          {"CLUSTER", "SLOTS"}, effects);
   } else if (action == kPeerUnreachable) {
     on_unreachable(session, effects);
+  } else if (action == kAbandon) {
+    abandon_commands(session, effects);
   } else {
     send_commands(session, effects);
   }
@@ -277,6 +287,27 @@ void Clients::send_commands(std::size_t session, sim::Effects& effects) {
   }
 }
 
+// Only a write matters if it is late. An item abandons at most once, so that unlimited attempts do
+// not fill the link.
+bool Clients::can_abandon(std::size_t session, sim::ActorId node) const {
+  if (state_.sessions[session].has_abandoned || !contains(spec_->linked_nodes, node)) return false;
+  return std::ranges::any_of(select_outgoing(session), [&](const PendingCommand& each) {
+    const Args last = next_requests(session, each).back();
+    if (item(session).kind == ProgramItem::Kind::transaction) return last[0] == "EXEC";
+    return last[0] != "ASKING" && !is_read(last);
+  });
+}
+
+// Leaves the next requests on the link to their node, and treats their replies as lost.
+void Clients::abandon_commands(std::size_t session, sim::Effects& effects) {
+  sim::Effects calls;
+  send_commands(session, calls);
+  for (const sim::Output& call : calls.outputs)
+    effects.send(call.to, protocol::kAbandoned, call.message);
+  state_.sessions[session].has_abandoned = true;
+  on_unreachable(session, effects);
+}
+
 // Handles an unreachable node. Outstanding requests are lost. If there are none, the next command
 // uses up an attempt without being sent.
 void Clients::on_unreachable(std::size_t session, sim::Effects& effects) {
@@ -325,6 +356,12 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
       append_range(id.args, args);
       texts.push_back(fmt::format("{}", fmt::join(args, " ")));
     }
+  }
+  if (action == kAbandon) {
+    return {
+        .instance = name,
+        .description = fmt::format("sends {} to {}, and gives up", fmt::join(texts, "; "), peer),
+        .id = {.args = {"abandon", name, peer}}};
   }
   return {.instance = name,
           .to = peer,

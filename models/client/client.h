@@ -3,7 +3,8 @@
 // check needs a single history with the order of all replies.
 //
 // A command and its reply are one event if the node replies immediately. A blocked node replies
-// later, on the same connection and in command order.
+// later, on the same connection and in command order. A write that the client gives up on can wait
+// on a link, and execute much later.
 #pragma once
 
 #include <cstdint>
@@ -57,9 +58,10 @@ struct Session {
   std::uint8_t peak_redirects = 0;  // Per command; saturates at max_redirects + 1.
   std::uint8_t moved = 0;           // MOVED replies; saturates at max_moved + 1.
   std::uint8_t errors = 0;          // Commands that ended without a result; 0..254.
+  bool has_abandoned = false;       // The current item has left a write on a link.
   auto members() const {
     return std::tie(item, pending, slot_map, known_nodes, connected_node, refresh_due,
-                    peak_redirects, moved, errors);
+                    peak_redirects, moved, errors, has_abandoned);
   }
   bool operator==(const Session&) const = default;
 };
@@ -142,6 +144,8 @@ class Clients final : public sim::Actor {
             Args args, sim::Effects& effects);
   void send_pending(std::size_t session, PendingCommand pending, sim::Effects& effects);
   void send_commands(std::size_t session, sim::Effects& effects);
+  bool can_abandon(std::size_t session, sim::ActorId node) const;
+  void abandon_commands(std::size_t session, sim::Effects& effects);
   void on_unreachable(std::size_t session, sim::Effects& effects);
 
   void on_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);

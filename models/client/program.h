@@ -83,9 +83,11 @@ struct ClientsSpec {
   std::vector<protocol::Identity> nodes;
   std::vector<SessionSpec> sessions;      // 1..16 entries.
   std::vector<std::string> initial_keys;  // Keys that start with kInitialValue.
-  bool shared_connection = false;         // All sessions share one connection per node.
-  std::uint8_t max_redirects = 2;         // Per-command limit for bounded-redirects.
-  std::uint8_t max_moved = 255;           // Per-session limit on MOVED; 255: unlimited.
+  // The nodes to which the clients have a link on protocol::kAbandoned.
+  std::vector<sim::ActorId> linked_nodes = {};
+  bool shared_connection = false;  // All sessions share one connection per node.
+  std::uint8_t max_redirects = 2;  // Per-command limit for bounded-redirects.
+  std::uint8_t max_moved = 255;    // Per-session limit on MOVED; 255: unlimited.
 };
 using ClientsSpecPtr = std::shared_ptr<const ClientsSpec>;
 

@@ -193,6 +193,7 @@ void Clients::finish(std::size_t session, std::uint8_t command) {
   std::erase_if(pending, [&](const PendingCommand& each) { return each.command == command; });
   if (!pending.empty()) return;
   ++current.item;
+  current.has_abandoned = false;
   if (!is_finished(session)) return;
   // Clear the routing state so that equivalent final states are merged.
   current.slot_map.clear();

@@ -41,13 +41,11 @@ SlotRoles classify_masters(Planner& planner, const std::vector<NodeSnapshot>& sn
   return out;
 }
 
-// Ties go to the first node in `nodes`.
 std::size_t find_node_with_most_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
-  std::size_t best = nodes.front();
-  for (const std::size_t node : nodes) {
-    if (planner.key_count(node) > planner.key_count(best)) best = node;
-  }
-  return best;
+  std::uint16_t most = 0;
+  for (const std::size_t node : nodes) most = std::max(most, planner.key_count(node));
+  return planner.break_tie(
+      filter_to_vector(nodes, [&](std::size_t node) { return planner.key_count(node) == most; }));
 }
 
 // Handles a slot without a unique owner. The master with the most keys becomes the owner, and the
@@ -163,7 +161,7 @@ void fix_multiple_owners(const Tool& tool, Planner& planner,
 }
 
 // Finds the open slots, and then those that no reachable master claims. The real tool gives each
-// empty one of the latter to a random master. Here the first master gets them, a range at a time.
+// empty one of the latter to a random master. Here one master gets them all, a range at a time.
 void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   std::vector<protocol::Slot>& found = planner.plan().found_slots;
   protocol::SlotRanges unassigned = tool.all_slots;
@@ -177,8 +175,8 @@ void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeSnapsh
   const protocol::SlotRanges suspects = intersect_ranges(
       tool.slots_with_keys, tool.search_multiple_owners ? tool.all_slots : unassigned);
   append_range(found, list_slots(subtract_ranges(suspects, protocol::join_slots(found))));
-  const std::size_t owner = planner.masters().front();
   for (const auto [first, last] : subtract_ranges(unassigned, protocol::join_slots(found))) {
+    const std::size_t owner = planner.break_tie(planner.masters());
     planner.send(owner, {"MULTI"});
     for (const char* command : {"DELSLOTSRANGE", "ADDSLOTSRANGE"})
       planner.send(owner, {"CLUSTER", command, slot_arg(first), slot_arg(last)});

@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "models/protocol/packet.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -101,6 +102,13 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   next.fair = config_->fair;
   next.delay_min = config_->min_pause;
   next.delay_max = config_->max_pause;
+  for (const std::uint8_t node : state_.tied_nodes) {
+    next.code = kPreferNode + node;
+    next.guard = sim::Guard::none;
+    next.peer = sim::kNoActor;
+    out.push_back(next);
+  }
+  if (!state_.tied_nodes.empty()) return;
   if (is_blocked_on_dependency()) {
     next.code = kPollDependency;
     next.peer = current_dependency().actor;
@@ -115,6 +123,20 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   // With OnNoReply::wait, the command is resent only if it was certainly lost.
   give_up.guard = waits_indefinitely ? sim::Guard::dead : sim::Guard::unreachable;
   out.push_back(give_up);
+  if (!can_abandon()) return;
+  give_up.code = kAbandonCommand;
+  give_up.guard = sim::Guard::unresponsive;
+  give_up.fair = false;  // The command may never leave the sender's host.
+  out.push_back(give_up);
+}
+
+// A step abandons at most one command, so that unlimited retries do not fill the link.
+bool Operator::can_abandon() const {
+  if (state_.waiting || state_.has_abandoned || !contains(config_->linked_nodes, current_target()))
+    return false;
+  const Step& step = current_step();
+  if (step.move) return !state_.keys.empty();  // MIGRATE, as opposed to GETKEYSINSLOT
+  return !config_->is_query || !config_->is_query(*step.send);
 }
 
 void Operator::take(sim::StepCode code, sim::Effects& effects) {
@@ -125,7 +147,18 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
     effects.call(current_dependency().actor, std::move(query));
   } else if (code == kNextCommand) {
     SIM_ASSERT(!state_.waiting);
-    send(effects);
+    state_.waiting = true;
+    effects.call(current_target(), make_command());
+  } else if (code == kAbandonCommand) {
+    effects.send(current_target(), protocol::kAbandoned, make_command());
+    ++state_.connection;
+    state_.has_abandoned = true;
+    on_missing_reply(effects);
+  } else if (code >= kPreferNode) {
+    record_winner(static_cast<std::uint8_t>(code - kPreferNode),
+                  std::exchange(state_.tied_nodes, {}), state_.precedence);
+    state_.dependency_met = false;
+    start_tool_plan();
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
     const bool waits_indefinitely = current_step().error_policy.on_no_reply == OnNoReply::wait;
@@ -134,12 +167,11 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
   }
 }
 
-void Operator::send(sim::Effects& effects) {
+sim::MessagePtr Operator::make_command() const {
   auto command = std::make_shared<protocol::Command>();
   command->args = config_->binding.resolve(next_args(config_->migrate_options));
   command->connection = state_.connection;
-  state_.waiting = true;
-  effects.call(current_target(), std::move(command));
+  return command;
 }
 
 void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
@@ -152,7 +184,7 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     effects.reply(from, std::move(response));
     return;
   }
-  if (is_running() && is_blocked_on_dependency()) {
+  if (is_running() && is_blocked_on_dependency() && from == current_dependency().actor) {
     const auto* poll_reply = dynamic_cast<const ReplyMessage*>(&message);
     state_.dependency_met = poll_reply != nullptr && poll_reply->reply.type == Reply::Type::status;
     return;
@@ -207,9 +239,14 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
 
 // Computes the tool's plan from the completed probes and starts it.
 void Operator::start_tool_plan() {
-  ToolPlan tool_plan = compute_plan(*tool_, state_.snapshots);
+  ToolPlan tool_plan = compute_plan(*tool_, state_.snapshots, state_.precedence);
   if (tool_plan.probes_again) return restart_probing();
   state_.finished = 0;
+  if (config_->varies_ties && tool_plan.error.empty() && !tool_plan.tied_nodes.empty()) {
+    state_.tied_nodes = std::move(tool_plan.tied_nodes);
+    state_.dependency_met = true;  // as when the first probe was sent
+    return;
+  }
   state_.planned = true;
   state_.has_missed_master |= tool_plan.has_missed_master;
   idle_reason_ =
@@ -349,7 +386,7 @@ void Operator::finish_step(const StepResult& result) {
     ++state_.finished;
   }
   state_.failed_attempts = 0;
-  state_.dependency_met = false;
+  state_.dependency_met = state_.has_abandoned = false;
   state_.keys.clear();
   if (state_.finished < plan_->steps.size()) return;
   if (tool_ && !state_.planned) {
@@ -362,12 +399,15 @@ void Operator::finish_step(const StepResult& result) {
 // Clears transient state, so that all executions that end at the same step share one state.
 void Operator::end(Progress outcome) {
   state_.progress = outcome;
-  state_.waiting = state_.dependency_met = false;
+  state_.waiting = state_.dependency_met = state_.has_abandoned = false;
   state_.failed_attempts = state_.connection = 0;
   state_.keys.clear();
   state_.epochs.clear();
   state_.enabled_conditionals.clear();
-  if (outcome == Progress::done) state_.snapshots.clear();
+  state_.tied_nodes.clear();
+  if (outcome != Progress::done) return;
+  state_.snapshots.clear();
+  state_.precedence.clear();
 }
 
 void Operator::abort() {
@@ -385,12 +425,21 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
     return {.description = fmt::format("gives up waiting for {}", step.to.value),
             .id = {.args = {"give-up", step.to.value}}};
   }
-  // In a key migration step, only GETKEYSINSLOT carries the step label.
+  if (code >= kPreferNode) {
+    const std::string& node = tool_->nodes[code - kPreferNode].name;
+    return {.description = fmt::format("prefers {0} in a tie, as if started on {0}", node),
+            .id = {.args = {"prefer", node}}};
+  }
   const std::vector<CommandArg> args = next_args();
-  sim::EventLabel label{
-      .to = step.to.value,
-      .description = step.send ? step.send->command_text.value : format_args(args),
-      .step = state_.keys.empty() ? step.label.value : std::string()};
+  const std::string text = step.send ? step.send->command_text.value : format_args(args);
+  if (code == kAbandonCommand) {
+    return {.description = fmt::format("sends {} to {}, and gives up", text, step.to.value),
+            .id = {.args = {"abandon", step.to.value}}};
+  }
+  // In a key migration step, only GETKEYSINSLOT carries the step label.
+  sim::EventLabel label{.to = step.to.value,
+                        .description = text,
+                        .step = state_.keys.empty() ? step.label.value : std::string()};
   for (const CommandArg& arg : args) label.id.args.push_back(arg.text);
   return label;
 }

@@ -1,5 +1,7 @@
 #include "models/operator/planner.h"
 
+#include <algorithm>
+
 namespace slotlab::oper {
 
 Step& Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
@@ -102,6 +104,19 @@ std::vector<std::size_t> Planner::masters() const {
 std::uint16_t Planner::key_count(std::size_t node) {
   if (!snapshots_[node].keys) key_count_missing_ = true;
   return snapshots_[node].keys.value_or(0);
+}
+
+std::size_t Planner::break_tie(const std::vector<std::size_t>& nodes) {
+  std::vector<std::uint8_t> possible;
+  for (const std::size_t each : nodes) {
+    const auto node = static_cast<std::uint8_t>(each);
+    const auto precedes = [&](std::size_t other) {
+      return precedence_.contains({static_cast<std::uint8_t>(other), node});
+    };
+    if (std::ranges::none_of(nodes, precedes)) possible.push_back(node);
+  }
+  if (possible.size() > 1) plan_.tied_nodes = possible;
+  return possible.front();
 }
 
 ToolPlan Planner::finish() {

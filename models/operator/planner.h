@@ -14,8 +14,9 @@ namespace slotlab::oper {
 
 class Planner {
  public:
-  Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
-      : tool_(tool), snapshots_(snapshots), slot_(tool.slot) {}
+  Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots,
+          const Precedence& precedence)
+      : tool_(tool), snapshots_(snapshots), precedence_(precedence), slot_(tool.slot) {}
 
   void select_slot(protocol::Slot slot) { slot_ = slot; }  // for the following steps
   Step& send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
@@ -42,6 +43,9 @@ class Planner {
   // Returns the node's number of keys in the slot. If that query got no reply, the real tool exits
   // before changing anything, so finish() then returns its error and no steps.
   std::uint16_t key_count(std::size_t node);
+  // Returns the first of `nodes` that no other is known to precede, and sets ToolPlan::tied_nodes
+  // if there are several. REQUIRES: `nodes` is not empty.
+  std::size_t break_tie(const std::vector<std::size_t>& nodes);
   bool is_redis_trib() const { return tool_.version == ToolVersion::redis_trib_3_0; }
   ToolPlan& plan() { return plan_; }
   bool empty() const { return plan_.steps.empty(); }
@@ -54,6 +58,7 @@ class Planner {
 
   const Tool& tool_;
   const std::vector<NodeSnapshot>& snapshots_;
+  const Precedence& precedence_;
   protocol::Slot slot_;
   bool key_count_missing_ = false;  // key_count() was called for a node that did not reply
   ToolPlan plan_;

@@ -172,9 +172,23 @@ void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& 
   }
 }
 
-ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots) {
+void record_winner(std::uint8_t winner, const std::vector<std::uint8_t>& tied_nodes,
+                   Precedence& precedence) {
+  std::vector<std::uint8_t> earlier = {winner}, later = tied_nodes;
+  for (const auto& [first, second] : precedence) {
+    if (second == winner) earlier.push_back(first);
+    if (contains(tied_nodes, first)) later.push_back(second);
+  }
+  std::erase(later, winner);
+  for (const std::uint8_t first : earlier) {
+    for (const std::uint8_t second : later) precedence.emplace(first, second);
+  }
+}
+
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots,
+                      const Precedence& precedence) {
   snapshots.resize(tool.nodes.size());
-  Planner planner(tool, snapshots);
+  Planner planner(tool, snapshots, precedence);
   if (tool.selects_slots()) {
     plan_multi_slot(tool, planner, snapshots);
   } else if (tool.kind == ToolKind::reshard) {

@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "models/operator/plan.h"
@@ -127,6 +129,14 @@ Plan make_probe_steps(const Tool& tool);
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
                         std::int64_t number, std::vector<NodeSnapshot>& snapshots);
 
+// What ties have shown of the order in which the real tool lists the nodes. That list begins with
+// the node on its command line, and goes on in the order of a hash table. Each pair has the indices
+// into Tool::nodes of an earlier and a later node. The relation is transitive.
+using Precedence = std::set<std::pair<std::uint8_t, std::uint8_t>>;
+// Records that `winner` precedes the other nodes of a tie. REQUIRES: none of them precedes it.
+void record_winner(std::uint8_t winner, const std::vector<std::uint8_t>& tied_nodes,
+                   Precedence& precedence);
+
 struct ToolPlan {
   Plan steps;                      // empty if there is nothing to do
   std::string error;               // non-empty if the tool declines to run
@@ -136,10 +146,13 @@ struct ToolPlan {
   // After the steps, the tool runs again for each of these, as if it had been given that slot.
   std::vector<protocol::Slot> found_slots = {};
   std::string final_error = {};  // non-empty if the tool stops after its steps; it must have some
+  // fix: the nodes that could each become the owner, if there are several. `steps` has the first.
+  std::vector<std::uint8_t> tied_nodes = {};
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in
 // src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
-ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots);
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots,
+                      const Precedence& precedence = {});
 
 }  // namespace slotlab::oper

@@ -35,4 +35,8 @@ std::map<std::string, std::string> list_node_placeholders(const std::vector<Iden
   return values;
 }
 
+std::string to_text(const Command& command, const Directory& directory) {
+  return replace_ids(to_text(command), directory.identities);
+}
+
 }  // namespace slotlab::protocol

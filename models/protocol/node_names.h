@@ -8,12 +8,15 @@
 #include <string_view>
 #include <vector>
 
+#include "models/protocol/command.h"
 #include "models/protocol/directory.h"
 
 namespace slotlab::protocol {
 
 // Replaces the ID of each node with its name.
 std::string replace_ids(std::string text, const std::vector<Identity>& nodes);
+// Joins the arguments with spaces, and replaces node IDs by names.
+std::string to_text(const Command& command, const Directory& directory);
 
 enum class AddressForm : std::uint8_t {
   client,     // "127.0.0.1:7001"

@@ -47,6 +47,9 @@ inline constexpr std::uint8_t kDataReplies = 4;
 // The atomic slot migration connection. Exists only in systems that start such a migration. See
 // slot_migration.h.
 inline constexpr std::uint8_t kMigration = 5;
+// Commands that an operator or a client has given up on, and that the node has yet to read. Exists
+// only if a fault can pause the node or cut it off from that sender.
+inline constexpr std::uint8_t kAbandoned = 6;
 
 struct Header {
   PacketType type = PacketType::heartbeat;

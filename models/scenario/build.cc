@@ -148,6 +148,43 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   return faults;
 }
 
+// Returns the nodes that a fault can pause, or cut off from `caller`. Only these can execute a
+// command that it has given up on. A live cluster gets none, since its callers have connections.
+std::vector<sim::ActorId> list_unresponsive_nodes(const SystemLayout& layout,
+                                                  const std::vector<sim::FaultRule>& faults,
+                                                  sim::ActorId caller) {
+  std::vector<sim::ActorId> nodes;
+  for (const NodeSpec& spec : layout.scenario->nodes) {
+    const sim::ActorId node = layout.actors.at(spec.name.value);
+    const auto affects = [&](const sim::FaultRule& rule) {
+      return (rule.kind == sim::FaultKind::pause && contains(rule.actors, node)) ||
+             contains(rule.pairs, std::pair(caller, node)) ||
+             contains(rule.pairs, std::pair(node, caller));
+    };
+    if (!layout.is_live && std::ranges::any_of(faults, affects)) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+bool can_give_up(const OperatorSpec& op) {
+  return op.tool || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+           return step.error_policy.on_no_reply != oper::OnNoReply::wait;
+         });
+}
+
+// Each step abandons at most one command, so these links need no tight bound.
+void add_abandoned_links(const NetworkSpec& network, sim::ActorId caller,
+                         const std::vector<sim::ActorId>& nodes, sim::SystemSpec& spec) {
+  for (const sim::ActorId node : nodes) {
+    spec.links.push_back({.from = caller,
+                          .to = node,
+                          .stream = protocol::kAbandoned,
+                          .max_in_flight = network.max_heartbeats_in_flight,
+                          .capacity = kMaxLinkCapacity,
+                          .survives_partition = true});
+  }
+}
+
 // `wait_for` names an operator or a step. Step labels are unique across operators.
 std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
                                                 const Sourced<std::string>& wait_for) {
@@ -314,10 +351,11 @@ std::vector<protocol::Identity> list_initial_identities(const SystemLayout& layo
   return {first, first + std::ssize(layout.scenario->nodes)};
 }
 
-client::ClientsSpecPtr make_clients(const SystemLayout& layout,
-                                    const properties::ActorRoles& roles) {
+client::ClientsSpecPtr make_clients(const SystemLayout& layout, const properties::ActorRoles& roles,
+                                    const std::vector<sim::ActorId>& linked_nodes) {
   const Scenario& scenario = *layout.scenario;
   client::ClientsSpec spec;
+  spec.linked_nodes = linked_nodes;
   const auto number = [&](const std::string& name) {
     return static_cast<std::uint8_t>(index(layout.directory.by_name(name)));
   };
@@ -415,8 +453,12 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
 
 std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,
                                                     const OperatorSpec& spec,
-                                                    const BuildOptions& options) {
+                                                    const BuildOptions& options,
+                                                    const std::vector<sim::ActorId>& linked_nodes) {
   oper::OperatorConfig config;
+  config.linked_nodes = linked_nodes;
+  config.is_query = is_query;
+  config.varies_ties = !layout.is_live;
   config.binding.nodes = layout.directory;
   config.fair = spec.fair;
   config.min_pause = options.min_pause;
@@ -478,7 +520,7 @@ std::shared_ptr<const oper::Operator> build_operator(const Scenario& scenario,
                                                      const OperatorSpec& spec,
                                                      const std::string& dialect) {
   SIM_ASSERT(!has_ranges(scenario));
-  return make_operator(make_layout(scenario, dialect, /*live=*/nullptr), spec, {});
+  return make_operator(make_layout(scenario, dialect, /*live=*/nullptr), spec, {}, {});
 }
 
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
@@ -508,22 +550,30 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
     spec.names.push_back(scenario.nodes[i].name.value);
     spec.actors.push_back(std::make_shared<const node::Node>(by_node[i], std::move(states[i])));
   }
+  spec.links = make_links(scenario, options.live,
+                          compiled.node_settings->migrations != node::AtomicMigration::none);
+  spec.faults = make_faults(layout);
+  const auto link_caller = [&](const std::string& name) {
+    const sim::ActorId caller = layout.actors.at(name);
+    const std::vector<sim::ActorId> nodes = list_unresponsive_nodes(layout, spec.faults, caller);
+    add_abandoned_links(scenario.network, caller, nodes, spec);
+    return nodes;
+  };
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);
-    spec.actors.push_back(make_operator(layout, op, options));
+    spec.actors.push_back(
+        make_operator(layout, op, options,
+                      can_give_up(op) ? link_caller(op.name.value) : std::vector<sim::ActorId>()));
   }
   if (!scenario.clients.sessions.empty()) {
     spec.names.emplace_back("clients");
-    spec.actors.push_back(
-        std::make_shared<const client::Clients>(make_clients(layout, *compiled.roles)));
+    spec.actors.push_back(std::make_shared<const client::Clients>(
+        make_clients(layout, *compiled.roles, link_caller("clients"))));
   }
   for (std::size_t i = 0; live != nullptr && i < live->extra_actors.size(); ++i) {
     spec.names.push_back(live->extra_actors[i].first);
     spec.actors.push_back(live->extra_actors[i].second);
   }
-  spec.links = make_links(scenario, options.live,
-                          compiled.node_settings->migrations != node::AtomicMigration::none);
-  spec.faults = make_faults(layout);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
   for (const CheckSpec& check : scenario.checks) {
     compiled.properties.push_back(

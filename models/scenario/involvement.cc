@@ -228,7 +228,7 @@ class InvolvementFinder {
     add_move(tool.from.value, tool.to.value);
     for (const auto& source : tool.sources) add_move(source.value, tool.to.value);
     if (tool.kind == oper::ToolKind::reshard) return;
-    // fix prefers the first node on equal key counts.
+    // fix takes the list of masters from the first node.
     if (tool.kind == oper::ToolKind::fix) involve(scenario_.nodes.front().name.value);
     if (!op.selects_slots() || !has_predictable_moves(scenario_))
       return raise_all(Involvement::full);

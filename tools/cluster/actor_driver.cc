@@ -13,10 +13,10 @@ bool ActorDriver::is_guard_met(sim::ActorId actor, const sim::EnabledStep& step)
   if (step.guard == sim::Guard::none) return true;
   // A step that waits for a peer's crash is never needed: the actor sees a failed call instead.
   if (step.guard == sim::Guard::dead) return false;
+  // Nor is one that abandons a command: here, that happens to a call whose reply is overdue.
+  if (step.guard == sim::Guard::unresponsive) return false;
   const bool reachable = actors_.contains(step.peer) || host_.is_reachable(actor, step.peer);
-  const bool needs_unreachable =
-      step.guard == sim::Guard::unreachable || step.guard == sim::Guard::unresponsive;
-  return needs_unreachable ? !reachable : reachable;
+  return step.guard == sim::Guard::unreachable ? !reachable : reachable;
 }
 
 void ActorDriver::schedule_enabled_steps() {

@@ -1,4 +1,5 @@
 #include "models/node/commands/dispatch.h"
+#include "models/protocol/node_names.h"
 
 #include <fmt/format.h>
 

@@ -378,5 +378,33 @@ TEST(Client, DetectsNonLinearizableReply) {
   EXPECT_TRUE(harness.is_violated());
 }
 
+TEST(Clients, AbandonsAWriteOnceAndKeepsItPending) {
+  const auto make_clients = [](const ProgramItem& item) {
+    ClientsSpec spec;
+    spec.nodes = {{"A", /*id=*/"", sim::ActorId{0}, "127.0.0.1", 7001}};
+    spec.linked_nodes = {sim::ActorId{0}};
+    SessionSpec& session = spec.sessions.emplace_back();
+    session.policy = get_policy("resending");
+    session.program = {item};
+    session.slot_map[3300] = 0;
+    return Clients(std::make_shared<const ClientsSpec>(std::move(spec)));
+  };
+  const auto find_last_step = [](const Clients& clients) {
+    std::vector<sim::EnabledStep> steps;
+    clients.enabled_steps(steps);
+    return steps.back();
+  };
+  EXPECT_EQ(find_last_step(make_clients(kGet)).guard, sim::Guard::unreachable);
+  Clients clients = make_clients(single_command({"SET", "{b}1", "v"}));
+  ASSERT_EQ(find_last_step(clients).guard, sim::Guard::unresponsive);
+  sim::Effects effects;
+  clients.take(find_last_step(clients).code, effects);
+  ASSERT_EQ(effects.outputs.size(), 1u);
+  EXPECT_EQ(effects.outputs[0].kind, sim::Output::Kind::send);
+  EXPECT_TRUE(clients.state().outstanding.empty());
+  EXPECT_EQ(format_value(clients.state().registers.at("{b}1").possible_values()), "nothing or v");
+  EXPECT_EQ(find_last_step(clients).guard, sim::Guard::unreachable);
+}
+
 }  // namespace client_test
 }  // namespace slotlab::client

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "models/protocol/command.h"
+#include "models/protocol/packet.h"
 #include "sim/system/world.h"
 
 namespace slotlab::oper {
@@ -218,6 +219,43 @@ TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
     EXPECT_EQ(format_fact(op.local_view()),
               std::vector<std::string>{"aborted before the first step"});
   }
+}
+
+Operator make_linked_operator(Plan plan) {
+  OperatorConfig config = make_operator({}).config();
+  config.linked_nodes = {kB};
+  return Operator(std::move(plan), std::move(config));
+}
+
+TEST(Operator, AbandonsOneCommandPerStep) {
+  const ErrorPolicy retry{.on_no_reply = OnNoReply::retry, .max_retries = 0};
+  Operator op = make_linked_operator({make_send_step("4", kB, retry), make_send_step("5", kB)});
+  EXPECT_EQ(get_enabled_steps(op).back().code, Operator::kAbandonCommand);
+  EXPECT_EQ(get_enabled_steps(op).back().guard, sim::Guard::unresponsive);
+  sim::Effects effects;
+  op.take(Operator::kAbandonCommand, effects);
+  ASSERT_EQ(effects.outputs.size(), 1u);
+  EXPECT_EQ(effects.outputs[0].kind, sim::Output::Kind::send);
+  EXPECT_EQ(effects.outputs[0].stream, protocol::kAbandoned);
+  EXPECT_EQ(get_enabled_steps(op).back().code, Operator::kGiveUpWaiting);
+  op.take(Operator::kNextCommand, effects);
+  ReplyMessage reply = make_reply_message(Reply::ok());
+  op.receive(kB, 0, reply, effects);  // to the abandoned command
+  EXPECT_EQ(op.phase(), 0u);
+  reply.connection = 1;
+  op.receive(kB, 0, reply, effects);
+  EXPECT_EQ(op.phase(), 1u);
+  EXPECT_EQ(get_enabled_steps(op).size(), 1u);  // Step 5 waits for its reply.
+}
+
+TEST(Operator, LateReplyDoesNotMeetADependency) {
+  Plan plan = {make_send_step("1", kB, {.on_no_reply = OnNoReply::skip}), make_send_step("2", kA)};
+  plan[1].wait_for = {"other"};
+  Operator op = make_linked_operator(plan);
+  sim::Effects effects;
+  op.take(Operator::kAbandonCommand, effects);
+  op.receive(kB, 0, make_reply_message(Reply::ok()), effects);
+  EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency);
 }
 
 TEST(Operator, AbortIsFinalAndClearsTransientState) {

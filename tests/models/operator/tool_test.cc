@@ -81,6 +81,19 @@ TEST(Fix, BreaksTiesByListOrder) {
             "A STABLE");
 }
 
+TEST(Fix, ReportsATieUntilItIsDecided) {
+  using Nodes = std::vector<std::uint8_t>;
+  const Tool tool = make_tool(ToolKind::fix);
+  EXPECT_EQ(compute_plan(tool, open_slot(2, 1)).tied_nodes, Nodes{});
+  EXPECT_EQ(compute_plan(tool, open_slot(1, 1)).tied_nodes, (Nodes{kA, kB}));
+  Precedence precedence;  // B precedes C, which precedes A.
+  record_winner(2, {kA, 2}, precedence);
+  record_winner(kB, {kB, 2}, precedence);
+  const ToolPlan plan = compute_plan(tool, open_slot(1, 1), precedence);
+  EXPECT_EQ(plan.tied_nodes, Nodes{});
+  EXPECT_EQ(format_steps(plan).front(), "B STABLE");
+}
+
 TEST(Fix, RedisTribKeepsMigrationDirection) {
   EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix, ToolVersion::redis_trib_3_0),
                                       open_slot(2, 1))),

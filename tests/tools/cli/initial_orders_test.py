@@ -38,8 +38,10 @@ def check(slotlab, *args):
 
 
 def test_run_in_any_order_decides_a_property(slotlab, write_file):
-    def has_runs(*order):
-        report = check(slotlab, write_file(format_cluster("AB", ["A1"], *order) + COLLISION))
+    def has_runs(*order, current_epoch=None):
+        text = format_cluster("AB", ["A1"], *order) + COLLISION
+        text += f"current-epoch: {current_epoch}\n" if current_epoch else ""
+        report = check(slotlab, write_file(text))
         return tuple(item["trace"] is not None for item in report["properties"])
 
     orders = itertools.product(itertools.permutations((1, 2)), itertools.permutations("abc"))
@@ -49,7 +51,10 @@ def test_run_in_any_order_decides_a_property(slotlab, write_file):
     assert each[(2, 1), ("a", "c", "b")] == (True, False)
     assert has_runs() == has_runs((2, 1)) == has_runs((2, None), (None, "b", None)) == (True, True)
     assert has_runs((1, 2)) == (False, False)
-    assert has_runs((), (None, "b", "a")) == (True, False)
+    assert has_runs((), (None, "b", "a"), current_epoch=2) == (True, False)
+    # With a greater current epoch, B bumps to 4 without a collision.
+    assert has_runs((1, 2), ("c", "b", "a"), current_epoch=3)[1]
+    assert has_runs((), (None, "b", "a")) == (True, True)
 
 
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))

@@ -13,6 +13,7 @@ namespace {
 // REQUIRES: `kind` delays messages, not timers.
 const char* name_delayed_messages(Delay::Kind kind) {
   if (kind == Delay::Kind::bus) return "gossip";
+  if (kind == Delay::Kind::command) return "an abandoned command";
   return kind == Delay::Kind::replication ? "replication" : "traffic";
 }
 

@@ -26,6 +26,7 @@ PendingEvent classify_first_choice(const std::vector<sim::Choice>& choices) {
 Delay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
     return Delay::Kind::bus;  // A node sends on its own bus connection, and replies on its peer's.
+  if (link.stream == protocol::kAbandoned) return Delay::Kind::command;
   return link.stream == protocol::kReplication ? Delay::Kind::replication : Delay::Kind::connection;
 }
 

@@ -10,7 +10,7 @@
 namespace slotlab {
 
 struct Delay {  // Holds back one kind of message between two actors, or the timers of one actor.
-  enum class Kind : std::uint8_t { bus, replication, connection, timers };
+  enum class Kind : std::uint8_t { bus, replication, connection, command, timers };
   Kind kind = Kind::bus;
   sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
   std::size_t first = 0, end = 0;  // The events with an index in [first, end) overtake it.

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <deque>
+#include <map>
 #include <set>
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
+#include "models/protocol/packet.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
 
@@ -36,6 +39,7 @@ bool sees_migration(const RunHistory& history, std::size_t node, protocol::SlotC
     if (after.is_open(slot)) return true;
     if (after.config.owner[slot] == before.config.owner[slot]) continue;
     if (history.find_replaced_master(at, node)) continue;  // A failover is no migration.
+    if (history.event(at).abandoned_at > 0) return true;
     if (history.find_operator(at) || (before.has_atomic_job && after.claims(slot))) return true;
   }
   return history.state(0, node).is_open(slot);
@@ -142,12 +146,22 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   sim::World world(classifier.continuation().system());  // has the extra retries that `run` may use
   record(world, {});                                     // position 0
   KeyStatuses at_violation;
+  std::map<sim::LinkId, std::deque<std::size_t>> abandoned;  // where each queued command was sent
   for (std::size_t position = 1; position <= run.actions.size(); ++position) {
     record(world, {world.take(run.actions[position - 1])});
     Event& event = events_[position];
     const bool has_receiver = !event.label.to.empty();
     if (has_receiver && find_operator(position)) event.commands = {event.label.id.args};
     if (has_receiver && is_client(position)) event.commands = list_client_commands(event.label.id);
+    for (const sim::LinkId link : event.sent_on) {
+      if (world.system().spec().links[link].stream == protocol::kAbandoned)
+        abandoned[link].push_back(position);
+    }
+    for (auto& [link, positions] : abandoned) {
+      if (event.action == sim::Action::make(sim::ActionKind::deliver, link))
+        event.abandoned_at = positions.front();
+      while (positions.size() > world.link(link).size()) positions.pop_front();
+    }
     if (position == run.first_violation) at_violation = properties::inspect_keys(roles(), world);
   }
   slot_ = select_slot(*this, properties::inspect_keys(roles(), world));

@@ -49,7 +49,8 @@ class RunHistory {
 
   struct Event : sim::World::Event {
     std::vector<protocol::Args> commands = {};  // of an operator or a client; nodes are named
-    std::vector<sim::LinkId> queued_on = {};    // the links that have a message after it
+    std::size_t abandoned_at = 0;  // If it delivers an abandoned command: where that was sent.
+    std::vector<sim::LinkId> queued_on = {};  // the links that have a message after it
     std::vector<std::shared_ptr<const NodeState>> nodes = {};  // shared while unchanged
     std::vector<OperatorState> operators = {};
   };

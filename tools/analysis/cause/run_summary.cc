@@ -20,6 +20,15 @@ namespace {
 constexpr std::size_t kMaxReplayedSize = 200'000;
 constexpr const char* kNotAnalyzed = "not analyzed: a limit or an interrupt stopped the analysis";
 
+// Whether the last tie of the operator that sends the command at `position` went to its receiver.
+bool has_won_tie(const RunHistory& history, std::size_t position) {
+  const std::size_t tie = RunHistory::find_last(position, [&](std::size_t p) {
+    return history.find_operator(p) == history.find_operator(position) &&
+           history.event(p).label.id.args.front() == "prefer";
+  });
+  return tie > 0 && history.event(tie).label.id.args.back() == history.event(position).label.to;
+}
+
 // Returns a sentence such as "In step 4, B takes slot 7 on SETSLOT NODE."
 ViolationSummary::Link make_chain_link(const RunHistory& history,
                                        const cause::Chain::Sentence& sentence) {
@@ -33,6 +42,16 @@ ViolationSummary::Link make_chain_link(const RunHistory& history,
     const std::string& step = history.operator_before(event, op).step_name;
     if (!history.scenario().operators[op].tool)
       text.insert(0, "In " + history.format_step(op, step) + ", ");
+    if (reasons.front().effect == protocol::Effect::take_slot && has_won_tie(history, event))
+      text.insert(0, "Because fix prefers it in a tie, ");
+  } else if (const std::size_t sent = history.event(event).abandoned_at) {
+    const std::optional<std::size_t> op = history.find_operator(sent);
+    const std::string command =
+        op && !history.scenario().operators[*op].tool
+            ? history.format_step(*op, history.operator_before(sent, *op).step_name)
+            : "the command";
+    text.insert(
+        0, fmt::format("After the {} has given up on {}, ", op ? "operator" : "client", command));
   }
   ViolationSummary::Link link{event, 0, reasons.front().node, name_reason(reasons.front()), text};
   for (const protocol::Reason& reason : filter_to_vector(reasons, protocol::names_epoch))
@@ -53,11 +72,12 @@ std::string describe_final_collision(const CheckTarget& target, const sim::Run& 
 // Returns the line of the scenario file with the first step among the causes, or 0.
 std::uint32_t locate_cause(const RunHistory& history, const cause::Chain& chain) {
   for (const cause::Chain::Sentence& each : chain.sentences) {
-    if (each.event == 0 || !history.is_operator_command(each.event)) continue;
-    const std::size_t op = *history.find_operator(each.event);
+    const std::size_t abandoned_at = history.event(each.event).abandoned_at;
+    const std::size_t sent = abandoned_at > 0 ? abandoned_at : each.event;
+    if (sent == 0 || !history.find_operator(sent)) continue;
+    const std::size_t op = *history.find_operator(sent);
     const scenario::OperatorSpec& spec = history.scenario().operators[op];
-    return (spec.tool ? spec.name
-                      : spec.steps[history.operator_before(each.event, op).step_index].label)
+    return (spec.tool ? spec.name : spec.steps[history.operator_before(sent, op).step_index].label)
         .at.line;
   }
   return 0;

@@ -204,6 +204,7 @@ std::string name_row_caller(const RunHistory& history, std::size_t position) {
   const auto op = history.find_operator(position);
   if (!op) return history.event(position).label.instance;
   if (history.scenario().operators.size() > 1) return history.scenario().operators[*op].name.value;
+  if (history.event(position).label.id.args.front() == "prefer") return "fix";
   const RunHistory::OperatorState& state = history.operator_before(position, *op);
   // The label of a step is free text, or numbered like "6 (C)", whose `step_name` is "6".
   const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
@@ -231,7 +232,18 @@ std::optional<std::string> describe_new_role(const RunHistory& history, std::siz
 
 // The first three are events of an operator or a client. A query only reads the topology, or polls
 // a condition. A reply is one that comes later than its command.
-enum class RowType { command, query, timeout, fault, recovery, new_role, reply, message, timer };
+enum class RowType {
+  command,
+  query,
+  timeout,
+  abandoned,
+  fault,
+  recovery,
+  new_role,
+  reply,
+  message,
+  timer
+};
 
 RowType classify_row(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
@@ -244,6 +256,7 @@ RowType classify_row(const RunHistory& history, std::size_t position) {
   }
   if (history.find_operator(position) || history.is_client(position))
     return event.label.id.args.front() == "poll" ? RowType::query : RowType::timeout;
+  if (event.abandoned_at > 0) return RowType::abandoned;
   if (event.action.kind() == sim::ActionKind::fault) return RowType::fault;
   if (event.action.kind() == sim::ActionKind::recovery) return RowType::recovery;
   if (describe_new_role(history, position)) return RowType::new_role;
@@ -338,6 +351,9 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
     case RowType::query:
     case RowType::timeout:
       return {name_row_caller(history, position), event.label.description};
+    case RowType::abandoned:
+      return {"later",
+              event.label.to + " gets the abandoned " + abbreviate_command(event.label.id.args)};
     case RowType::fault:
       return {"fault", describe_fault(history, position)};
     case RowType::recovery:

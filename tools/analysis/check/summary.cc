@@ -480,6 +480,8 @@ std::string describe_order(const CheckTarget& target, const RunOrigin& origin,
   for (const std::size_t i : sort_masters(scenario, origin.order.epochs))
     epochs.push_back(fmt::format("{} {}", name(i), origin.order.epochs[i]));
   if (has_open_epochs(*target.scenario)) parts.push_back("config epochs " + join(epochs, ", "));
+  if (origin.order.current_epoch)
+    parts.push_back(fmt::format("current epoch {}", *origin.order.current_epoch));
   if (origin.order.fixed_pairs.empty()) return join(parts, "; ");
   const CheckTarget fresh = make_ordered_target(*origin.target, origin.order);
   Continuation replay(fresh);

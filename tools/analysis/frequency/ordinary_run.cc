@@ -540,10 +540,6 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
   oper::OperatorConfig config =
       build_operator(setup.scenario, recovery, setup.compiled.dialect)->config();
   config.fair = true;
-  if (config.tool->kind == oper::ToolKind::fix) {  // The order of its nodes decides its ties.
-    sim::Random random = sim::Random(known.seed).stream("fix");
-    shuffle_items(config.tool->nodes, random);
-  }
   StartedRun started(setup);
   PlotContext& context = started.context;
   run::Execution& execution = started.execution;

@@ -20,7 +20,9 @@ namespace slotlab::replay {
 namespace {
 
 // The model numbers its streams: first the bus, then replication, MIGRATE and atomic migration.
-bool is_data_stream(std::uint8_t stream) { return stream >= protocol::kReplication; }
+bool is_data_stream(std::uint8_t stream) {
+  return stream >= protocol::kReplication && stream <= protocol::kMigration;
+}
 
 // Partitions and pauses need no counterpart: a server only ever receives what its model node does.
 class Replayer {

@@ -3,10 +3,13 @@
 #include "tools/analysis/target/initial_orders.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
+#include <utility>
 
 #include "models/properties/registry.h"
 #include "models/protocol/id_comparisons.h"
+#include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/load.h"
@@ -22,16 +25,18 @@ namespace {
 using scenario::Involvement;
 
 // Chooses distinct epochs that ascend along `masters`, as far as the stated ones allow. For A, B, C
-// with B stated as 5, A gets 1 and C gets 6. With B stated as 1, A gets 2 and C gets 3.
-NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& masters) {
-  NodeEpochs epochs(scenario.nodes.size());
+// with B stated as 5, A gets 1 and C gets 6. With B stated as 1, A gets 2 and C gets 3, unless the
+// `least` epoch is 0.
+NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& masters,
+                         protocol::Epoch least) {
+  NodeEpochs epochs(scenario.nodes.size()), stated;
   for (const std::size_t i : masters) {
-    if (scenario.nodes[i].epoch) epochs[i] = scenario.nodes[i].epoch->value;
+    if (scenario.nodes[i].epoch) stated.push_back(epochs[i] = scenario.nodes[i].epoch->value);
   }
-  protocol::Epoch next = 1;
+  protocol::Epoch next = least;
   for (const std::size_t i : masters) {
-    while (contains(epochs, next)) ++next;  // Skip the epochs that are taken.
-    if (!scenario.nodes[i].epoch) epochs[i] = next;
+    while (contains(stated, next)) ++next;  // Skip the epochs that are taken.
+    if (!scenario.nodes[i].epoch) epochs[i] = next++;
     next = std::max(next, epochs[i]);
   }
   return epochs;
@@ -48,13 +53,16 @@ bool can_contest_slots(Involvement involvement) {
 // Returns equal values for two assignments of epochs that give the same runs. Only two things
 // matter: the order of the masters that can contest slots, and which of those that would bump their
 // epoch skip that because they already have the greatest. Stated epochs can be equal.
+// SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus in src/cluster.c.
 std::pair<NodeIndices, NodeIndices> classify_epochs(const scenario::Scenario& scenario,
-                                                    const NodeEpochs& epochs,
+                                                    const InitialOrder& order,
                                                     const std::vector<Involvement>& involvement) {
+  const NodeEpochs& epochs = order.epochs;
   const NodeIndices masters = sort_masters(scenario, epochs);
   const auto contests = [&](std::size_t i) { return can_contest_slots(involvement[i]); };
   const auto skips_bump = [&](std::size_t i) {
-    return may_bump_epoch(involvement[i]) && epochs[i] == epochs[masters.back()];
+    return may_bump_epoch(involvement[i]) && epochs[i] != 0 &&
+           epochs[i] == order.current_epoch.value_or(epochs[masters.back()]);
   };
   return {filter_to_vector(masters, contests), filter_to_vector(masters, skips_bump)};
 }
@@ -118,6 +126,102 @@ std::vector<Involvement> find_involvement_without_joins(scenario::Scenario scena
   return scenario::find_involvement(scenario);
 }
 
+// Returns the masters that may bump their config epoch. Involvement::full includes more, since a
+// view or a harmless command also gives it.
+NodeIndices list_bumping_masters(scenario::Scenario scenario) {
+  const auto has_tool = [](const scenario::OperatorSpec& op) { return op.tool.has_value(); };
+  const auto sends = [&](const char* action) { return sends_action(scenario, action); };
+  const bool has_cause = std::ranges::any_of(scenario.operators, has_tool) ||
+                         std::ranges::any_of(std::array{"IMPORTING", "NODE", "BUMPEPOCH",
+                                                        "FAILOVER", "MIGRATION", "MIGRATESLOTS"},
+                                             sends);
+  const std::vector<scenario::ViewSpec> views = std::exchange(scenario.views, {});
+  const std::vector<Involvement> involvement = scenario::find_involvement(scenario);
+  const NodeIndices masters = sort_masters(scenario, list_initial_epochs(scenario.nodes));
+  return filter_to_vector(masters, [&](std::size_t i) {
+    const auto* const view = find_by(views, &scenario::ViewSpec::node, scenario.nodes[i].name);
+    return (has_cause && may_bump_epoch(involvement[i])) || (view && !view->importing.empty());
+  });
+}
+
+// Whether a greater current epoch would make a master bump that otherwise keeps its config epoch.
+bool can_skip_bump(const NodeEpochs& epochs, const NodeIndices& bumping_masters) {
+  const protocol::Epoch greatest = std::ranges::max(epochs);
+  return greatest != 0 && contains(bumping_masters, greatest, [&](auto i) { return epochs[i]; });
+}
+
+// Whether the view of every node has this member.
+bool is_stated_in_views(const scenario::Scenario& scenario,
+                        std::optional<protocol::Epoch> scenario::ViewSpec::* member) {
+  return !scenario::has_default_views(scenario) && scenario.views.size() == scenario.nodes.size() &&
+         std::ranges::all_of(scenario.views, [&](const auto& view) { return !!(view.*member); });
+}
+
+bool depends_on_current_epoch(const CheckTarget& target) {
+  const scenario::Scenario& scenario = *target.scenario;
+  if (scenario.current_epoch || is_stated_in_views(scenario, &scenario::ViewSpec::current_epoch))
+    return false;
+  if (depends_on_epoch_values(target)) return true;
+  if (has_open_epochs(scenario)) return false;  // It is varied.
+  const NodeIndices bumping = list_bumping_masters(scenario);
+  if (scenario::has_fixed_epochs(scenario)) return !bumping.empty();  // Each has its own greatest.
+  return can_skip_bump(list_initial_epochs(scenario.nodes), bumping);
+}
+
+// A takeover is the only bump that starts from the epoch of a replica.
+bool depends_on_replica_epochs(const scenario::Scenario& scenario) {
+  const auto is_open = [](const auto& node) { return node.replica_of && !node.epoch; };
+  const auto takes_over = [](const oper::Command& command) {
+    return equals_ignore_case(command.args.back().text, "TAKEOVER");
+  };
+  return std::ranges::any_of(scenario.nodes, is_open) && find_command_step(scenario, takes_over);
+}
+
+// An election has an epoch above every earlier vote, unless the replica's current epoch is stale.
+bool depends_on_last_votes(const scenario::Scenario& scenario) {
+  const auto may_be_stale = [](const auto& view) { return view.current_epoch.has_value(); };
+  return scenario.has_replicas() && scenario::has_fixed_epochs(scenario) &&
+         std::ranges::any_of(scenario.views, may_be_stale) &&
+         !is_stated_in_views(scenario, &scenario::ViewSpec::last_vote_epoch);
+}
+
+// Whether a tool has two nodes to treat in turn that the scenario does not put in order, or its
+// probes can see different moments.
+bool depends_on_tool_order(const scenario::Scenario& scenario) {
+  const std::size_t masters = scenario.master_names().size();
+  const bool is_concurrent =
+      std::ranges::count_if(scenario.operators, [](const auto& op) { return !op.wait_for; }) > 1;
+  return std::ranges::any_of(scenario.operators, [&](const scenario::OperatorSpec& op) {
+    if (!op.tool) return false;
+    if (is_concurrent || op.tool->version == oper::ToolVersion::redis_trib_3_0) return true;
+    if (op.tool->kind != oper::ToolKind::reshard)
+      return masters > 2 || (op.tool->is_recovery() && !scenario.faults.empty());
+    // It informs the destination and the source first. An atomic migration informs no node.
+    return op.tool->sources.size() > 1 || (masters > 3 && !oper::is_atomic(op.tool->version));
+  });
+}
+
+bool has_unmapped_key(const scenario::SessionSpec& session) {
+  for (const client::ProgramItem& item : session.program) {
+    for (const auto& command : item.commands) {
+      const protocol::Slot slot = protocol::key_slot(client::extract_keys(command).front());
+      if (!contains(std::views::keys(session.map), slot)) return true;
+    }
+  }
+  return false;
+}
+
+bool depends_on_persistence(const scenario::Scenario& scenario) {
+  const auto restarts = [](const scenario::FaultSpec& fault) {
+    return fault.kind == sim::FaultKind::crash && fault.recovers;
+  };
+  const auto has_keys = [](const auto& node) { return !node.keys.empty(); };
+  const bool uses_keys = std::ranges::any_of(scenario.nodes, has_keys) ||
+                         !scenario.clients.sessions.empty() || sends_action(scenario, "SET");
+  return scenario.servers.persist_keys && uses_keys &&
+         std::ranges::any_of(scenario.faults, restarts);
+}
+
 bool has_goal_on_epochs(const CheckTarget& target) {
   return std::ranges::any_of(target.properties, [](const sim::Property& each) {
     // The name of a goal is its text.
@@ -155,6 +259,26 @@ bool takes_new_id(const scenario::Scenario& scenario) {
   });
 }
 
+std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target) {
+  if (target.is_textbook()) return {};
+  const scenario::Scenario& scenario = target.scenario.value();
+  std::vector<scenario::Assumption> list;
+  if (has_open_epochs(scenario) && depends_on_epoch_values(target))
+    list.push_back({"epoch-values", "unstated config epochs are the smallest unused numbers"});
+  if (depends_on_current_epoch(target))
+    list.push_back({"current-epoch", "the current epoch is the greatest config epoch"});
+  if (depends_on_replica_epochs(scenario))
+    list.push_back({"replica-epochs", "a replica's own config epoch is 0"});
+  if (depends_on_last_votes(scenario))
+    list.push_back({"last-votes", "no vote was cast that the views do not state"});
+  if (depends_on_tool_order(scenario))
+    list.push_back({"tool-order", "a tool visits the nodes in the order of the scenario"});
+  if (std::ranges::any_of(scenario.clients.sessions, has_unmapped_key))
+    list.push_back({"client-maps", "a client has cached only the slots in its 'map'"});
+  if (depends_on_persistence(scenario)) list.push_back({"durable-keys", "keys survive a restart"});
+  return list;
+}
+
 InitialOrders list_epoch_orders(const CheckTarget& target, bool is_for_proof) {
   constexpr std::size_t kMaxPermutations = 40'320;  // of 8 masters
   const scenario::Scenario& scenario = target.scenario.value();
@@ -172,24 +296,38 @@ InitialOrders list_epoch_orders(const CheckTarget& target, bool is_for_proof) {
   }
   if (has_other_epoch(scenario)) result.covers_epochs = false;
   const NodeIndices default_order = sort_masters(scenario, result.list[0].epochs);
-  auto [permuted, others] = select_permuted(scenario, default_order, involvement);
-  std::set known_classes = {classify_epochs(scenario, result.list[0].epochs, involvement)};
-  for (std::size_t count = 0; count < kMaxPermutations; ++count) {
-    // The order of the other masters is irrelevant, but they use up numbers. They usually take the
-    // lowest. If B's epoch is stated as 2, however, A can be below B only if they leave 1 to A.
-    for (const bool others_first : {true, false}) {
-      NodeIndices masters = permuted;
-      masters.insert(others_first ? masters.begin() : masters.end(), others.begin(), others.end());
-      NodeEpochs epochs = assign_epochs(scenario, masters);
-      // Stated epochs can contradict the permutation, so classify the order that has resulted.
-      const bool is_new =
-          known_classes.insert(classify_epochs(scenario, epochs, involvement)).second;
-      if (is_new) result.list.push_back({std::move(epochs), ids});
+  const auto groups = select_permuted(scenario, default_order, involvement);
+  std::set known_classes = {classify_epochs(scenario, result.list[0], involvement)};
+  // Stated epochs can contradict a permutation, so this classifies the order that has resulted.
+  const auto add_if_new = [&](InitialOrder order) {
+    if (known_classes.insert(classify_epochs(scenario, order, involvement)).second)
+      result.list.push_back(std::move(order));
+  };
+  const auto add_permutations = [&](NodeIndices permuted, protocol::Epoch least) {
+    for (std::size_t count = 0; count < kMaxPermutations; ++count) {
+      // The order of the other masters is irrelevant, but they use up numbers. They usually take
+      // the lowest. If B's epoch is stated as 2, however, A may need the 1 to be below B.
+      for (const bool others_first : {true, false}) {
+        NodeIndices masters = permuted;
+        masters.insert(others_first ? masters.begin() : masters.end(), groups.second.begin(),
+                       groups.second.end());
+        add_if_new({assign_epochs(scenario, masters, least), ids});
+      }
+      if (!std::ranges::next_permutation(permuted).found) return;
     }
-    result.epoch_orders = result.list.size();
-    if (!std::ranges::next_permutation(permuted).found) return result;
+    result.is_truncated = true;
+  };
+  add_permutations(groups.first, /*least=*/1);
+  // A new master has epoch 0. That gives another order only if stated epochs leave no room.
+  const auto is_stated = [&](std::size_t i) { return scenario.nodes[i].epoch.has_value(); };
+  if (std::ranges::any_of(default_order, is_stated)) add_permutations(groups.first, /*least=*/0);
+  const NodeIndices bumping = list_bumping_masters(scenario);
+  for (std::size_t i = 0, end = result.list.size(); !scenario.current_epoch && i < end; ++i) {
+    InitialOrder order = result.list[i];
+    order.current_epoch = std::ranges::max(order.epochs) + 1;
+    if (can_skip_bump(order.epochs, bumping)) add_if_new(std::move(order));
   }
-  result.is_truncated = true;
+  result.epoch_orders = result.list.size();
   return result;
 }
 
@@ -197,7 +335,8 @@ CheckTarget make_ordered_target(const CheckTarget& target, const InitialOrder& o
   // Traces embed the scenario, so it states the IDs and epochs only if they are not the defaults.
   scenario::Scenario scenario = target.scenario.value();
   const bool has_other_ids = order.ids != NodeIdChooser(target).default_ids();
-  const bool has_other_epochs = order.epochs != list_initial_epochs(scenario.nodes);
+  const bool has_other_epochs =
+      order.epochs != list_initial_epochs(scenario.nodes) || order.current_epoch;
   const bool renews_views = has_other_epochs && scenario::has_default_views(scenario);
   for (std::size_t i = 0; i < scenario.nodes.size(); ++i) {
     scenario::NodeSpec& node = scenario.nodes[i];
@@ -205,6 +344,7 @@ CheckTarget make_ordered_target(const CheckTarget& target, const InitialOrder& o
     if (has_other_epochs && !node.replica_of)
       node.epoch = {.value = order.epochs[i], .at = node.name.at};
   }
+  if (order.current_epoch) scenario.current_epoch = {.value = *order.current_epoch};
   if (renews_views) {  // They have the greatest epoch.
     scenario.views.clear();
     scenario::separate_unjoined_nodes(scenario);

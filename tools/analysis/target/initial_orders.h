@@ -7,6 +7,7 @@
 // docs/internals/search.md has the argument for both.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,8 @@ struct InitialOrder {
   NodeEpochs epochs;
   std::vector<std::string> ids;          // by node
   std::vector<IdPair> fixed_pairs = {};  // Other orders cover the reverse of each.
+  // If set, the current epoch, which is above all config epochs, as after a failed election.
+  std::optional<protocol::Epoch> current_epoch = {};
 };
 
 struct InitialOrders {
@@ -39,9 +42,13 @@ bool depends_on_epoch_values(const CheckTarget& target);
 // Whether a node can get a new ID, whose order is not varied.
 bool takes_new_id(const scenario::Scenario& scenario);
 
-// Returns orders with the default IDs. The open epochs are the smallest unused numbers. If their
-// values matter, the orders cover them only for a goal or with `is_for_proof`, which takes many
-// more.
+// Returns a clause for each input that the scenario leaves unstated, that the search does not vary,
+// and on which a verdict of this scenario can depend. A textbook model has none.
+std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target);
+
+// Returns orders with the default IDs. The open epochs are the smallest unused numbers from 1, or
+// from 0 if only that gives the order. If their values matter, the orders cover them only for a
+// goal or with `is_for_proof`, which takes many more.
 // REQUIRES: `target` is a scenario.
 InitialOrders list_epoch_orders(const CheckTarget& target, bool is_for_proof);
 

@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint64_t kStepsBeforeBackoff = 8;
 constexpr sim::Duration kMaxBackoff = sim::milliseconds(500);
 constexpr std::size_t kMaxRememberedCommands = 1024;  // A loop of retries has fewer.
+constexpr sim::Duration kMaxTiePause = sim::milliseconds(1);
 
 std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& members) {
   std::map<sim::ActorId, sim::Process*> processes;
@@ -104,6 +105,11 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
                                std::function<void()> take) {
   if (!step.fair && !context_.request.takes_optional_steps) return;
   Member& member = members_.at(id);
+  if (const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+      op != nullptr && !op->state().tied_nodes.empty()) {  // The shortest pause decides the tie.
+    context_.loop.schedule({random_.below(kMaxTiePause.us)}, std::move(take));
+    return;
+  }
   const bool is_ordinary = context_.request.ordinary.has_value();
   const bool is_poll = is_ordinary && members_.contains(step.peer);
   if (is_poll) {

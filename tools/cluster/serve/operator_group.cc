@@ -16,6 +16,7 @@ OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::stri
     const auto& initial =
         dynamic_cast<const oper::Operator&>(*compiled.system->spec().actors[index(id)]);
     oper::OperatorConfig config = initial.config();
+    config.varies_ties = false;  // Each step() must send a command.
     const std::string& password = scenario.servers.password;
     if (!password.empty()) config.migrate_options = {"AUTH", password};
     auto actor = std::make_unique<oper::Operator>(initial.plan(), std::move(config));

@@ -319,6 +319,8 @@ void Clients::on_unreachable(std::size_t session, sim::Effects& effects) {
   }
   if (current.pending.empty()) begin_item(session);
   PendingCommand& pending = current.pending.front();
+  // The node would otherwise add the next commands to the unfinished transaction.
+  if (pending.stage > 0) drop_connection(session, target(session, pending), effects);
   current.slot_map.erase(command_slot(item(session), pending));
   const Policy& policy = spec_->sessions[session].policy;
   count_attempt(policy, pending.attempts);

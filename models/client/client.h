@@ -79,10 +79,10 @@ struct Request {
 
 // A reply that no order of the operations on its key explains.
 struct WrongReply {
-  std::size_t session = 0;
+  std::uint8_t session = 0, node = 0;
   std::string command, key;
   RegisterValue observed;
-  auto members() const { return std::tie(session, command, key, observed); }
+  auto members() const { return std::tie(session, node, command, key, observed); }
   bool operator==(const WrongReply&) const = default;
 };
 
@@ -93,9 +93,9 @@ struct ClientsState {
   // late reply can be recognized. Keyed by the connection's first session and its node index.
   std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> generations;
   std::map<std::string, Register> registers;  // The history of each key.
-  std::optional<WrongReply> first_wrong_reply;
+  std::vector<WrongReply> wrong_replies;      // The first of each key, in their order.
   auto members() const {
-    return std::tie(sessions, outstanding, generations, registers, first_wrong_reply);
+    return std::tie(sessions, outstanding, generations, registers, wrong_replies);
   }
   bool operator==(const ClientsState&) const = default;
 };
@@ -159,7 +159,7 @@ class Clients final : public sim::Actor {
   void finish(std::size_t session, std::uint8_t command);
   void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
                     sim::Effects& effects);
-  void check_reply(std::size_t session, PendingCommand& pending, const protocol::Reply& reply);
+  void check_reply(const Request& request, PendingCommand& pending, const protocol::Reply& reply);
   PendingCommand* find_pending(std::size_t session, std::uint8_t command);
 
   ClientsSpecPtr spec_;

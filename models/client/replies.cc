@@ -92,7 +92,7 @@ void Clients::on_reply(const Request& request, const Reply& reply, sim::Effects&
   } else if (request.kind == Kind::queued) {
     ++pending->stage;
   } else {
-    check_reply(request.session, *pending, reply);
+    check_reply(request, *pending, reply);
     finish(request.session, request.command);
   }
 }
@@ -203,8 +203,8 @@ void Clients::finish(std::size_t session, std::uint8_t command) {
 }
 
 // Records the results of a command or transaction in the history and checks them.
-void Clients::check_reply(std::size_t session, PendingCommand& pending, const Reply& reply) {
-  const ProgramItem& current = item(session);
+void Clients::check_reply(const Request& request, PendingCommand& pending, const Reply& reply) {
+  const ProgramItem& current = item(request.session);
   std::size_t op = 0;
   const bool exec = current.kind == ProgramItem::Kind::transaction;
   if (exec && reply.items.size() != current.commands.size()) {  // Nil: nothing was executed.
@@ -225,8 +225,8 @@ void Clients::check_reply(std::size_t session, PendingCommand& pending, const Re
       const bool is_array = current.commands[i][0] == "MGET" && k < result.items.size();
       const RegisterValue observed = to_register_value(is_array ? result.items[k] : result);
       if (history.is_violated() || history.complete(id, observed)) continue;
-      if (!state_.first_wrong_reply)
-        state_.first_wrong_reply = WrongReply{session, current.commands[i][0], key, observed};
+      state_.wrong_replies.push_back(
+          {request.session, request.node, current.commands[i][0], key, observed});
     }
   }
 }

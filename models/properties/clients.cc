@@ -9,6 +9,7 @@
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 
 namespace slotlab::properties {
 
@@ -32,7 +33,7 @@ struct KeyExpectation {
   std::string key;
   std::set<RegisterValue> acceptable;
   bool bad_read = false;
-  bool is_final = false;  // The run has ended, so a copy that is left on a replica does not count.
+  bool is_final = false;
 };
 
 RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id,
@@ -63,43 +64,45 @@ bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view,
                       const KeyExpectation& expectation, bool permanently_down) {
   return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
     if ((status(view, id) == sim::Status::permanently_down) != permanently_down) return false;
-    if (expectation.is_final && is_left_on_replica(roles, view, id, expectation.slot)) return false;
     const RegisterValue value = find_stored_value(view, id, expectation);
     return value.has_value() && expectation.acceptable.contains(value);
   });
 }
 
-// Returns the value that a client reads if it starts at `owner` and follows an ASK redirection.
-// REQUIRES: `owner` claims the slot.
-RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view,
-                            sim::ActorId owner, const DurableState& config,
-                            const KeyExpectation& expectation) {
-  const RegisterValue local = find_stored_value(view, owner, expectation);
+// Returns the node that replies to a client which starts at `owner` and follows an ASK redirection,
+// or kNoActor. REQUIRES: `owner` claims the slot.
+sim::ActorId route_read(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId owner,
+                        const DurableState& config, const KeyExpectation& expectation) {
   const protocol::NodeId to = config.migrating_to[expectation.slot];
-  if (local || to == kNoNode) return local;
+  if (to == kNoNode || find_stored_value(view, owner, expectation)) return owner;
   const sim::ActorId target = roles.directory[to].actor;
-  const DurableState* target_config = effective_config(view, target);
-  if (target_config == nullptr) return std::nullopt;
-  const bool accepts_asking = claims(*target_config, expectation.slot) ||
-                              target_config->importing_from[expectation.slot] != kNoNode;
-  return accepts_asking ? find_stored_value(view, target, expectation) : std::nullopt;
+  const DurableState* const other = effective_config(view, target);
+  const bool accepts_asking = other && (claims(*other, expectation.slot) ||
+                                        other->importing_from[expectation.slot] != kNoNode);
+  return accepts_asking ? target : sim::kNoActor;
 }
 
-bool is_readable(const ActorRoles& roles, const sim::SystemView& view,
-                 const KeyExpectation& expectation) {
-  bool claimed = false;
+// Returns nullopt if a client can read an acceptable value. Otherwise returns a node that replies
+// with another one, or kNoActor.
+std::optional<sim::ActorId> find_failed_read(const ActorRoles& roles, const sim::SystemView& view,
+                                             const KeyExpectation& expectation) {
+  std::optional<sim::ActorId> replier;
   for (const sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
     if (config == nullptr || !is_master(*config) || !claims(*config, expectation.slot)) continue;
-    claimed = true;
-    if (expectation.acceptable.contains(simulate_read(roles, view, id, *config, expectation)))
-      return true;
+    replier = route_read(roles, view, id, *config, expectation);
+    if (expectation.acceptable.contains(replier == sim::kNoActor
+                                            ? std::nullopt
+                                            : find_stored_value(view, *replier, expectation)))
+      return std::nullopt;
   }
-  if (claimed) return false;
-  // A slot without an owner serves nothing, which slot-has-owner reports. Here it is enough that
-  // the data still exists.
-  return expectation.acceptable.contains(std::nullopt) ||
-         is_stored_on_any(roles, view, expectation, false);
+  if (replier) return replier;
+  // A slot without an owner serves nothing, which slot-has-owner reports. For no-lost-writes it is
+  // enough that the data still exists.
+  const bool suffices =
+      expectation.acceptable.contains(std::nullopt) ||
+      (!expectation.is_final && is_stored_on_any(roles, view, expectation, false));
+  return suffices ? std::nullopt : std::optional(sim::kNoActor);
 }
 
 // Returns true if only permanently down nodes store the acknowledged value. Replication lag or the
@@ -135,7 +138,7 @@ Violation make_unreadable_key_violation(const ActorRoles& roles, const sim::Syst
 std::optional<KeyExpectation> find_unreadable_key(const ActorRoles& roles,
                                                   const sim::SystemView& view) {
   for (KeyExpectation& expectation : collect_expectations(roles, view)) {
-    const bool bad = expectation.bad_read || !is_readable(roles, view, expectation);
+    const bool bad = expectation.bad_read || find_failed_read(roles, view, expectation);
     if (bad && !is_lost_with_node(roles, view, expectation)) return std::move(expectation);
   }
   return std::nullopt;
@@ -143,6 +146,14 @@ std::optional<KeyExpectation> find_unreadable_key(const ActorRoles& roles,
 
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
   return !find_unreadable_key(roles, view);
+}
+
+std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view) {
+  const std::vector<WrongReply> replies = list_wrong_replies(roles, view);
+  if (replies.empty()) return std::nullopt;
+  Violation violation = replies.front().violation;
+  violation.found_by.clear();
+  return violation;
 }
 
 std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::SystemView& view) {
@@ -241,31 +252,42 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
   for (KeyExpectation& key : collect_expectations(roles, view)) {
     key.is_final = is_final;
     if (clients != nullptr) key.acceptable = list_final_values(*clients, key.key);
-    keys.push_back({key.slot, key.key, key.acceptable, {}, is_lost_with_node(roles, view, key)});
-    if (!is_readable(roles, view, key))
-      keys.back().problem = make_unreadable_key_violation(roles, view, key);
+    KeyStatus& status = keys.emplace_back(KeyStatus{key.slot, key.key, key.acceptable, {}});
+    const std::optional<sim::ActorId> replier = find_failed_read(roles, view, key);
+    if (!replier) continue;
+    status.problem = make_unreadable_key_violation(roles, view, key);
+    status.replier = *replier;
+    status.is_nil = replier != sim::kNoActor && !find_stored_value(view, *replier, key);
   }
   return keys;
 }
 
-std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view) {
-  if (linearizable(roles, view)) return std::nullopt;
+std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view) {
+  std::vector<WrongReply> replies;
+  if (linearizable(roles, view)) return replies;
   const client::Clients& clients = *find_clients(roles, view);
-  Violation violation{.property = kLinearizable};
-  const std::optional<client::WrongReply>& reply = clients.state().first_wrong_reply;
-  if (!reply) return violation;  // a rejected write has been observed
   const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
-  auto valid = clients.state().registers.at(reply->key).possible_values();
-  if (valid.size() > 1) valid.erase(reply->observed);  // It has become valid only since, as by DEL.
-  std::string expected;
-  for (const RegisterValue& value : valid)
-    expected += (expected.empty() ? "" : " or ") + quote(value);
-  const bool should_be_gone = valid.size() == 1 && valid.contains(std::nullopt);
-  violation.kind = should_be_gone ? Violation::Kind::revived_key : Violation::Kind::stale_reply;
-  violation.key = reply->key;
-  violation.values = {clients.spec().sessions[reply->session].name, reply->command,
-                      quote(reply->observed), expected};
-  return violation;
+  for (const client::WrongReply& reply : clients.state().wrong_replies) {
+    const client::Register& history = clients.state().registers.at(reply.key);
+    auto valid = history.possible_values();
+    if (valid.size() > 1)
+      valid.erase(reply.observed);  // It has become valid only since, as by DEL.
+    const bool should_be_gone = valid.size() == 1 && valid.contains(std::nullopt);
+    Violation violation{
+        .property = kLinearizable,
+        .kind = should_be_gone ? Violation::Kind::revived_key : Violation::Kind::stale_reply,
+        .key = reply.key,
+        .values = {clients.spec().sessions[reply.session].name, reply.command,
+                   quote(reply.observed), join(map_to_vector(valid, quote), " or ")}};
+    if (history.has_invalid_read()) violation.report_as(kNoLostWrites);
+    replies.push_back({violation, valid, !reply.observed, reply.node});
+  }
+  for (const auto& [key, history] : clients.state().registers) {
+    if (history.is_violated() &&
+        !contains(clients.state().wrong_replies, key, &client::WrongReply::key))
+      replies.push_back({{.property = kLinearizable, .key = key}});
+  }
+  return replies;
 }
 
 std::vector<PropertyInfo> list_client_properties() {

@@ -20,11 +20,14 @@ struct KeyStatus {
   std::string key;
   std::set<std::optional<std::string>> acceptable;  // by the client history; nullopt: no such key
   std::optional<Violation> problem;                 // unless an acceptable value is readable
-  bool is_lost_with_node = false;  // only permanently down nodes store an acceptable value
+  // With a problem, the node that replies to GET, if any does, and whether that reply is nil.
+  sim::ActorId replier = sim::kNoActor;
+  bool is_nil = false;
 };
 
 // Returns the status of the initial keys and of all keys that clients use.
-// If `is_final`, the acceptable values are those of list_final_values().
+// If `is_final`, the acceptable values are those of list_final_values(), and a key must also have
+// an owner.
 std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view,
                                     bool is_final = false);
 
@@ -34,7 +37,14 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
 std::set<std::optional<std::string>> list_final_values(const client::Clients& clients,
                                                        const std::string& key);
 
-// Returns the first reply to a client that no order of the key's operations explains.
-std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view);
+// A reply to a client that no order of its key's operations explains.
+struct WrongReply {
+  Violation violation;  // It names the key.
+  std::set<std::optional<std::string>> valid = {};
+  bool is_nil = false;
+  std::optional<std::size_t> node = {};  // unset if a refused write has been observed instead
+};
+// Returns the first of each key, in their order. Reads only the clients of `view`.
+std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

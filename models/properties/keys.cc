@@ -4,6 +4,7 @@
 
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
 
 namespace slotlab::properties {
 
@@ -18,9 +19,11 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
     if (!is_master(state.config)) continue;
     for (SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
       if (state.keys[slot].empty() || claims(state.config, slot)) continue;
-      return at_slot(
-          roles, slot,
-          {.key = state.keys[slot].begin()->first, .nodes = {node_name(roles, state.config.me)}});
+      const std::string& key = state.keys[slot].begin()->first;
+      const protocol::Slot number = protocol::key_slot(key);
+      return Violation{.slots = protocol::SlotRange{number, number},
+                       .key = key,
+                       .nodes = {node_name(roles, state.config.me)}};
     }
   }
   return std::nullopt;
@@ -35,17 +38,7 @@ std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::Syste
   return std::nullopt;
 }
 
-}  // namespace
-
-bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
-                const std::string& key) {
-  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
-    return status(view, id) != sim::Status::permanently_down &&
-           node_state(view, id).keys[slot].contains(key) &&
-           !is_left_on_replica(roles, view, id, slot);
-  });
-}
-
+// Before Redis 7.2, a master that loses a slot deletes its keys without informing its replicas.
 bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
                         SlotClass slot) {
   const node::DurableState& config = node_state(view, id).config;
@@ -57,6 +50,17 @@ bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, si
   const node::DurableState& source = node_state(view, master).config;
   return is_live(view, master) && is_master(source) && !claims(source, slot) &&
          source.importing_from[slot] == protocol::kNoNode;
+}
+
+}  // namespace
+
+bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
+                const std::string& key) {
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
+    return status(view, id) != sim::Status::permanently_down &&
+           node_state(view, id).keys[slot].contains(key) &&
+           !is_left_on_replica(roles, view, id, slot);
+  });
 }
 
 std::vector<PropertyInfo> list_key_properties() {

@@ -36,6 +36,7 @@ inline constexpr const char* kValidRedirections = "valid-redirections";
 inline constexpr const char* kReplicasAgree = "replicas-agree";
 inline constexpr const char* kValidElections = "valid-elections";
 inline constexpr const char* kNoUndoneFailover = "no-undone-failover";
+inline constexpr const char* kNoLastingDamage = "no-lasting-damage";
 inline constexpr const char* kNoAccidentalMerge = "no-accidental-merge";
 inline constexpr const char* kWorkloadValues = "workload-values";
 inline constexpr const char* kScriptAssertion = "script-assertion";

@@ -1,4 +1,4 @@
-// How a run has ended, once its faults are over and the cluster is stable. Both judges fill this
+// How a run has ended, once its faults are over and the cluster is stable. The judge fills this
 // type, and all reports use its order and its words. See docs/reference/results.md, "Outcomes".
 #pragma once
 

@@ -33,11 +33,8 @@ std::vector<PropertyInfo> list_progress_properties();
 bool procedure_done(const ActorRoles& roles, const sim::SystemView& view);
 bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view);
 
-// Whether `id` is a replica whose live master has given up the slot, so that no failover serves its
-// keys. Before Redis 7.2, a master that loses a slot deletes them without informing its replicas.
-bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
-                        protocol::SlotClass slot);
-// Whether a node that is live or can restart stores the key, other than such a replica.
+// Whether a node that is live or can restart stores the key, other than a replica whose
+// live master has given up the slot.
 bool key_exists(const ActorRoles& roles, const sim::SystemView& view, protocol::SlotClass slot,
                 const std::string& key);
 

@@ -39,8 +39,8 @@ NodesById index_nodes(const ClusterSnapshot& snapshot) {
 }
 
 protocol::SlotClasses partition_slots(const NodesById& nodes,
-                                      const std::vector<protocol::SlotRange>& slots) {
-  std::vector<protocol::SlotRange> ranges;
+                                      const std::vector<protocol::SlotRange>& slots,
+                                      std::vector<protocol::SlotRange> ranges) {
   for (const auto& [id, node] : nodes) {
     if (node == nullptr) continue;
     for (const protocol::NodeLine& line : node->view->nodes) {
@@ -54,14 +54,17 @@ protocol::SlotClasses partition_slots(const NodesById& nodes,
 
 // Presents a snapshot as a system state with one model node per node ID.
 //
-// In a complete snapshot, an ID without a process is permanently down. Otherwise it may belong to
-// an unknown node, and gets the state that is most favourable to every property: down, able to
-// restart, and claiming all slots. A violation therefore never depends on an unknown node.
+// In a complete snapshot, an ID without a process is permanently down and has no slots. Otherwise
+// it may belong to an unknown node, and gets the state that is most favourable to every property:
+// down, able to restart, and claiming all slots. A violation therefore never depends on an unknown
+// node.
 class SnapshotState final : public sim::SystemView {
  public:
   SnapshotState(const NodesById& nodes, bool is_complete,
-                const std::vector<protocol::SlotRange>& slots) {
-    roles_.slots = partition_slots(nodes, slots);
+                const std::vector<protocol::SlotRange>& slots,
+                const std::vector<protocol::SlotRange>& distinguished = {})
+      : is_complete_(is_complete) {
+    roles_.slots = partition_slots(nodes, slots, distinguished);
     roles_.anchor_owner.assign(roles_.slots.count(), sim::kNoActor);
     sim::SystemSpec spec;
     for (const auto& [id, node] : nodes) {
@@ -117,16 +120,22 @@ class SnapshotState final : public sim::SystemView {
     node::NodeState state;
     node::DurableState& config = state.config;
     config.me = roles_.directory.by_id(id);
-    config.nodes[config.me] = {};
-    config.owner.assign(roles_.slots.count(), node != nullptr ? protocol::kNoNode : config.me);
+    const bool is_unknown = node == nullptr && !is_complete_;
+    config.nodes[config.me] = {.replica = node == nullptr && is_complete_};
+    config.owner.assign(roles_.slots.count(), is_unknown ? config.me : protocol::kNoNode);
     config.migrating_to.assign(roles_.slots.count(), protocol::kNoNode);
     config.importing_from = config.migrating_to;
+    state.keys = node::DataSet(roles_.slots.count());
     if (node != nullptr) {
+      for (const auto& [slot, keys] : node->keys) {
+        const auto slot_class = roles_.slots.find_class(slot);
+        if (slot_class && !keys.empty() && state.keys[*slot_class].empty())
+          state.keys.set(*slot_class, keys.front(), "");
+      }
       copy_view(*node->view, config);
       config.nodes.at(config.me).shard = find_shard(node->view->myself());
       state.memory.state_ok = node->view->state_ok;
     }
-    state.keys = node::DataSet(roles_.slots.count());
     state.written = config;
     return state;
   }
@@ -159,6 +168,7 @@ class SnapshotState final : public sim::SystemView {
     }
   }
 
+  const bool is_complete_;
   ActorRoles roles_;
   std::map<std::string, protocol::NodeId> shards_;  // by shard ID
   sim::Environment environment_;
@@ -227,7 +237,7 @@ std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& 
   std::vector<SnapshotResult> results;
   for (const std::string& property : properties) {
     const PropertyInfo& info = *find_property(property);
-    SIM_ASSERT(is_snapshot_property(info), property);
+    SIM_ASSERT(is_snapshot_property(info) || property == kNoOrphanedKeys, property);
     if (auto violation = info.find_violation(state.roles(), state)) {
       results.push_back({sim::Verdict::violated, std::move(*violation)});
     } else {
@@ -236,6 +246,17 @@ std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& 
     }
   }
   return results;
+}
+
+std::string visit_snapshot(
+    const ClusterSnapshot& snapshot, const std::vector<protocol::SlotRange>& ranges,
+    const std::function<void(const ActorRoles&, const sim::SystemView&)>& visit) {
+  const NodesById nodes = index_nodes(snapshot);
+  if (std::string error = find_invalid_ids(nodes, snapshot); !error.empty()) return error;
+  const SnapshotState state(nodes, describe_unknown_node(snapshot).empty(), protocol::kEverySlot,
+                            ranges);
+  visit(state.roles(), state);
+  return {};
 }
 
 SnapshotResult evaluate_reachability(std::string_view property, const ClusterSnapshot& snapshot,

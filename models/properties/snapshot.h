@@ -2,6 +2,7 @@
 // backend could not obtain is absent, never replaced by a default.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -39,6 +40,7 @@ struct NodeSnapshot {
   std::string error = {};  // the reason why `view` is unknown
   // Whether the node is a replica that has reached its master's offset. nullopt if unknown.
   std::optional<bool> in_sync = {};
+  bool sends_keys = false;  // It is known to be in a MIGRATE or an atomic migration.
   // Sorted key names, as in CLUSTER GETKEYSINSLOT. The keys of a slot without an entry are unknown.
   std::map<protocol::Slot, std::vector<std::string>> keys = {};
 };
@@ -60,7 +62,7 @@ struct SnapshotResult {
 // Evaluates a property for the given slots, with the predicate that the model checker uses. If the
 // status or view of a node is unknown, the verdict is `violated` if the other nodes prove a
 // violation, and otherwise `inconclusive`.
-// REQUIRES: is_snapshot_property().
+// REQUIRES: is_snapshot_property(), or it is no-orphaned-keys.
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots = {
                                      {0, protocol::kSlots - 1}});
@@ -68,6 +70,13 @@ SnapshotResult evaluate_property(std::string_view property, const ClusterSnapsho
 std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& properties,
                                                 const ClusterSnapshot& snapshot,
                                                 const std::vector<protocol::SlotRange>& slots);
+
+// Presents the snapshot to `visit` as a state of the model, in which each of `ranges` consists of
+// whole slot classes. It has only the first key of each class, and no operators or clients. Returns
+// why that is impossible, or "".
+std::string visit_snapshot(
+    const ClusterSnapshot& snapshot, const std::vector<protocol::SlotRange>& ranges,
+    const std::function<void(const ActorRoles&, const sim::SystemView&)>& visit);
 
 // Evaluates a goal in a cluster that has started as `start` describes. The verdict is
 // `inconclusive` if the state of a node is unknown. REQUIRES: its input is Input::views.

@@ -51,6 +51,12 @@ inline protocol::Epoch own_epoch(const node::DurableState& config) {
   return config.nodes.at(config.me).config_epoch;
 }
 
+// Whether the node is in a MIGRATE or an atomic migration.
+inline bool sends_keys(const node::NodeState& state) {
+  const auto is_running = [](const node::Job& job) { return !node::is_finished(job.phase); };
+  return state.memory.migration || std::ranges::any_of(state.jobs.list, is_running);
+}
+
 inline std::optional<std::string> find_value(const node::Keys& keys, const std::string& key) {
   const std::string* const value = find_or_null(keys, key);
   return value ? std::optional(*value) : std::nullopt;

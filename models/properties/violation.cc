@@ -34,11 +34,6 @@ Excuse::Kind find_excuse(const LossFacts& facts) {
 
 }  // namespace
 
-bool is_lost_with_master(const GoneMasterFacts& facts) {
-  if (!facts.has_new_owner) return !facts.has_replica;
-  return !facts.may_have_moved && !facts.has_known_keys;
-}
-
 Rating classify(const LossFacts& facts) {
   if (facts.has_recovered) return {sim::Severity::transient};
   const Excuse::Kind kind = find_excuse(facts);

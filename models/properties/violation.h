@@ -1,6 +1,6 @@
-// A violation of a property as a value, and the only rules that give it a severity. The observers
-// of a run (DamageMonitor for the model, cluster::Monitor for a running cluster) collect facts;
-// they decide nothing. violation_text.h makes the text. See docs/reference/results.md.
+// A violation of a property as a value, and the only rules that give it a severity. The judge
+// (tools/cluster/judge) collects their facts, and violation_text.h makes the text. See
+// docs/reference/results.md.
 #pragma once
 
 #include <compare>
@@ -90,18 +90,6 @@ struct Rating {
 
 // SOURCE: Redis Cluster specification, "Write safety" and "Availability".
 Rating classify(const LossFacts& facts);
-
-// A slot of a master that stays down, and that no replica has replaced.
-struct GoneMasterFacts {
-  bool has_replica = false;     // a replica of that master runs
-  bool has_new_owner = false;   // a running master claims the slot
-  bool may_have_moved = false;  // a migration can have given it to the new owner
-  bool has_known_keys = false;  // the scenario lists keys in it
-};
-
-// Whether the slot's data is lost with the master: no replica of it runs, or another shard has
-// taken the slot without a migration. In the second case, known keys are judged one by one instead.
-bool is_lost_with_master(const GoneMasterFacts& facts);
 
 // The message of its kind says which members a violation has, and what they mean.
 struct Violation {

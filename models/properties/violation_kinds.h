@@ -45,7 +45,6 @@
   X(lost_key, "the key {key} is lost") \
   X(unlisted_key, "no node lists the key {key}") \
   X(expiring_key, "{key} will be lost, because it has been given a TTL") \
-  X(listed_orphan, "{node} stores {key} but does not own {slots}") \
   X(unserved_copy, "{key} is stored on a node that does not serve it") \
   X(unreachable_key, "clients cannot reach the key {key} on {nodes}") \
   X(unreadable_key, "no node lets a client read the key {key}") \

@@ -13,6 +13,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/requests.h"
+#include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -208,6 +209,29 @@ void add_limits_of_operators(const Scenario& scenario, std::vector<Assumption>& 
   }
 }
 
+// Adds what a timed run can do, but a search cannot. docs/internals/search.md lists all of that.
+void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeSettings& settings,
+                                     std::vector<Assumption>& list) {
+  using enum sim::FaultKind;
+  const auto has_fault = [&](sim::FaultKind kind) {
+    return contains(scenario.faults, kind, &FaultSpec::kind);
+  };
+  if (settings.streams == 1)
+    list.push_back({"one-connection", "messages between two nodes arrive in order (streams: 1)"});
+  list.push_back({"links", format_count(scenario.network.max_heartbeats_in_flight, "heartbeat") +
+                               " in flight"});
+  if (settings.failure_detection && scenario.servers.max_false_suspicions == 0)
+    list.push_back({"no-false-suspicion", "no suspicion of a reachable node"});
+  if (has_fault(crash) || has_fault(partition))
+    list.push_back({"dropped-packets", "a crash or partition drops the bus messages in flight"});
+  const auto restarts = [](const FaultSpec& each) { return each.kind == crash && each.recovers; };
+  if (std::ranges::any_of(scenario.faults, restarts))
+    list.push_back({"instant-saves", "no crash during a save of nodes.conf"});
+  const auto may_abort = std::ranges::any_of(scenario.operators, &OperatorSpec::may_abort);
+  if ((has_fault(pause) || has_fault(partition)) && (may_abort || has_fault(abort)))
+    list.push_back({"clean-abort", "no command is on its way when an operator aborts"});
+}
+
 // Adds what the scenario's properties cannot see.
 void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& list) {
   const bool checks_keys = scenario.has_check(properties::kNoKeyLoss);
@@ -252,10 +276,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   }
   list.push_back({"initial-order", format_epoch_order(scenario)});
   list.push_back({"node-ids", "fixed node IDs"});
-  const unsigned heartbeats = scenario.network.max_heartbeats_in_flight;
-  list.push_back({"links", fmt::format("{}{} heartbeat{} in flight",
-                                       settings.streams == 1 ? "FIFO links, " : "", heartbeats,
-                                       heartbeats == 1 ? "" : "s")});
+  add_differences_from_timed_runs(scenario, settings, list);
   if (settings.has_writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "durable keys"});
   }

@@ -85,7 +85,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario,
              .capacity = is_data ? data_capacity : capacity,
              .coalesce = !is_data && !is_live,
              .survives_partition = retransmits || is_data || stream == protocol::kReplication,
-             .survives_sender_crash = retransmits || is_migration});
+             .survives_sender_crash = retransmits || is_migration,
+             .is_parallel = stream == protocol::kReplies});
       }
     }
   }

@@ -37,6 +37,7 @@ class BoundedSearch {
     result_.summary.walks = walks_.count();
     result_.summary.work = collector_.work();
     result_.walks = walks_.statistics();
+    result_.ends = collector_.ends();
     result_.gaps = collector_.gaps();
     result_.needs_longer_links = collector_.needs_longer_links();
     search.properties = collector_.results();

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,33 @@ namespace slotlab::sim {
 // The result must not depend on earlier calls.
 using RunClassifier = std::function<Severity(const Property&, const Run&)>;
 
+// One of the few ways in which a run can end badly. The model numbers the kinds.
+struct EndClass {
+  Severity severity = Severity::permanent;
+  std::uint8_t kind = 0;
+  auto operator<=>(const EndClass&) const = default;
+};
+
+// Returns nullopt for a harmless end. The results must not depend on earlier calls.
+class EndJudge {
+ public:
+  virtual ~EndJudge() = default;
+  // For a state in which nothing remains to happen. `history` is from BoundedModel::history.
+  virtual std::optional<EndClass> judge_state(const SystemView& end, const History& history) = 0;
+  // Continues the run until it is quiescent. This is slower, and overrides judge_state().
+  virtual std::optional<EndClass> judge_run(const Run& run) = 0;
+};
+
+// For each class, the fewest faults of a known run.
+using KnownEnds = std::map<EndClass, std::uint32_t>;
+
+struct EndRun {
+  EndClass end;
+  Run run;
+  SearchStage found_by = SearchStage::level;
+  auto members() { return std::tie(end, run, found_by); }
+};
+
 struct BoundedModel {
   std::shared_ptr<const System> system;
   std::vector<Property> properties;
@@ -34,6 +62,10 @@ struct BoundedModel {
   // All that the classifier knows of a run besides its last state. The levels merge no runs that
   // differ in this.
   std::optional<HistoryModel> history = {};
+  // If set, creates the judge of one thread. That sees the end of every run of a level, whether or
+  // not a property has failed, so only the first violation of an invariant is classified.
+  // REQUIRES: there is a `history`, and some property has no permanent violation.
+  std::function<std::unique_ptr<EndJudge>()> make_judge = nullptr;
 };
 
 // Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and
@@ -53,8 +85,11 @@ struct BoundedOptions {
   std::optional<std::size_t> max_walk_events = {};  // random events; default: 100 per actor
   bool settles_every_walk = false;  // otherwise, only a sample continues to quiescence
   std::uint64_t seed = 1;           // of the walks
-  // Ends the whole search at the first violation of at least this severity.
+  // A violation or an end of at least this severity ends the whole search, but not before it has
+  // done `min_work`.
   std::optional<Severity> stop_at = {};
+  std::uint64_t min_work = 0;
+  KnownEnds known_ends = {};            // Only a run with fewer faults is reported for these.
   bool shrinks_counterexamples = true;  // witnesses are always shrunk
   unsigned threads = 1;                 // at least 1; ignored with a communicator
   Budget budget = {};
@@ -81,7 +116,10 @@ struct BoundedResult {
   // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
   // that run overflows a link or, if it has a severity, a worse one may have been missed.
   std::vector<std::string> gaps;
-  bool needs_longer_links = false;  // one of the gaps is that of a run that overflows a link
+  // For each class that the judge has found, the first run with the fewest faults.
+  std::vector<EndRun> ends;
+  // A permanent end was found only in runs that overflow a link, or one of the gaps is such a run.
+  bool needs_longer_links = false;
 };
 
 // Stops early once every property is decided. Unless `options.budget` runs out, the result is

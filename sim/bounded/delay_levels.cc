@@ -22,6 +22,12 @@ constexpr std::uint64_t kMaxStacks = 16, kStatesPerStack = 100'000;
 // The number of fair schedules that are tried from a cycle without suspensions.
 constexpr std::uint64_t kSchedulesPerCycle = 8;
 
+// Whether the choice ends a fault or a suspension.
+bool is_recovery(const Choice& choice) {
+  return choice.kind == Choice::Kind::resume ||
+         (choice.action && choice.action->kind() == ActionKind::recovery);
+}
+
 }  // namespace
 
 // A visited state with choices that have not been taken yet.
@@ -58,6 +64,7 @@ class DelayLevels::Task {
       : levels_(levels), worker_(worker), result_(result), stack_(result.stack) {}
 
   void run() {
+    worker_.monitor.rely_on_judge();
     visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
     result_.visits.reserve(kWorkPerLevelTask);
     const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
@@ -76,24 +83,9 @@ class DelayLevels::Task {
   }
 
  private:
-  void remember_actors() {
+  void take(const Choice& choice) {
     const std::size_t count = worker_.scheduler.stepper().tables().first_link;
     before_.assign(state_.components.data(), state_.components.data() + count);
-  }
-
-  // Returns the state of a branch that another worker has created.
-  ScheduledState replay(const RunPrefix& prefix) {
-    state_ = worker_.replay({{}, prefix.suspended, prefix.is_gossiping, prefix.unmet});
-    for (const Action action : prefix.path) {
-      remember_actors();
-      worker_.scheduler.stepper().take(state_, action);
-      state_.history = worker_.history.advance(state_.history, before_, state_.components);
-    }
-    return state_;
-  }
-
-  void take(const Choice& choice) {
-    remember_actors();
     worker_.scheduler.take(state_, choice, path_);
     state_.history = worker_.history.advance(state_.history, before_, state_.components);
     delays_left_ -= choice.delays;
@@ -103,7 +95,7 @@ class DelayLevels::Task {
   void take_pending_choice() {
     Branch& branch = stack_.back();
     if (branch.owner != &worker_) {
-      branch.state = replay(branch.prefix);
+      branch.state = worker_.replay_with_history(branch.prefix);
       branch.owner = &worker_;
     } else if (branch.needs_replay) {
       worker_.meter.add(branch.prefix.path.size());  // work must not depend on the worker
@@ -154,12 +146,16 @@ class DelayLevels::Task {
   // so each cycle of such choices is found by the first run that enters it.
   void follow_default_schedule() {
     const std::size_t first_visit = result_.visits.size();
+    visits_before_recovery_ = 0;
     while (visit(first_visit)) {
       list_choices();
+      if (std::ranges::any_of(choices_, is_recovery))
+        visits_before_recovery_ = result_.visits.size();
       const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
       if (fair == choices_.end()) {
         if (!choices_.empty()) push_branch(fair);
         worker_.monitor.check_outcome(state_, path_);
+        worker_.monitor.judge_end(state_, path_, /*is_final=*/true);
         return;
       }
       if (choices_.size() > 1 && may_deviate_from(*fair)) push_branch(fair);
@@ -198,7 +194,7 @@ class DelayLevels::Task {
     const auto earlier = visit_ids_.find(key);
     if (earlier != visit_ids_.end() &&
         result_.visits[earlier->second].delays_left >= delays_left_) {
-      if (earlier->second >= first_visit) check_cycle(key);
+      if (earlier->second >= first_visit) check_cycle(key, earlier->second);
       return false;
     }
     if (levels_.is_visited(key, delays_left_)) return false;
@@ -209,8 +205,14 @@ class DelayLevels::Task {
   }
 
   // The cycle itself may be unfair, so it only marks a state from which to look for a fair one.
-  void check_cycle(Fingerprint key) {
+  // If a recovery can leave the cycle, the run ends only after that.
+  void check_cycle(Fingerprint key, std::size_t first_visit) {
     worker_.monitor.check_outcome(state_, path_);
+    if (visits_before_recovery_ <= first_visit) {
+      std::vector<Choice> external;
+      worker_.scheduler.add_external_events(state_, 0, external);
+      worker_.monitor.judge_end(state_, path_, std::ranges::none_of(external, is_recovery));
+    }
     if (!state_.suspended.empty()) return;
     for (std::uint64_t i = 0; i < kSchedulesPerCycle; ++i) {
       worker_.monitor.check_liveness(state_, path_, i == 0 ? 0 : mix_keys(key, i));
@@ -229,6 +231,7 @@ class DelayLevels::Task {
   std::vector<Action> path_;
   std::uint32_t delays_left_ = 0;
   std::vector<Choice> choices_;
+  std::size_t visits_before_recovery_ = 0;  // up to the last that has had such a choice
   std::vector<Id> before_;  // the components before the latest event, without the links
 };
 
@@ -248,7 +251,7 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
     if (collector_.is_finished()) return StopCause::decided;
     if (collector_.work() >= options_.max_level_work) return StopCause::states;
     split_stacks(stacks);
-    auto results = runner_.run<TaskResult>(stacks.size(), collector_.worst(), advance);
+    auto results = runner_.run<TaskResult>(stacks.size(), collector_.known(), advance);
     stacks.clear();
     for (TaskResult& result : results) {
       merge(result);

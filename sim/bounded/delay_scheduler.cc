@@ -26,6 +26,11 @@ void shuffle_portably(std::vector<T>& values, Random& random) {
 
 }  // namespace
 
+LinkId find_parallel_link(const std::vector<LinkSpec>& links, LinkId link) {
+  if (links[link].is_parallel) return link - 1;
+  return link + 1 < links.size() && links[link + 1].is_parallel ? link + 1 : kNoLink;
+}
+
 Fingerprint ScheduledState::compute_key() const {
   Fingerprint key = fingerprint ^ history ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
   for (const Suspension suspension : suspended) {
@@ -60,6 +65,8 @@ bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const 
   if (!stepper_.can_receive(state, link)) return false;
   for (const Suspension suspension : state.suspended) {
     if (suspension == Suspension(Suspension::Kind::link, link) ||
+        suspension ==
+            Suspension(Suspension::Kind::parallel_links, link - links_[link].is_parallel) ||
         suspension == Suspension(Suspension::Kind::input, index(links_[link].to)) ||
         suspension == Suspension(Suspension::Kind::output, index(links_[link].from))) {
       return false;
@@ -248,6 +255,10 @@ void DelayScheduler::add_stale_heartbeats(const ScheduledState& state, Choice ch
       choice.stale_heartbeat = make_step_action(server, step.code);
       choice.suspension = Suspension(Suspension::Kind::link, step.send);
       out.push_back(choice);
+      // If both links are suspended, it does not matter which of them has the heartbeat.
+      const LinkId other = find_parallel_link(links_, step.send);
+      if (other == kNoLink || other < step.send) continue;
+      out.emplace_back(choice).suspension = Suspension(Suspension::Kind::parallel_links, step.send);
     }
   }
 }
@@ -261,6 +272,8 @@ void DelayScheduler::add_suspensions(Action action, std::vector<Choice>& out) co
     return;
   }
   add({Suspension::Kind::link, action.a()});
+  if (const LinkId other = find_parallel_link(links_, action.a()); other != kNoLink)
+    add({Suspension::Kind::parallel_links, std::min<LinkId>(other, action.a())});
   add({Suspension::Kind::input, index(links_[action.a()].to)});
   add({Suspension::Kind::output, index(links_[action.a()].from)});
 }

@@ -26,10 +26,13 @@ inline std::uint64_t mix_keys(std::uint64_t first, std::uint64_t second) {
   return splitmix64(state);
 }
 
+// Returns the other one of two parallel links, or kNoLink.
+LinkId find_parallel_link(const std::vector<LinkSpec>& links, LinkId link);
+
 struct Suspension {
-  enum class Kind : std::uint8_t { link, input, output, timer };
+  enum class Kind : std::uint8_t { link, parallel_links, input, output, timer };
   Suspension() = default;
-  // `target` is a link or an actor; `code` identifies a timer.
+  // `target` is a link, the first of two parallel ones, or an actor; `code` identifies a timer.
   constexpr Suspension(Kind kind, std::size_t target, StepCode code = 0)
       : bits(static_cast<std::uint64_t>(kind) << 56 | std::uint64_t{target} << 32 | code) {}
   constexpr Kind kind() const { return static_cast<Kind>(bits >> 56); }

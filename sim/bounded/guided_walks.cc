@@ -226,6 +226,10 @@ class GuidedWalks::Walk {
       take(*fair);
     }
     check_new_outcome();
+    if (!model_.make_judge) return;
+    const bool is_final = !contains(choices_, true, &Choice::is_fair);
+    worker_.monitor.judge_end(is_final ? worker_.replay_with_history({path_}) : state_, path_,
+                              is_final);
   }
 
   // Each server has a feature. One more is the progress of the run, so that a rare state of a
@@ -290,7 +294,7 @@ void GuidedWalks::search() {
          count_ < options_.max_walks) {
     const auto batch = static_cast<std::size_t>(
         std::min({1 + count_ / kWalkBatchDivisor, kMaxWalkBatch, options_.max_walks - count_}));
-    for (WalkResult& result : runner_.run<WalkResult>(batch, collector_.worst(), walk)) {
+    for (WalkResult& result : runner_.run<WalkResult>(batch, collector_.known(), walk)) {
       if (!collector_.is_finished()) merge(result);
     }
     runner_.trim_caches();

@@ -22,6 +22,8 @@ class HistoryCache {
   // the links may be missing. REQUIRES: `history` is 0, or an earlier result of this cache.
   Fingerprint advance(Fingerprint history, std::span<const Id> before, std::span<const Id> after);
 
+  const History& find(Fingerprint history) const { return *histories_.at(history); }  // likewise
+
  private:
   struct Hashes {
     Fingerprint summary = 0, detail = 0;  // 0 if not computed

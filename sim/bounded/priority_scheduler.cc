@@ -4,6 +4,8 @@
 #include <numeric>
 #include <utility>
 
+#include "sim/base/ranges.h"
+
 namespace slotlab::sim {
 namespace {
 
@@ -16,8 +18,22 @@ constexpr Duration kMaxShortTimer = seconds(2);
 constexpr std::uint64_t kLateTimeoutBase = 2, kEarlyTimeoutBase = 16;
 // The priorities change at one in so many events. One in so many sets favours failure detection.
 constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 4;
+// A late message keeps its receiver uninformed only if no heartbeat overtakes it on a parallel
+// link. So only one in so many walks treats such links as independent.
+constexpr std::uint64_t kEveryStreamPeriod = 4;
 
 }  // namespace
+
+PriorityScheduler::PriorityScheduler(const BoundedModel& model, TaskWorker& worker, Random& random,
+                                     const std::vector<LinkId>& stalled_links)
+    : model_(model),
+      worker_(worker),
+      random_(random),
+      seed_(random.bits()),
+      uses_every_stream_(seed_ % kEveryStreamPeriod == 0),
+      is_stalled_(model.system->link_count()) {
+  for (const LinkId link : stalled_links) is_stalled_[link] = has_stalled_links_ = true;
+}
 
 // Returns a number from 0 to `max` that stays the same until the priorities change.
 std::uint64_t PriorityScheduler::draw(Subject subject, std::uint64_t id, std::uint64_t max) const {
@@ -79,6 +95,17 @@ void PriorityScheduler::list_candidates(const ScheduledState& state) {
   }
 }
 
+// Whether a heartbeat on `link` would overtake the parallel link, or could as well take that.
+bool PriorityScheduler::needs_other_stream(const ScheduledState& state, LinkId link) {
+  Stepper& stepper = worker_.scheduler.stepper();
+  const std::vector<LinkSpec>& links = model_.system->spec().links;
+  const LinkId other = find_parallel_link(links, link);
+  if (other == kNoLink) return false;
+  return is_stalled_[other] || stepper.has_message(state, other) ||
+         (other < link && contains(stepper.find_step_list(state, links[link].from).timers, other,
+                                   &ScheduledTimer::link));
+}
+
 // Returns the candidate with its true kind, or nullopt if it is not worth sending.
 std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state, Choice send,
                                                     bool allows_routine) {
@@ -88,6 +115,7 @@ std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state,
   if (!stepper.has_capacity(state, step)) return std::nullopt;
   if (!stepper.is_heartbeat(state, ends.from, step)) return Choice{.action = send.action};
   if (!stepper.can_receive(state, send.link)) return std::nullopt;
+  if (!uses_every_stream_ && needs_other_stream(state, send.link)) return std::nullopt;
   const CompactTransition delivery = stepper.compute_transition(state, ends.to, step.message);
   if (!worker_.routine.is_routine(state, ends.to, delivery)) return send;
   if (allows_routine && delivery.state != stepper.local_id(state, ends.to)) return send;

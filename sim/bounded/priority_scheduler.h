@@ -15,11 +15,7 @@ class PriorityScheduler {
   // A stalled link has the least priority throughout, and gets no new heartbeats. The other
   // arguments must outlive the object.
   PriorityScheduler(const BoundedModel& model, TaskWorker& worker, Random& random,
-                    const std::vector<LinkId>& stalled_links)
-      : model_(model), worker_(worker), random_(random), seed_(random.bits()) {
-    is_stalled_.resize(model.system->link_count());
-    for (const LinkId link : stalled_links) is_stalled_[link] = has_stalled_links_ = true;
-  }
+                    const std::vector<LinkId>& stalled_links);
 
   // Returns an enabled event, or nullopt if none is left. A heartbeat must have an effect if it is
   // delivered at once. Unless `allows_routine`, some sets of priorities also omit routine ones.
@@ -31,6 +27,7 @@ class PriorityScheduler {
   std::uint64_t rank_link(LinkId link) const;
   std::uint64_t rank_external(Action action) const;
   bool favours_detection() const;
+  bool needs_other_stream(const ScheduledState& state, LinkId link);
   void list_candidates(const ScheduledState& state);
   std::optional<Choice> check_send(const ScheduledState& state, Choice send, bool allows_routine);
 
@@ -38,6 +35,7 @@ class PriorityScheduler {
   TaskWorker& worker_;
   Random& random_;
   std::uint64_t seed_;            // determines all priorities
+  bool uses_every_stream_;        // for new heartbeats
   std::vector<bool> is_stalled_;  // by link
   bool has_stalled_links_ = false;
   std::vector<Choice> candidates_;

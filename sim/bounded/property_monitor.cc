@@ -4,13 +4,15 @@
 #include <bit>
 #include <utility>
 
+#include "sim/base/ranges.h"
+
 namespace slotlab::sim {
 namespace {
 
 constexpr std::size_t kMaxRoundRobinRounds = 1000, kMaxRandomRounds = 32;
 constexpr std::uint64_t kMaxPassesPerRound = 4;
 // Approximate costs, in transitions.
-constexpr std::uint64_t kBlockingBoundWork = 2000, kClassificationWorkPerEvent = 2;
+constexpr std::uint64_t kBlockingBoundWork = 2000, kClassificationWorkPerEvent = 2, kJudgeWork = 20;
 
 template <class Function>
 void for_each_property(std::uint32_t set, const Function& function) {
@@ -19,6 +21,10 @@ void for_each_property(std::uint32_t set, const Function& function) {
 
 }  // namespace
 
+bool KnownRuns::lacks(const EndRun& candidate) const {
+  return count_faults(candidate.run) < find_or_default(ends, candidate.end, UINT32_MAX);
+}
+
 struct PropertyMonitor::FairRound {
   std::size_t first_action = 0;
   std::uint32_t unmet_somewhere = 0;
@@ -26,10 +32,11 @@ struct PropertyMonitor::FairRound {
 };
 
 PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& space,
-                                 Stepper& stepper, WorkMeter& meter)
+                                 Stepper& stepper, const HistoryCache& histories, WorkMeter& meter)
     : model_(model),
       space_(space),
       stepper_(stepper),
+      histories_(histories),
       meter_(meter),
       predicates_(stepper.tables()),
       always_(space.select_properties(Modality::always)),
@@ -37,16 +44,17 @@ PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& s
       eventually_(space.select_properties(Modality::eventually_always)),
       leads_to_(space.select_properties(Modality::leads_to)) {}
 
-void PropertyMonitor::begin_task(const WorstSeverities& known) {
-  worst_ = known;
+void PropertyMonitor::begin_task(const KnownRuns& known) {
+  known_ = known;
+  tracks_invariants_ = model_.make_classifier != nullptr;
   undecided_ = 0;
-  for (std::size_t p = 0; p < known.size(); ++p) {
-    if (known[p] != Severity::permanent) undecided_ |= 1u << p;
+  for (std::size_t p = 0; p < known.worst.size(); ++p) {
+    if (known.worst[p] != Severity::permanent) undecided_ |= 1u << p;
   }
   initial_work_ = meter_.total();
   round_ids_.clear();
   report_ = {};
-  report_.blocking_bounds.resize(known.size());
+  report_.blocking_bounds.resize(known.worst.size());
   report_.coverage.injected.resize(model_.system->spec().faults.size());
   report_.coverage.max_phase.resize(model_.system->actor_count());
 }
@@ -61,7 +69,7 @@ std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
   const PropertyBits bits = predicates_.check(state.components);
   const auto p = static_cast<std::uint32_t>(bits);
   const auto q = static_cast<std::uint32_t>(bits >> kMaxProperties);
-  const std::uint32_t violated = model_.make_classifier ? always_ & (state.unmet | ~p) : 0;
+  const std::uint32_t violated = tracks_invariants_ ? always_ & (state.unmet | ~p) : 0;
   state.unmet = violated | (eventually_ & ~p) | (leads_to_ & (state.unmet | p) & ~q);
   report_.satisfied |= p;
   return p;
@@ -73,7 +81,7 @@ std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
   const std::uint32_t hits = (always_ & ~satisfied) | (sometimes_ & satisfied);
   for_each_property(hits & undecided_, [&](std::size_t p) {
     // Further violations are classified once per run, by check_outcome().
-    if (!worst_[p]) record(p, {.actions = path});
+    if (!known_.worst[p]) record(p, {.actions = path});
   });
   std::vector<std::uint32_t>& phases = report_.coverage.max_phase;
   for (std::size_t i = 0; i < phases.size(); ++i) {
@@ -85,6 +93,40 @@ void PropertyMonitor::check_outcome(const ScheduledState& state, const std::vect
   const std::uint32_t unmet = state.unmet & undecided_;
   for_each_property(unmet & always_, [&](std::size_t p) { record(p, {.actions = path}); });
   if ((unmet & ~always_) != 0) check_liveness(state, path, 0);
+}
+
+// Whether a timer would fire but for a bound of the search, such as that on elections.
+bool PropertyMonitor::is_held_by_budget(const SystemView& view) const {
+  const std::vector<StepBudget>& budgets = model_.system->spec().step_budgets;
+  const auto is_used_up = [&](std::size_t budget) {
+    return budget < budgets.size() && budgets[budget].max_count > 0 &&
+           view.environment().steps_used[budget] >= budgets[budget].max_count;
+  };
+  if (std::ranges::none_of(std::views::iota(std::size_t{0}, budgets.size()), is_used_up))
+    return false;
+  std::vector<EnabledStep> steps;
+  for (const ActorId server : model_.servers) {
+    if (model_.system->is_up(view.environment(), server)) view.actor(server).enabled_steps(steps);
+  }
+  return std::ranges::any_of(steps,
+                             [&](auto& step) { return step.fair && is_used_up(step.budget); });
+}
+
+void PropertyMonitor::judge_end(const ScheduledState& state, const std::vector<Action>& path,
+                                bool is_final) {
+  if (!model_.make_judge) return;
+  if (!judge_) judge_ = model_.make_judge();
+  meter_.add(kJudgeWork);
+  const StateView view(stepper_.tables(), state.components);
+  if (is_final && !is_held_by_budget(view)) {
+    const std::optional<EndClass> seen = judge_->judge_state(view, histories_.find(state.history));
+    if (!seen || !known_.lacks({*seen, {.actions = path}})) return;
+  }
+  meter_.add(kClassificationWorkPerEvent * path.size());
+  const std::optional<EndClass> end = judge_->judge_run({.actions = path});
+  if (!end || !known_.lacks({*end, {.actions = path}})) return;
+  const EndRun& found = report_.ends.emplace_back(EndRun{*end, {.actions = path}});
+  known_.ends[*end] = sim::count_faults(found.run);
 }
 
 void PropertyMonitor::count_faults(const ScheduledState& state) {
@@ -187,8 +229,8 @@ void PropertyMonitor::check_lasso(const ScheduledState& state, const Run& run,
     meter_.add(kClassificationWorkPerEvent * run.actions.size());
     severity = classify_(model_.properties[property], run);
   }
-  if (severity <= worst_[property]) return;
-  worst_[property] = severity;
+  if (severity <= known_.worst[property]) return;
+  known_.worst[property] = severity;
   if (severity == Severity::permanent) undecided_ &= ~(1u << property);
   report_.candidates.push_back({property, severity, std::move(run)});
 }

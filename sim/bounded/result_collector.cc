@@ -5,6 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/shrink.h"
 
 namespace slotlab::sim {
@@ -69,7 +70,7 @@ ResultCollector::ResultCollector(const BoundedModel& model, const BoundedOptions
     : model_(model),
       options_(options),
       results_(model.properties.size()),
-      worst_(results_.size()),
+      known_{WorstSeverities(results_.size()), options.known_ends},
       gaps_(results_.size()),
       blocking_bounds_(results_.size()),
       overflows_(results_.size()),
@@ -85,10 +86,13 @@ void ResultCollector::merge(const TaskReport& report, SearchStage stage) {
   work_ += report.work;
   satisfied_ |= report.satisfied;
   for (const CandidateRun& candidate : report.candidates) {
-    if (!is_finished() && candidate.severity > worst_[candidate.property]) {
+    if (!is_finished() && candidate.severity > known_.worst[candidate.property]) {
       examine(candidate, stage);
       if (hides_worse_run(candidate.property)) gaps_[candidate.property] = kOverflowGap;
     }
+  }
+  for (const EndRun& candidate : report.ends) {
+    if (known_.lacks(candidate)) add_end({candidate.end, candidate.run, stage});
   }
   for (std::size_t p = 0; p < results_.size(); ++p) {
     if (results_[p].run || !is_liveness_modality(results_[p].modality)) continue;
@@ -101,21 +105,42 @@ void ResultCollector::merge(const TaskReport& report, SearchStage stage) {
   if (report.stopped_by) throw BudgetExceeded{*report.stopped_by};
 }
 
+void ResultCollector::add_end(EndRun candidate) {
+  World world(model_.system);
+  for (const Action action : candidate.run.actions) world.take(action, TraceLevel::none);
+  work_ += kReplayWorkPerEvent * candidate.run.actions.size();
+  if (world.capacity_hit()) {
+    overflowing_ends_.insert(candidate.end);
+    return;
+  }
+  known_.ends[candidate.end] = count_faults(candidate.run);
+  std::erase_if(ends_, [&](const EndRun& each) { return each.end == candidate.end; });
+  ends_.push_back(std::move(candidate));
+}
+
 // Whether a run that would have decided the property was rejected because it overflows a link.
 bool ResultCollector::hides_worse_run(std::size_t property) const {
   const Severity rejected = worst_overflow_[property];
-  return rejected > worst_[property] && rejected >= options_.stop_at.value_or(Severity::permanent);
+  return rejected > known_.worst[property] &&
+         rejected >= options_.stop_at.value_or(Severity::permanent);
 }
 
 bool ResultCollector::needs_longer_links() const {
-  return std::ranges::count(gaps_, kOverflowGap) > 0;
+  return contains(gaps_, kOverflowGap) || std::ranges::any_of(overflowing_ends_, [&](EndClass end) {
+           return end.severity == Severity::permanent && !known_.ends.contains(end);
+         });
 }
 
 bool ResultCollector::is_finished() const {
-  for (std::size_t p = 0; options_.stop_at && p < results_.size(); ++p) {
-    if (results_[p].verdict == Verdict::violated && worst_[p] >= options_.stop_at) return true;
+  const bool may_stop = options_.stop_at && work_ >= options_.min_work;
+  if (may_stop && !known_.ends.empty() && known_.ends.rbegin()->first.severity >= options_.stop_at)
+    return true;
+  for (std::size_t p = 0; may_stop && p < results_.size(); ++p) {
+    if (results_[p].verdict == Verdict::violated && known_.worst[p] >= options_.stop_at)
+      return true;
   }
-  return std::ranges::all_of(worst_, [](auto severity) { return severity == Severity::permanent; });
+  return std::ranges::all_of(known_.worst,
+                             [](auto severity) { return severity == Severity::permanent; });
 }
 
 Run ResultCollector::shrink_candidate(const Property& refuted,
@@ -165,7 +190,7 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   result.found_by = stage;
   gaps_[p] = replay.overflows ? kOverflowGap : "";
   if (replay.overflows) return;
-  worst_[p] = candidate.severity;
+  known_.worst[p] = candidate.severity;
   if (!is_witness && model_.make_classifier) result.severity = candidate.severity;
 }
 

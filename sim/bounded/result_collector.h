@@ -2,6 +2,7 @@
 // witness for each property. Every rank merges all reports in the same order.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,8 @@ class ResultCollector {
   // Whether no further run can change the result, or BoundedOptions::stop_at applies.
   bool is_finished() const;
   std::uint64_t work() const { return work_; }
-  const WorstSeverities& worst() const { return worst_; }
+  const KnownRuns& known() const { return known_; }
+  const std::vector<EndRun>& ends() const { return ends_; }
   // A property without a run is inconclusive.
   const std::vector<PropertyResult>& results() const { return results_; }
   const std::vector<std::string>& gaps() const { return gaps_; }  // see BoundedResult
@@ -35,13 +37,16 @@ class ResultCollector {
 
  private:
   void examine(const CandidateRun& candidate, SearchStage stage);
+  void add_end(EndRun candidate);
   bool hides_worse_run(std::size_t property) const;
   Run shrink_candidate(const Property& refuted, const CandidateRun& candidate) const;
 
   const BoundedModel& model_;
   const BoundedOptions& options_;
   std::vector<PropertyResult> results_;
-  WorstSeverities worst_;  // of the runs that overflow no link
+  KnownRuns known_;  // those that overflow no link
+  std::vector<EndRun> ends_;
+  std::set<EndClass> overflowing_ends_;
   std::vector<std::string> gaps_;
   std::vector<std::string> blocking_bounds_;
   std::vector<std::uint64_t> overflows_;  // by property: candidates that overflowed a link

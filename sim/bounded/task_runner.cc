@@ -15,9 +15,9 @@ constexpr std::uint64_t kMaxCachedTransitions = 1'000'000;
 TaskWorker::TaskWorker(const BoundedModel& model)
     : space(model.system, model.properties),
       scheduler(space, model.servers, meter),
-      monitor(model, space, scheduler.stepper(), meter),
-      routine(model, scheduler.stepper()),
-      history(model, scheduler.stepper().tables(), scheduler.initial().components) {}
+      history(model, scheduler.stepper().tables(), scheduler.initial().components),
+      monitor(model, space, scheduler.stepper(), history, meter),
+      routine(model, scheduler.stepper()) {}
 
 ScheduledState TaskWorker::replay(const RunPrefix& prefix) {
   ScheduledState state = scheduler.initial();
@@ -25,6 +25,18 @@ ScheduledState TaskWorker::replay(const RunPrefix& prefix) {
   state.suspended = prefix.suspended;
   state.is_gossiping = prefix.is_gossiping;
   state.unmet = prefix.unmet;
+  return state;
+}
+
+ScheduledState TaskWorker::replay_with_history(const RunPrefix& prefix) {
+  ScheduledState state = replay({{}, prefix.suspended, prefix.is_gossiping, prefix.unmet});
+  std::vector<Id> before;  // without the links
+  for (const Action action : prefix.path) {
+    const Id* const components = state.components.data();
+    before.assign(components, components + scheduler.stepper().tables().first_link);
+    scheduler.stepper().take(state, action);
+    state.history = history.advance(state.history, before, state.components);
+  }
   return state;
 }
 
@@ -64,7 +76,7 @@ void TaskRunner::distribute(std::size_t count,
   }
 }
 
-TaskReport TaskRunner::run_task(TaskWorker& worker, const WorstSeverities& known,
+TaskReport TaskRunner::run_task(TaskWorker& worker, const KnownRuns& known,
                                 const std::function<void()>& task) const {
   worker.monitor.begin_task(known);
   const std::optional<StopCause> stopped_by = run_within(options_.budget, task);

@@ -26,14 +26,15 @@ struct RunPrefix {
 // The data of one thread or rank. Apart from caches, it keeps nothing between tasks.
 struct TaskWorker {
   explicit TaskWorker(const BoundedModel& model);
-  ScheduledState replay(const RunPrefix& prefix);
+  ScheduledState replay(const RunPrefix& prefix);  // without its history
+  ScheduledState replay_with_history(const RunPrefix& prefix);
 
   SystemSpace space;
   WorkMeter meter;
   DelayScheduler scheduler;
+  HistoryCache history;
   PropertyMonitor monitor;
   RoutineEvents routine;
-  HistoryCache history;
 };
 
 // The limits that any worker's transitions have reached.
@@ -55,7 +56,7 @@ class TaskRunner {
   // Calls task(worker, i, results[i]) for each i below `count`, and returns all results on all
   // ranks. Result has members() and a TaskReport named `report`, which this function sets.
   template <class Result, class Task>
-  std::vector<Result> run(std::size_t count, const WorstSeverities& known, const Task& task) {
+  std::vector<Result> run(std::size_t count, const KnownRuns& known, const Task& task) {
     std::vector<Result> results(count);
     distribute(count, [&](TaskWorker& worker, std::size_t i) {
       results[i].report = run_task(worker, known, [&] { task(worker, i, results[i]); });
@@ -70,7 +71,7 @@ class TaskRunner {
 
  private:
   void distribute(std::size_t count, const std::function<void(TaskWorker&, std::size_t)>& task);
-  TaskReport run_task(TaskWorker& worker, const WorstSeverities& known,
+  TaskReport run_task(TaskWorker& worker, const KnownRuns& known,
                       const std::function<void()>& task) const;
   void release(std::unique_ptr<TaskWorker>& worker);
 

@@ -56,4 +56,8 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
   return states;
 }
 
+std::uint32_t count_faults(const Run& run) {
+  return static_cast<std::uint32_t>(std::ranges::count_if(run.actions, is_fault, &Action::kind));
+}
+
 }  // namespace slotlab::sim

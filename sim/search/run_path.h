@@ -25,6 +25,8 @@ struct Run {
   bool operator==(const Run&) const = default;
 };
 
+std::uint32_t count_faults(const Run& run);
+
 // Replays `run` and returns its actions.size() + 1 states, starting with the initial state.
 // ERRORS: throws std::invalid_argument if the initial index is out of range or an action is not
 // enabled. The message gives the 1-based step number.

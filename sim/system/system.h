@@ -37,6 +37,9 @@ struct LinkSpec {
   // TCP-like delivery across faults.
   bool survives_partition = false;     // messages are delivered after the partition heals
   bool survives_sender_crash = false;  // messages are delivered even if the sender crashes
+  // It carries the same kind of messages as the link before it, between the same actors. What makes
+  // one of the two slow can make both slow.
+  bool is_parallel = false;
 };
 
 // Limits how often a class of steps, such as false suspicions, is taken in one run.

@@ -18,7 +18,7 @@ LAYERS = {
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",
-                      "call_table", "model process workload",
+                      "call_table", "judge model process workload",
                       "monitor", "run serve"],
     "tools/analysis": ["context work_budget", "target replay", "judge", "search", "answer", "cause",
                        "server frequency", "campaign check",
@@ -69,7 +69,6 @@ BANS = [
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/api/slotlab.cc",
-         "tools/analysis/search/engines.cc",  # tells the engine to ignore other outcomes
          "tools/cluster/run/execution.cc", "tools/cli/report/", "tools/cli/commands/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),

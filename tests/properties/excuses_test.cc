@@ -125,7 +125,7 @@ faults: [{abort: first, after-step: 3}]
 
 const std::string kData = "any property of keys or replies";
 
-// Requires that both judges rate the violations of one property, or of kData, in a certain way.
+// Requires a certain rating for the violations of one property, or of kData, with both backends.
 struct Judges {
   std::string property;
 
@@ -133,7 +133,7 @@ struct Judges {
   void expect_excuse(Excuse::Kind excuse, const History& history) const {
     const JudgedRun run = run_and_judge(history);
     SCOPED_TRACE(testing::Message() << history << "\n" << run);
-    EXPECT_TRUE(run.do_judges_agree);
+    EXPECT_TRUE(run.do_backends_agree);
     for (std::vector<Violation> violations : {run.search, run.monitor}) {
       std::erase_if(violations, [&](const Violation& each) {
         const auto scope = properties::find_property(each.detected_by())->scope;
@@ -329,6 +329,17 @@ TEST(Excuses, OnlyCopyOnAMasterThatIsGone) {
       {.events = in_order("start", kLoseKeyToB, "crash B"), .sections = kWriter, .replicas = "A1"});
 }
 
+TEST(Excuses, NoneIfAProcedureDiscardsTheCopyOfAReplica) {
+  const std::string crash = in_order(kDisableFailover, "crash A; wait");
+  for (const char* discard : {"A1: CLUSTER REPLICATE B; wait", "A1: CLUSTER RESET"}) {
+    Judges{kData}.expect_permanent({in_order(crash, discard, take_slot_by_force("B"))});
+    Judges{"slot-has-owner"}.expect_permanent({in_order(crash, discard)});
+  }
+  // The replica has left before the crash.
+  Judges{kData}.expect_excuse(
+      only_copy, {in_order("A1: CLUSTER REPLICATE B; wait", crash, take_slot_by_force("B"))});
+}
+
 TEST(Excuses, OnlyCopyOnASuccessorThatIsGone) {
   const Judges judges{kData};
   judges.expect_excuse(
@@ -499,14 +510,12 @@ TEST(Excuses, SlotThatHasNotMovedAfterAFault) {
   judges.expect_permanent({.events = move_and_return, .sections = kMigration + check});
 }
 
-// The monitor reads A when it fails, and so does not know the value that it has migrated earlier.
-TEST(Excuses, MonitorIsStricterWhereItLacksAFact) {
-  const JudgedRun run =
-      run_and_judge({.events = in_order("cut A A1; start", kMoveKeyToB, kCloseSlot, "crash A"),
-                     .sections = kWriter});
-  EXPECT_EQ(find_worst_severity(run.search), Severity::documented) << run;
-  EXPECT_EQ(find_worst_severity(run.monitor), Severity::permanent) << run;
-  EXPECT_TRUE(run.misses_migrated_write);
+// A no longer has the write when it fails, but it has acknowledged it, and A1 has not received it.
+TEST(Excuses, WriteThatHasMigratedAndThatTheReplicaLacks) {
+  Judges{kData}.expect_excuse(
+      unreplicated_write,
+      {.events = in_order("cut A A1; start", kMoveKeyToB, kCloseSlot, "crash A"),
+       .sections = kWriter});
 }
 
 // The verdict of a timed run has an outcome, and a second one for only the damage without an
@@ -541,8 +550,7 @@ TEST(Excuses, ForKeysThatADocumentedLossMakesUnreadable) {
   expect_outcomes({.all = data_loss, .unexcused = data_loss},
                   {.events = "start; A: SET b other; crash C", .sections = kWriter});
   // There is no such loss.
-  expect_outcomes({.all = outage, .unexcused = outage},
-                  {.events = "A: CLUSTER DELSLOTS 3300", .sections = make_check("no-lost-writes")});
+  expect_outcomes({.all = outage, .unexcused = outage}, {"A: CLUSTER DELSLOTS 3300"});
 }
 
 TEST(Excuses, NoneForAMasterThatUndoesAForcedFailover) {

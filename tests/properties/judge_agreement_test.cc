@@ -1,6 +1,5 @@
-// The judge of the search and the monitor find the same lasting damage, with the same severity, in
-// generated runs of the model. They share classify(), but collect its facts independently.
-// The monitor is never milder. It is stricter in one case: see JudgedRun::misses_migrated_write.
+// The search and the monitor observe a run differently. In generated runs of the model, the judge
+// finds the same lasting damage with both, and gives it the same severity.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -84,7 +83,7 @@ TEST(Judges, AgreeOnTheDamageOfSettledRuns) {
     const JudgedRun run = run_and_judge(history);
     RC_PRE(run.is_settled);
     RC_LOG() << run;
-    RC_ASSERT(run.do_judges_agree || run.misses_migrated_write);
+    RC_ASSERT(run.do_backends_agree);
     const std::string severity = severity_name(find_worst_severity(run.search));
     RC_TAG(severity, outcome_name(run.outcome.kind()));
     ++counts[severity];

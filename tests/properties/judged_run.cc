@@ -5,18 +5,18 @@
 #include <iterator>
 #include <sstream>
 
-#include "models/properties/damage.h"
 #include "models/properties/predicates.h"
-#include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
 #include "tools/analysis/frequency/ordinary_run.h"
+#include "tools/cluster/judge/model_run.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
 
 namespace slotlab::judges {
 namespace {
 
+using cluster::Damage;
 using properties::Violation;
 using run::Execution, run::RunContext, run::RunOutcome;
 
@@ -66,6 +66,7 @@ struct State final : sim::SystemView {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment faults;
   const sim::System* definition = nullptr;
+  bool precedes_repair = false;  // The test now sends CLUSTER ADDSLOTS, in place of an operator.
 };
 
 // Unlike a timed run, a search knows at a crash whether it is permanent.
@@ -80,16 +81,13 @@ void mark_permanent_crashes(std::vector<State>& states) {
 std::pair<Outcome, std::vector<Violation>> judge_states(const scenario::Scenario& scenario,
                                                         const properties::ActorRoles& roles,
                                                         const std::vector<State>& states) {
-  properties::DamageMonitor monitor(roles, states.front());
-  for (const State& state : states) monitor.observe(state);
+  cluster::ModelRun run(roles, states.front());
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    if (i > 0) run.observe(states[i - 1], states[i]);
+    if (states[i].precedes_repair) run.record_repair(states[i]);
+  }
   const State& end = states.back();
-  using properties::Damage;
-  std::vector<Damage> damage = monitor.list_damage(end);
-  if (!contains(scenario.checks, "slots-served", &scenario::CheckSpec::name))
-    std::erase_if(damage, [](auto& each) {
-      return each.kind == Damage::Kind::unserved_slot || each.kind == Damage::Kind::lost_shard;
-    });
-  std::vector<Violation> violations = map_to_vector(damage, &Damage::violation);
+  std::vector<Violation> violated;
   for (const scenario::CheckSpec& check : scenario.checks) {
     const properties::PropertyInfo* property = properties::find_property(check.property.value);
     if (check.modality == sim::Modality::leads_to) {
@@ -99,39 +97,20 @@ std::pair<Outcome, std::vector<Violation>> judge_states(const scenario::Scenario
     std::optional<Violation> violation = property->find_violation(roles, end);
     if (violation && property->scope == properties::Scope::history)
       violation = properties::find_redirection_loop(roles, end);
-    const bool is_about_data = property->scope == properties::Scope::data;
-    if (!violation || (is_about_data && contains(damage, Damage::Kind::data, &Damage::kind)))
-      continue;
-    if (!is_about_data && violation->excuse.empty())
-      violation->set_rating(monitor.rate_lasting_violation(property->name, end));
-    violations.push_back(*violation);
+    if (violation && property->scope != properties::Scope::data) violated.push_back(*violation);
   }
-  return {monitor.measure_outcome(end), violations};
+  cluster::Judgement judgement = run.judge(end, violated);
+  if (!contains(scenario.checks, "slots-served", &scenario::CheckSpec::name))
+    std::erase_if(judgement.damage, [](auto& each) {
+      return each.kind == Damage::Kind::unserved_slot || each.kind == Damage::Kind::lost_shard;
+    });
+  return {judgement.outcome, map_to_vector(judgement.damage, &Damage::violation)};
 }
 
 auto summarize(const Outcome& outcome) {
   return std::tuple(std::max(outcome.kind(), OutcomeKind::unfinished),
                     count_slots(outcome.unowned_slots), outcome.list_down_slots(),
                     outcome.count(&properties::SlotKeys::lost), outcome.count_unreadable_keys());
-}
-
-// Whether `excuse` is for an unreplicated write that has left its master in a migration.
-bool is_migrated_write(const properties::Excuse& excuse, const properties::ActorRoles& roles,
-                       const std::vector<State>& states) {
-  if (excuse.kind != properties::Excuse::Kind::unreplicated_write) return false;
-  const protocol::SlotClass slot = roles.slots.find_class(protocol::key_slot(excuse.key)).value();
-  return std::ranges::any_of(states, [&](const State& state) {
-    bool has_left = false, has_arrived = false;
-    for (const sim::ActorId id : roles.nodes) {
-      const node::NodeState& node = properties::node_state(state, id);
-      const bool has_key = node.keys[slot].contains(excuse.key);
-      if (state.system().name(id) == excuse.holder)
-        has_left = properties::is_live(state, id) && !has_key;
-      else if (node.config.importing_from[slot] != protocol::kNoNode && has_key)
-        has_arrived = true;
-    }
-    return has_left && has_arrived;
-  });
 }
 
 class Runner {
@@ -174,7 +153,7 @@ class Runner {
     const std::optional<cluster::Evidence> end = execution_->observe_end();
     if (!end) return {};
     const RunOutcome outcome = execution_->judge(end);
-    const frequency::OrdinaryRun verdict = frequency::add_verdict({}, context_, outcome, end);
+    const frequency::OrdinaryRun verdict = frequency::add_verdict({}, context_, outcome);
 
     record(nodes_.nodes());
     mark_permanent_crashes(states_);
@@ -186,25 +165,16 @@ class Runner {
     const auto [searched, violations] = judge_states(scenario_, roles, states_);
     JudgedRun run{.is_settled = true,
                   .search = violations,
-                  .monitor = judge_end_state(*end).violations,
+                  .monitor = map_to_vector(judge_end_state(*end).damage, &Damage::violation),
                   .search_outcome = searched,
                   .outcome = verdict.outcome};
     for (const Violation& reported : outcome.violations) append_if_absent(run.monitor, reported);
     std::erase_if(run.monitor,
                   [](auto& each) { return each.severity == sim::Severity::transient; });
-    const auto agrees = [&](const std::vector<Violation>& search) {
-      return find_worst_severity(search) ==
-                 find_worst_severity({outcome.violations.begin(), outcome.violations.end()}) &&
-             summarize(run.search_outcome) == summarize(run.outcome);
-    };
-    run.do_judges_agree = agrees(run.search);
-    std::vector<Violation> stricter = run.search;
-    for (Violation& each : stricter) {
-      if (is_migrated_write(each.excuse, roles, states_)) each.set_rating({});
-    }
-    run.misses_migrated_write =
-        !run.do_judges_agree &&
-        contains(run.monitor, Violation::Kind::wrong_read, &Violation::kind) && agrees(stricter);
+    run.do_backends_agree =
+        find_worst_severity(run.search) ==
+            find_worst_severity({outcome.violations.begin(), outcome.violations.end()}) &&
+        summarize(run.search_outcome) == summarize(run.outcome);
     return run;
   }
 
@@ -225,6 +195,7 @@ class Runner {
         args.push_back(peer.id);
       }
     }
+    if (words.size() > 1 && words[1].starts_with("ADDSLOTS")) states_.back().precedes_repair = true;
     if (context_.is_up(node))
       context_.call("test", node, args, context_.loop.allocate_connection(), [](const auto&) {});
     context_.advance(sim::milliseconds(10));

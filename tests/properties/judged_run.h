@@ -1,5 +1,5 @@
-// Makes one run of model nodes in virtual time, and gives it to both judges of damage: that of the
-// search, which sees every state, and the monitor, which samples the nodes as it does binaries.
+// Makes one run of model nodes in virtual time, and judges it as each backend observes it: the
+// search sees every state, and the monitor samples the nodes as it does binaries.
 #pragma once
 
 #include <cstdint>
@@ -30,15 +30,11 @@ std::ostream& operator<<(std::ostream& out, const History& history);
 
 struct JudgedRun {
   bool is_settled = false;  // If not, the other members are empty.
-  // The lasting violations that each judge finds.
+  // The lasting violations that are found with each backend.
   std::vector<properties::Violation> search = {}, monitor = {};
   properties::Outcome search_outcome = {}, outcome = {};  // The second is from add_verdict().
   // Whether the worst severities, the outcomes and their extents are equal.
-  bool do_judges_agree = false;
-  // Whether they would agree, but for one fact. A master has migrated a write that its replica
-  // lacks, and the promoted replica serves the older value. The monitor reads that master only when
-  // it fails or is replaced, does not find the write, and so rates the loss as permanent.
-  bool misses_migrated_write = false;
+  bool do_backends_agree = false;
 };
 std::ostream& operator<<(std::ostream& out, const JudgedRun& run);
 

@@ -11,6 +11,7 @@
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/search/engines.h"
 #include "tools/analysis/target/initial_orders.h"
+#include "tools/cluster/judge/model_run.h"
 
 namespace slotlab::generators {
 namespace search_agreement_test {
@@ -61,7 +62,7 @@ bool is_conclusive(const sim::PropertyResult& property) {
 }
 
 // The levels merge two runs if the cache gives them the same history. So that must be the one of a
-// monitor that observes every event.
+// run of which every event is observed.
 RC_GTEST_PROP(Searches, CacheTheHistoryOfEachRunExactly, ()) {
   ClusterCase cluster = *generate_failover_case({.migrations = 1});
   for (MigrationCase& migration : cluster.migrations) migration.has_key = true;
@@ -75,7 +76,7 @@ RC_GTEST_PROP(Searches, CacheTheHistoryOfEachRunExactly, ()) {
   std::map<sim::Fingerprint, std::string> facts_by_history;
   for (int run = 0; run < 40; ++run) {
     sim::ScheduledState state = worker.scheduler.initial();
-    properties::DamageMonitor monitor(*target.roles, sim::StateView(tables, state.components));
+    slotlab::cluster::ModelRun observed(*target.roles, sim::StateView(tables, state.components));
     std::vector<sim::Choice> choices;
     std::vector<sim::Action> path;
     while (path.size() < 300) {
@@ -86,9 +87,9 @@ RC_GTEST_PROP(Searches, CacheTheHistoryOfEachRunExactly, ()) {
           static_cast<std::size_t>(random.below(8) ? 0 : random.below(choices.size()));
       worker.scheduler.take(state, choices[index], path);
       state.history = worker.history.advance(state.history, before, state.components);
-      monitor.observe(sim::StateView(tables, state.components));
+      observed.observe(sim::StateView(tables, before), sim::StateView(tables, state.components));
       sim::Encoder facts;
-      monitor.encode_facts(facts);
+      observed.encode(facts);
       RC_ASSERT(facts_by_history.try_emplace(state.history, facts.str()).first->second ==
                 facts.str());
     }

@@ -49,7 +49,7 @@ struct NodeEvent {
   enum class Kind : std::uint8_t {
     start,      // it has restarted and loaded its keys
     promotion,  // a replica has become a master
-    follow,     // it has become a replica, or reconnects to its master; its keys are still there
+    follow,     // it has become a replica of `master`, or reconnects; its keys are still there
     // Only from server binaries:
     candidacy,  // it starts an election for `epoch`
     vote,       // it votes for `candidate_id` in `epoch`
@@ -60,6 +60,7 @@ struct NodeEvent {
   std::string node = {};
   protocol::Epoch epoch = 0;
   std::string candidate_id = {};
+  std::string master = {};  // the node that it follows, if known
 };
 
 // A server ended without an injected fault.

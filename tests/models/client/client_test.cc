@@ -102,7 +102,7 @@ class ClientHarness {
 
   bool is_finished() const { return clients_->is_finished(0); }
   const Session& session() const { return clients_->state().sessions[0]; }
-  bool is_violated() const { return clients_->state().first_wrong_reply.has_value(); }
+  bool is_violated() const { return !clients_->state().wrong_replies.empty(); }
 
  private:
   void collect(const sim::Effects& effects, std::vector<std::string>& sent) {

@@ -10,6 +10,9 @@ slotlab_pytest(claims_proofs_test FILE claims_test.py LABELS slow huge
 slotlab_pytest(claims_wider_test FILE claims_test.py LABELS slow huge
   ARGS -k generated_failures --scenarios=200)
 slotlab_pytest(client_probes_test)
+slotlab_pytest(contradiction_test ARGS -k "not on_a_binary")
+slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS slow huge
+  ARGS -k in_timed_runs --scenarios=500)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")
 slotlab_pytest(cluster_size_generated_test FILE cluster_size_test.py LABELS slow long
   ARGS -k generated)
@@ -98,6 +101,10 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   foreach(name agreement all_clear check_server end_state random_runs renaming script)
     slotlab_pytest(${name}_test LABELS slow live)
   endforeach()
+  slotlab_pytest(contradiction_server_test FILE contradiction_test.py LABELS slow live
+    ARGS -k on_a_binary)
+  slotlab_pytest(contradiction_server_sample_test FILE contradiction_test.py LABELS slow huge
+    ARGS -k on_a_binary --scenarios=40)
   slotlab_pytest(frequency_server_test FILE frequency_test.py LABELS slow live ARGS -k on_a_binary)
   slotlab_pytest(limits_server_test FILE limits_test.py LABELS slow live ARGS -k on_a_binary)
   slotlab_pytest(open_inputs_server_test FILE open_inputs_test.py LABELS slow live

@@ -73,7 +73,8 @@ def test_end_of_the_run_fails(slotlab, name, violated, state):
     # With a client, the procedures that leave a slot open also lose a write.
     options = ("--property", CLOSED) if violated == CLOSED else ()
     report = check_end(slotlab, name, 1, *options)
-    assert find_violation(report)["name"] == violated and state in report["headline"]
+    verdicts = {each["name"]: each["verdict"] for each in report["properties"]}
+    assert verdicts[violated] == "violated" and state in report["headline"]
 
 
 @pytest.mark.parametrize(

@@ -78,6 +78,7 @@ CHECK_KEYS = [
     "unowned_slot",
     "unsearched",
     "recovery",
+    "contradiction",
     "searched",
     "client_error",
     "jobs",

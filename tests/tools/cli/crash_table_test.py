@@ -55,7 +55,7 @@ def test_whole_table(slotlab, args):
 @pytest.mark.no_sanitize
 def test_another_outage_does_not_hide_a_slot_without_an_owner(slotlab):
     """B is a replica after its failover, so it refuses step 4. A has then given the slot up."""
-    args = ("check", *WRONG_ORDER, "--failover", "B", "--between", "1,2", "--masters", 3)
+    args = ("check", *WRONG_ORDER, "--failover", "B", "--between", "2,3", "--masters", 3)
     text = slotlab.output(*args, "--delays", 1, "--no-frequency", status=1)
     assert "no owner" not in text.split("\n\n")[0]
     assert re.search("No owner +In another run of the search, slot 7 has no owner", text)

@@ -194,7 +194,7 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
     text = operator("to: A, send: CLUSTER SETSLOT 3300 NODE B, on-error: continue")
     args = (write_file(text), "--delays", 0, "--property", "procedure-done leads to slots-moved")
     report = slotlab.json("check", *args, status=1)
-    assert find_violation(report)["name"] == "procedure-done leads to slots-moved"
+    assert {each["name"]: each["verdict"] for each in report["properties"]}[args[-1]] == "violated"
     assert report["outcome"] == "unfinished"
     # It does give up the slot if a client has deleted that key.
     assert answer(text, 1).startswith("FAIL Outage: slot 3300 has no owner")

@@ -131,7 +131,9 @@ def test_bystander_that_decides_the_outcome_is_searched(slotlab, name):
 
 
 def test_election_of_a_bystander_matters_if_a_source_takes_an_epoch(slotlab):
-    assert check(slotlab, "tests/data/merging/there-and-back.yaml")["answer"] == "FAIL"
+    """Only the walks find this run, and with the default budget only two times in three."""
+    path = "tests/data/merging/there-and-back.yaml"
+    assert check(slotlab, path, *FIVE_TIMES_THE_BUDGET)["answer"] == "FAIL"
 
 
 def test_greater_budget_seldom_finds_more(slotlab, tmp_path):

@@ -487,7 +487,7 @@ operator:
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
-        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["migrate slot 0", "Outage"]),
+        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "Outage"]),
         ("--order 1,2,4,5,6", ["Data loss: slot 7 loses its 3 keys"]),
         ("tests/data/field/open-slot-hides-lost-keys.yaml --restart B", ["FAIL Outage"]),
     ],

@@ -34,9 +34,9 @@ bool is_excused(const std::string& property, const std::vector<Edit>& edits) {
   for (const char* node : {"A", "A1"}) end.servers[node].digest = protocol::Reply::bulk("equal");
   for (const Edit edit : edits) edit(end, monitor.history());
   FinalJudgement result = judge_end_state(end);
-  append_range(result.violations, result.defects);
+  append_range(result.defects, map_to_vector(result.damage, &Damage::violation));
   return !contains(result.unchecked, property, &Unchecked::check) &&
-         std::ranges::none_of(result.violations, [&](const Violation& each) {
+         std::ranges::none_of(result.defects, [&](const Violation& each) {
            return each.property == property && each.severity == sim::Severity::permanent;
          });
 }
@@ -58,11 +58,8 @@ TEST(MonitorExcuses, ApplyOnlyWithTheirFact) {
   } rows[] = {
       {"no-open-slots",
        [](Evidence& end, History&) { get_line(end, 0).migrating = {{7, get_line(end, 2).id}}; },
-       [](Evidence& end, History&) { end.task.interrupted_slots = {{7, 7}}; },
-       [](Evidence& end, History&) { end.task.interrupted_slots = {{8, 8}}; }},
-      {"no-lost-writes", [](Evidence& end, History&) { end.values["b"] = protocol::Reply::nil(); },
-       [](Evidence&, History& history) { history.values.stop_checking("b", "RENAME"); },
-       [](Evidence&, History& history) { history.values.stop_checking("c", "RENAME"); }},
+       [](Evidence& end, History&) { end.task.procedure.interrupted_slots = {{7, 7}}; },
+       [](Evidence& end, History&) { end.task.procedure.interrupted_slots = {{8, 8}}; }},
       {"workload-values",
        [](Evidence& end, History&) {
          end.task.workloads.emplace_back().anomalies = {{.property = "workload-values",
@@ -95,6 +92,20 @@ TEST(MonitorExcuses, ApplyOnlyWithTheirFact) {
   }
 }
 
+TEST(MonitorExcuses, OnlyAKeyThatAnUnknownWriteNamesIsNotRead) {
+  const scenario::Scenario scenario = make_healthy_cluster();
+  for (const std::string written : {"b", "c"}) {
+    SimulatedCluster nodes(scenario, {});
+    Monitor monitor(nodes, scenario, properties::kServerFuzz, scenario.checks);
+    nodes.send("A", {"DEL", "b"});
+    monitor.history().values.stop_checking(written, "RENAME");
+    EventLoop loop(nodes);
+    RoutingClient reader(loop);
+    EXPECT_EQ(monitor.read_keys(monitor.observe_end(), reader).failed_reads.empty(),
+              written == "b");
+  }
+}
+
 TEST(MonitorExcuses, CrashDoesNotExcuseASavedKey) {
   scenario::Scenario scenario = make_healthy_cluster();
   scenario.servers.persist_keys = false;
@@ -103,7 +114,8 @@ TEST(MonitorExcuses, CrashDoesNotExcuseASavedKey) {
     History history(nodes, scenario, properties::kServerFuzz, {});
     if (is_saved) history.record_reply({"A", {"SAVE"}, protocol::Reply::ok()});
     nodes.inject({.kind = sim::FaultKind::crash, .actor = "A"});
-    EXPECT_EQ(history.rate_loss("b", kKeyExists, {}).excuse.empty(), is_saved);
+    const KnownKey key = history.values.keys.find("b").value();
+    EXPECT_EQ(history.recorder().rate_loss(key, kKeyExists, {}).excuse.empty(), is_saved);
   }
 }
 

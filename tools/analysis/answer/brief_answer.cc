@@ -169,7 +169,10 @@ std::string describe_answer(const BriefAnswer& brief) {
       brief.scope.masters == 0 ? "" : " on " + describe_sizes(brief.scope, brief.delays);
   if (brief.answer == Answer::found)
     return brief.headline.empty() ? "a run reaches the goal" : brief.headline;
-  if (brief.answer == Answer::pass) return "all runs were searched" + sizes;
+  if (brief.answer == Answer::pass) {
+    const std::string conditions = describe_conditions(brief.scope);
+    return "all runs were searched" + sizes + (conditions.empty() ? "" : "; this " + conditions);
+  }
   const std::string delays = format_count(brief.delays.value_or(0), "delay");
   if (brief.answer == Answer::no_failure_found) {
     const std::string& kept = brief.scope.kept_slots;

@@ -86,6 +86,10 @@ std::string describe_delays(std::uint32_t delays) {
   return (delays == 0 ? "no delay" : format_count(delays, "delay")) + " of messages or timers";
 }
 
+std::string describe_conditions(const AnswerScope& scope) {
+  return scope.conditions.empty() ? "" : "assumes that " + join(scope.conditions, ", and that ");
+}
+
 std::string describe_scope(const AnswerScope& scope) {
   const std::string claim = describe_claim(scope);
   std::vector<std::string> sentences, omitted, sampled;

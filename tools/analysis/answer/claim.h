@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace slotlab {
 
@@ -31,6 +32,8 @@ struct AnswerScope : Claim {
   std::optional<Claim> larger = {};  // For that size, if it is the larger.
   bool needs_refusal = false;        // The damage needs a full destination, which no fault lists.
 
+  std::vector<std::string> conditions = {};  // of a proof, which its first lines name; as clauses
+
   // The samples.
   bool has_walks = false, has_added_clients = false, has_added_refusal = false;
 
@@ -39,6 +42,9 @@ struct AnswerScope : Claim {
 
 // Returns "1 delay of messages or timers", for a reader who does not know the term "delay".
 std::string describe_delays(std::uint32_t delays);
+
+// Returns "assumes that keys survive a restart", or "" if a proof has no conditions.
+std::string describe_conditions(const AnswerScope& scope);
 
 // Returns the line "Searched": two or three sentences, or "" if nothing was completed or sampled.
 std::string describe_scope(const AnswerScope& scope);

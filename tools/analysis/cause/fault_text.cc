@@ -63,7 +63,7 @@ std::string describe_event(const RunHistory& history, std::size_t position) {
   const auto is_of_event = [&](const auto& milestone) { return milestone.event == position; };
   const auto milestones = filter_to_vector(history.result().milestones, is_of_event);
   if (!milestones.empty() && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
-    const std::string text = std::ranges::min(milestones, {}, &properties::Milestone::kind).text;
+    const std::string text = std::ranges::min(milestones, {}, &Milestone::kind).text;
     return event.label.step.empty() ? text : text + " (" + format_operator_step(event.label) + ")";
   }
   if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);

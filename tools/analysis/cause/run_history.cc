@@ -51,8 +51,7 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
   SlotRelevance result{.is_not_anchor = history.roles().anchor_owner[slot] == sim::kNoActor,
                        .has_no_owner = !history.has_owner(position, slot),
                        .is_disputed = history.is_disputed(position, slot)};
-  result.is_disputed_forever =
-      result.is_disputed && history.result().damage >= properties::Damage::Kind::views;
+  result.is_disputed_forever = result.is_disputed && history.result().damage >= Damage::Kind::views;
   const Outcome& outcome = history.result().outcome;
   const bool keys_decide =
       history.loses_data() || result.has_no_owner || outcome.unowned_slots.empty();
@@ -65,7 +64,7 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
     if (history.state(position, node).is_open(slot)) result.is_open = true;
     if (sees_migration(history, node, slot)) result.was_migrated = true;
   }
-  if (history.result().damage == properties::Damage::Kind::undone_failover && result.was_migrated) {
+  if (history.result().damage == Damage::Kind::undone_failover && result.was_migrated) {
     const auto node = history.find_node(history.result().violation.nodes[1]);
     result.precedes_demotion = node && RunHistory::find_last(position, [&](auto p) {
                                  return history.state(p, *node).claims(slot);
@@ -201,7 +200,7 @@ void RunHistory::record(const sim::World& world, Event event) {
   events_.push_back(std::move(event));
 }
 
-bool RunHistory::loses_data() const { return run_.damage == properties::Damage::Kind::data; }
+bool RunHistory::loses_data() const { return run_.damage == Damage::Kind::data; }
 
 bool RunHistory::is_disputed(std::size_t position, protocol::SlotClass slot) const {
   std::set<protocol::NodeId> owners;

@@ -44,7 +44,7 @@ bool is_data_command(const RunHistory& history, std::size_t position) {
 
 // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
 bool ends_with_wrong_view(const RunHistory& history, std::size_t node) {
-  if (history.result().damage < properties::Damage::Kind::views) return false;
+  if (history.result().damage < Damage::Kind::views) return false;
   const auto& states = history.event(history.outcome_position()).nodes;
   for (const auto& owner : states) {
     if (!owner->is_live() || !owner->claims(history.slot())) continue;
@@ -418,7 +418,7 @@ std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunT
     row.kind = numbers.empty() ? "" : fmt::format("{}.", fmt::join(numbers, ","));
   }
   const bool is_past_damage =  // No later state shows it.
-      history.result().damage == properties::Damage::Kind::undone_failover &&
+      history.result().damage == Damage::Kind::undone_failover &&
       history.result().outcome.kind() < OutcomeKind::outage;
   std::vector<RunTable::Row> folded = {rows.front()};
   folded[0].event = "at the start";

@@ -11,16 +11,16 @@ bool is_complete_level(const JobResult& result) {
          !result.job.is_restricted();
 }
 
-// REQUIRES: `result` is an element of `results`, and has a run for the property.
-KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t property) {
+// REQUIRES: `result` is an element of `results`, and has `found` for the property.
+KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t property,
+                      const FoundRun& found) {
   const Job& job = result.job;
-  KeptRun kept{&result, &*result.search.properties[property].run, property};
+  KeptRun kept{&result, &found, property};
   // A run that a complete level has not found needs more delays than that allows.
   for (const JobResult& earlier : std::span(results.data(), &result)) {
     const Job& level = earlier.job;
     const bool would_find =
         !level.is_sparse && level.max_faults >= count_faults(kept.run()) &&
-        (!level.outcome || level.outcome == job.outcome) &&
         (!level.simplified_property || level.simplified_property == job.simplified_property);
     if (level.engine == Engine::level && level.variant == job.variant &&
         earlier.search.is_complete && would_find)
@@ -39,9 +39,10 @@ std::vector<KeptRun> list_failing_runs(const Question& question, JobResults resu
   for (const JobResult& result : results) {
     if (result.job.variant.check != Variant::Check::asked) continue;
     for (std::size_t p = 0; p < result.search.properties.size(); ++p) {
-      const std::optional<FoundRun>& found = result.search.properties[p].run;
-      if (found && found->result.severity == sim::Severity::permanent)
-        runs.push_back(make_kept_run(results, result, p));
+      for (const FoundRun& found : result.search.properties[p].runs) {
+        if (found.result.severity == sim::Severity::permanent)
+          runs.push_back(make_kept_run(results, result, p, found));
+      }
     }
   }
   return runs;
@@ -91,7 +92,8 @@ Evidence gather_evidence(JobResults results, const Variant& variant) {
       const std::size_t index = p < own ? p : p - own;
       if (index == list.size()) list.push_back({finding.name, finding.modality});
       PropertyEvidence& property = list[index];
-      if (finding.run) property.add_run(make_kept_run(results, result, p));
+      for (const FoundRun& found : finding.runs)
+        property.add_run(make_kept_run(results, result, p, found));
       if (record.counts.complete) property.exhaustive_verdict = finding.verdict;
       if (is_level && finding.verdict) property.bounded_verdict = finding.verdict;
       // The gap of an overflow ends when the job is repeated with longer links.
@@ -109,12 +111,17 @@ std::optional<sim::StopCause> find_cancellation(JobResults results) {
 }
 
 Failures list_failures(const Question& question, JobResults results) {
-  const auto rank = [](const KeptRun& run) {  // The greater is the better example.
-    // A slot without an owner is searched for only if no timed run has one.
-    const std::optional<WantedOutcome>& wanted = run.result->job.outcome;
-    const bool is_typical = !wanted || wanted->permanent == run.found->end->outcome.permanent;
-    return std::tuple(is_typical, kOutageOfData.accepts(run.found->end->outcome), run.found->rank(),
-                      run.has_exact_delays, run.found->result.modality == sim::Modality::always);
+  // The greater is the better example. An outage of slots or keys says more than one of mere
+  // errors, and the first violation of an invariant names the event that does the damage.
+  const auto rank = [](const KeptRun& run) {
+    const Classification& end = *run.found->end;
+    const bool is_outage_of_data = run.kind() == OutcomeKind::outage &&
+                                   end.outcome.kind() == run.kind() &&
+                                   end.outcome.damages_slots_or_keys();
+    return std::tuple(run.result->job.variant.added_command.empty(), is_outage_of_data,
+                      run.found->rank(), run.has_exact_delays, -std::int64_t{run.min_delays},
+                      run.property != find_end_property(*run.result->target),
+                      run.found->result.modality == sim::Modality::always);
   };
   Failures failures;
   for (const KeptRun& run : list_failing_runs(question, results)) {
@@ -126,7 +133,7 @@ Failures list_failures(const Question& question, JobResults results) {
 
 std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults results) {
   for (const KeptRun& run : list_failing_runs(question, results)) {
-    if (kUnownedSlot.accepts(run.found->end->outcome)) return run;
+    if (has_unowned_slot(run.found->end->outcome)) return run;
   }
   return std::nullopt;
 }
@@ -145,6 +152,14 @@ OutcomeCounts count_failures(const frequency::Estimate* estimate) {
     ++counts[estimate->runs[i].failure];
   counts.erase(OutcomeKind::done);
   return counts;
+}
+
+JobResults select_relevant_results(JobResults results) {
+  if (count_failures(find_estimate(results, /*has_more_masters=*/false).get()).empty())
+    return results;
+  return {results.begin(), std::ranges::find_if(results, [](const JobResult& each) {
+            return each.job.variant.has_more_masters || each.job.variant.has_refusal;
+          })};
 }
 
 const KeptRun& select_failure(const Failures& failures, JobResults results) {

@@ -86,12 +86,15 @@ std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results, boo
 // Counts the failing timed runs by the outcome of their failure. `estimate` may be null.
 OutcomeCounts count_failures(const frequency::Estimate* estimate);
 
+// If a timed run fails, omits the last searches, which add masters or a refusal to the question.
+JobResults select_relevant_results(JobResults results);
+
 // Returns the failure to report: that with the most frequent outcome of the failing timed runs, if
 // the search has found one, and otherwise the worst. REQUIRES: `failures` is not empty.
 const KeptRun& select_failure(const Failures& failures, JobResults results);
 
-// An outage of slots or keys is a better example than one of mere errors.
-inline constexpr WantedOutcome kOutageOfData{OutcomeKind::outage, /*damages_slots_or_keys=*/true};
-inline constexpr WantedOutcome kUnownedSlot{.permanent = std::nullopt, .or_unowned_slot = true};
+inline bool has_unowned_slot(const Outcome& outcome) {  // as a part of a failure
+  return outcome.permanent >= OutcomeKind::outage && !outcome.unowned_slots.empty();
+}
 
 }  // namespace slotlab

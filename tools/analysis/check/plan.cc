@@ -62,14 +62,7 @@ bool can_wait_forever(const scenario::Scenario& scenario) {
   });
 }
 
-// Whether a violation of the property can be such a run. Only one about keys shows a loss of data.
-bool can_show(const std::string& property, const WantedOutcome& wanted) {
-  if (wanted.or_unowned_slot && property == properties::kSlotHasOwner) return true;
-  return wanted.permanent == OutcomeKind::data_loss
-             ? find_scope(property) == properties::Scope::data
-             : wanted.permanent.has_value();
-}
-
+// Chooses the searches. It has only their results, so that the timed runs cannot affect them.
 class Planner {
  public:
   Planner(const Question& question, JobResults results)
@@ -83,19 +76,15 @@ class Planner {
         failures_(list_failures(question, results)) {}
 
   std::optional<Job> choose() const {
-    // The timed runs come first, so that a slow search cannot hide them.
-    if (auto job = time_runs({})) return job;
     if (target_.is_textbook())
       return if_new(
           {.engine = Engine::exhaustive, .max_states = max_states(), .is_required = true});
     if (!target_.obstacle.empty()) return std::nullopt;
     using Rule = std::optional<Job> (Planner::*)() const;
-    for (const Rule rule :
-         {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
-          &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
-          &Planner::complete_level_zero, &Planner::check_termination, &Planner::search_open_cases,
-          &Planner::time_larger_cluster, &Planner::search_other_outcomes,
-          &Planner::search_unowned_slot, &Planner::simplify_runs}) {
+    for (const Rule rule : {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
+                            &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
+                            &Planner::complete_level_zero, &Planner::check_termination,
+                            &Planner::search_open_cases, &Planner::simplify_runs}) {
       if (find_cancellation(results_)) break;
       if (const std::optional<Job> job = (this->*rule)()) return add_known_facts(*job);
     }
@@ -104,14 +93,6 @@ class Planner {
 
  private:
   // The rules, in their order.
-
-  std::optional<Job> time_runs(const Variant& variant) const {
-    if (!needs_timed_runs(question_)) return std::nullopt;
-    return if_new({.engine = Engine::timed_runs,
-                   .variant = variant,
-                   .max_work = question_.search.work / 2,
-                   .is_required = true});
-  }
 
   // TCP drops no messages, so a counterexample must not depend on a full link.
   std::optional<Job> lengthen_links() const {
@@ -122,19 +103,25 @@ class Planner {
     return job;
   }
 
+  // The usual levels go on after a failure, since it need not be the worst or the clearest.
   std::optional<Job> search_levels() const {
+    if (!failures_.empty())
+      return search_or_sample_levels(make_job_after_failure(), usual_delays());
     if (is_decided({})) return std::nullopt;
     if (bound_) return find_next_level({.is_required = true}, *bound_);
     return search_or_sample_levels({.max_work = unit_}, kUsualDelays);
   }
 
-  // Searches the levels up to `last`, as far as they may fit. If they do not, samples the last one.
   std::optional<Job> search_or_sample_levels(const Job& job, std::uint32_t last) const {
+    if (auto next = search_levels_that_may_fit(job, last)) return next;
+    return sample_incomplete_level(job, last);
+  }
+
+  std::optional<Job> search_levels_that_may_fit(const Job& job, std::uint32_t last) const {
     constexpr std::uint64_t kMinGrowth = 20;
     if (auto next = find_next_level(job, 0)) return next;
     const bool may_fit = kMinGrowth * find_result(make_level(job, 0))->search.work <= job.max_work;
-    if (auto next = may_fit ? find_next_level(job, last) : std::nullopt) return next;
-    return sample_incomplete_level(job, last);
+    return may_fit ? find_next_level(job, last) : std::nullopt;
   }
 
   // The runs of an incomplete level all begin alike, so a sparse level follows it. Most failures
@@ -153,8 +140,9 @@ class Planner {
   std::optional<Job> prove_variant(const Variant& variant) const {
     constexpr std::uint64_t kTrialStates = 200'000;
     const Evidence evidence = gather(variant);
-    if (bound_ || (is_decided(variant) && target_.search != SearchKind::full)) return std::nullopt;
-    if (evidence.exhaustive) return prove_recovery(evidence);
+    if (bound_ || evidence.exhaustive ||
+        (is_decided(variant) && target_.search != SearchKind::full))
+      return std::nullopt;
     Job job{.engine = Engine::exhaustive, .variant = variant, .max_states = max_states()};
     if (target_.search == SearchKind::full || question_.search.max_states) return if_new(job);
     job.max_work = 3 * unit_;
@@ -167,23 +155,6 @@ class Planner {
     job.max_states = kTrialStates;
     if (work_per_order <= (has_deep_failover(target_) ? 5'000u : 100'000u)) return job;
     return std::nullopt;
-  }
-
-  // The default properties tolerate a violation that ends, so a proof must show that each does.
-  std::optional<Job> prove_recovery(const Evidence& evidence) const {
-    const auto may_recover = [](const PropertyEvidence& each) {
-      return each.is_proved() || (each.modality == sim::Modality::always &&
-                                  each.severity() == sim::Severity::transient);
-    };
-    const CheckTarget& searched = *evidence.exhaustive->target;
-    if (!has_default_checks(target_) || !searched.is_whole() || searched.scenario->has_replicas() ||
-        !std::ranges::all_of(evidence.properties, may_recover))
-      return std::nullopt;
-    const Job& first = evidence.exhaustive->job;
-    Job job{Engine::exhaustive, first.variant};
-    job.variant.check = Variant::Check::recovery;
-    job.max_states = first.max_states;
-    return if_new(job);
   }
 
   // Searches one more level if that is likely to fit, and spends the rest on walks.
@@ -223,9 +194,9 @@ class Planner {
     const Variant whole{.is_whole = true};
     const Evidence reduced = gather({});
     const auto lacks_run = [](const PropertyEvidence& each) { return !each.kept; };
-    if (target_.is_whole() || !reduced.exhaustive || target_.has_replaced_properties ||
-        target_.whole().nodes.size() > kMaxNodes || is_decided(whole) ||
-        std::ranges::none_of(reduced.properties, lacks_run))
+    if (target_.is_whole() || !reduced.find_latest(Engine::exhaustive) ||
+        target_.has_replaced_properties || target_.whole().nodes.size() > kMaxNodes ||
+        is_decided(whole) || std::ranges::none_of(reduced.properties, lacks_run))
       return std::nullopt;
     if (gather(whole).results.empty() && !make_variant_target(target_, whole).is_whole())
       return std::nullopt;
@@ -234,14 +205,14 @@ class Planner {
     return prove_variant(whole);
   }
 
+  // Each job adds a client with one command, the cheapest first. That can turn an outage into a
+  // loss.
   std::optional<Job> add_clients() const {
-    return failures_.empty() ? sample_clients({}) : std::nullopt;
-  }
-
-  // Each job adds a client with one command to `model`, the cheapest first.
-  std::optional<Job> sample_clients(const Job& model) const {
-    constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWorkPerDelay = 400'000;
-    if (!has_default_checks(target_) || !question_.search.adds_clients) return std::nullopt;
+    constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWork = 400'000;
+    if (!has_default_checks(target_) || !question_.search.adds_clients ||
+        failures_.contains(OutcomeKind::data_loss) || (question_.property && !failures_.empty()))
+      return std::nullopt;
+    const Job model = failures_.empty() ? Job() : make_job_after_failure();
     const scenario::Scenario& scenario = *target_.scenario;
     const bool has_clients = !scenario.clients.sessions.empty();
     const std::vector<client::Args> commands = list_probe_commands(scenario);
@@ -263,17 +234,13 @@ class Planner {
     // slots are, which adds up to a fifth to the work.
     if (has_clients || !has_faults()) return std::nullopt;
     const std::vector<client::Args> writes = list_writes_to_moving_slots(scenario);
-    std::uint64_t work = 0;
-    for (const JobResult* each : gather(model.variant).results) {
-      const std::optional<WantedOutcome>& wanted = each->job.outcome;
-      if (wanted == model.outcome || (wanted && model.outcome && wanted->includes(*model.outcome)))
-        work += each->search.work / 10;
-    }
+    const std::uint64_t work = gather(model.variant).work / 10;
     job.max_faults = UINT32_MAX;
     for (const client::Args& command : writes) {
       job.variant.added_command = command;
-      job.max_work = std::max(work, kMinFaultWorkPerDelay) / writes.size();
-      if (auto next = find_next_level(job, usual_delays())) return next;
+      job.max_work = std::max(work, kMinFaultWork) / writes.size();
+      if (auto next = search_levels_that_may_fit(job, usual_delays())) return next;
+      job.max_work *= 2;  // If no level with delays was tried, the sample has its budget too.
       if (auto next = sample_incomplete_level(job, usual_delays())) return next;
     }
     return std::nullopt;
@@ -305,8 +272,7 @@ class Planner {
   // there is no other.
   std::optional<Job> search_open_cases() const {
     const bool may_refuse = !question_.goal && add_refusal(*target_.scenario).has_value();
-    const bool may_grow = !question_.goal && question_.has_open_size &&
-                          count_failures(find_estimate(results_, false).get()).empty();
+    const bool may_grow = !question_.goal && question_.has_open_size;
     const auto search = [&](const Variant& variant) -> std::optional<Job> {
       if (is_decided(variant)) return std::nullopt;
       const Job job{.variant = variant, .max_work = unit_, .is_required = true};
@@ -320,61 +286,12 @@ class Planner {
     return known.status == Status::passed && known.answer != Answer::fail ? job : std::nullopt;
   }
 
-  // The timed runs must have the cluster that the report is about.
-  std::optional<Job> time_larger_cluster() const {
-    const Variant larger{.has_more_masters = true};
-    if (gather(larger).results.empty() || !time_runs(larger)) return std::nullopt;
-    const bool is_worse = summarize_search(question_, results_).result.scope.needs_more_masters();
-    return is_worse ? time_runs(larger) : std::nullopt;
-  }
-
-  // A search of the default properties ends at its first failure. So each worse outcome takes jobs
-  // of its own, and so does the most frequent outcome of the timed runs.
-  std::optional<Job> search_other_outcomes() const {
-    if (failures_.empty() || question_.property) return std::nullopt;
-    Job model = make_job_after_failure();
-    const OutcomeKind usual = find_most_frequent(
-        count_failures(find_estimate(results_, model.variant.has_more_masters).get()));
-    for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
-      if (failures_.contains(kind) || kind == OutcomeKind::done ||
-          (kind < failures_.rbegin()->first && kind != usual))
-        continue;
-      // A level has the same states whatever it looks for, so one pass serves two questions.
-      model.outcome = {.permanent = kind,
-                       .or_unowned_slot = kind == OutcomeKind::data_loss && lacks_unowned_slot()};
-      if (auto job = search_or_sample_levels(model, usual_delays())) return job;
-      model.outcome = {kind};
-      if (auto job = sample_clients(model)) return job;
-    }
-    const KeptRun& shown = select_failure(failures_, results_);
-    if (shown.kind() != OutcomeKind::outage || kOutageOfData.accepts(shown.found->end->outcome))
-      return std::nullopt;
-    model.outcome = kOutageOfData;
-    return search_or_sample_levels(model, std::min(shown.min_delays, usual_delays()));
-  }
-
-  // Another failure must not hide that a slot can lose its owner.
-  std::optional<Job> search_unowned_slot() const {
-    if (failures_.empty() || question_.property || !lacks_unowned_slot()) return std::nullopt;
-    // The search for data loss has done this too, unless a loss has ended it.
-    const JobResult* const shared = find_last_if(results_, [](const JobResult& each) {
-      return each.job.outcome ==
-             WantedOutcome{.permanent = OutcomeKind::data_loss, .or_unowned_slot = true};
-    });
-    const auto has_failed = [](const auto& property) {
-      return property.run && property.run->result.severity == sim::Severity::permanent;
-    };
-    if (shared && std::ranges::none_of(shared->search.properties, has_failed)) return std::nullopt;
-    Job job = make_job_after_failure();
-    job.outcome = kUnownedSlot;
-    return search_or_sample_levels(job, usual_delays());
-  }
-
   std::optional<Job> simplify_runs() const {
     if (!failures_.empty() && !question_.property) {
-      const KeptRun& shown = select_failure(failures_, results_);
-      const bool is_of_data = kOutageOfData.accepts(shown.found->end->outcome);
-      return simplify(shown, is_of_data ? kOutageOfData : WantedOutcome{shown.kind()});
+      // A complete level has kept the end with the fewest faults.
+      const KeptRun& worst = failures_.rbegin()->second;
+      return worst.has_exact_delays && worst.result->search.is_complete ? std::nullopt
+                                                                        : simplify(worst);
     }
     const Evidence evidence = gather({});
     std::optional<sim::Severity> worst;
@@ -382,7 +299,7 @@ class Planner {
       worst = std::max(worst, each.severity());
     if (!worst || (has_default_checks(target_) && failures_.empty())) return std::nullopt;
     for (const PropertyEvidence& each : evidence.properties) {
-      if (auto job = each.severity() == worst ? simplify(*each.kept, {}) : std::nullopt) return job;
+      if (auto job = each.severity() == worst ? simplify(*each.kept) : std::nullopt) return job;
     }
     return std::nullopt;
   }
@@ -390,14 +307,13 @@ class Planner {
   // The first counterexample may have two crashes where one suffices, and a walk does not show how
   // many delays are needed. So the low levels are searched again, with a limit on faults. The
   // verdict is already known, so this is worth only a small budget.
-  std::optional<Job> simplify(const KeptRun& known, std::optional<WantedOutcome> outcome) const {
+  std::optional<Job> simplify(const KeptRun& known) const {
     std::uint64_t left = std::max(unit_ / 6, kMinUsefulWork);
     for (const JobResult& each : results_) {
       if (each.job.simplified_property) left = subtract_work(left, each.search.work);
     }
     if (left == 0) return std::nullopt;
     Job job{.variant = known.result->job.variant,
-            .outcome = outcome,
             .simplified_property = known.property,
             .max_work = left,
             .stop_at = known.severity()};
@@ -428,19 +344,14 @@ class Planner {
            std::ranges::any_of(target_.scenario->operators, &scenario::OperatorSpec::may_abort);
   }
 
+  std::uint64_t max_work_after_failure() const { return bound_ ? 4 * unit_ : unit_ / 3; }
+
   // Returns a job on the cluster that has failed. REQUIRES: there is a failure.
   Job make_job_after_failure() const {
     Job job{.variant = failures_.begin()->second.result->job.variant,
-            .max_work = bound_ ? 4 * unit_ : unit_ / 3};
+            .max_work = max_work_after_failure()};
     job.variant.added_command.clear();
     return job;
-  }
-
-  // Whether no failure or timed run has a slot without an owner. REQUIRES: there is a failure.
-  bool lacks_unowned_slot() const {
-    const auto timed = find_estimate(results_, make_job_after_failure().variant.has_more_masters);
-    return !find_unowned_slot(question_, results_) &&
-           !(timed && timed->max(frequency::Measure::unowned_slots) > 0);
   }
 
   // Whether no further run of the variant can change the verdict.
@@ -452,9 +363,10 @@ class Planner {
 
   // Returns the latest result of the job, whatever its budget of work and its links were, or null.
   const JobResult* find_result(const Job& job) const {
-    const auto identify = [](const Job& each) {
-      return std::tie(each.engine, each.variant, each.delays, each.max_faults, each.is_sparse,
-                      each.outcome, each.simplified_property, each.max_states, each.is_required);
+    const auto identify = [&](const Job& each) {  // After a failure, no job is required.
+      return std::tuple(std::tie(each.engine, each.variant, each.delays, each.max_faults,
+                                 each.is_sparse, each.simplified_property, each.max_states),
+                        each.is_required && failures_.empty());
     };
     return find_last_if(results_, [&](auto& each) { return identify(each.job) == identify(job); });
   }
@@ -504,21 +416,19 @@ class Planner {
     if (job.engine == Engine::exhaustive) return job;
     Evidence evidence = gather(job.variant);
     if (!job.orders) job.orders = find_known_orders(evidence);
-    // The default properties ask a single question, which the first failure answers.
-    const bool ends_at_failure =
-        has_default_checks(target_) && job.variant.check == Variant::Check::asked;
-    if (ends_at_failure && !job.stop_at) job.stop_at = sim::Severity::permanent;
+    // The default properties ask a single question, which the first failure answers. Only the usual
+    // levels and the walks then go on for a while, to find the other outcomes.
+    if (has_default_checks(target_) && job.variant.check == Variant::Check::asked && !job.stop_at) {
+      job.stop_at = sim::Severity::permanent;
+      if (job.engine == Engine::walks || job.delays <= kUsualDelays)
+        job.min_work = max_work_after_failure();
+    }
     append_range(evidence.properties, evidence.goals);
     job.ignored_properties.clear();
     for (std::size_t p = 0; p < evidence.properties.size(); ++p) {
       const PropertyEvidence& property = evidence.properties[p];
-      bool is_ignored = property.is_final();
-      if (job.outcome) {
-        is_ignored = is_goal(property) ||
-                     !(job.simplified_property || can_show(property.name, *job.outcome));
-      } else if (job.simplified_property) {
-        is_ignored = p != job.simplified_property;
-      }
+      bool is_ignored = property.is_final() && property.name != properties::kNoLastingDamage;
+      if (job.simplified_property) is_ignored = p != job.simplified_property;
       if (is_ignored) job.ignored_properties.push_back(p);
     }
     return job;
@@ -532,11 +442,28 @@ class Planner {
   const Failures failures_;
 };
 
+// The timed runs come first, so that a slow search cannot hide them. If the report is about a
+// larger cluster, that gets its own after the searches.
+std::optional<Job> choose_job_on_model(const Question& question, JobResults results) {
+  Job timed{
+      .engine = Engine::timed_runs, .max_work = question.search.work / 2, .is_required = true};
+  const bool is_timed = needs_timed_runs(question);
+  if (is_timed && results.empty()) return timed;
+  if (find_estimate(results, /*has_more_masters=*/true)) return std::nullopt;
+  if (auto job = Planner(question, results.subspan(is_timed ? 1 : 0)).choose()) return job;
+  timed.variant.has_more_masters = true;
+  if (!is_timed || find_cancellation(results) ||
+      gather_evidence(results, timed.variant).results.empty() ||
+      !summarize_search(question, results).result.scope.needs_more_masters())
+    return std::nullopt;
+  return timed;
+}
+
 }  // namespace
 
 std::optional<Job> choose_next_job(const Question& question, JobResults results) {
   if (!results.empty() && results.back().job.engine == Engine::binaries) return std::nullopt;
-  std::optional<Job> job = question.target ? Planner(question, results).choose() : std::nullopt;
+  std::optional<Job> job = question.target ? choose_job_on_model(question, results) : std::nullopt;
   if (!job && question.servers) job = Job{.engine = Engine::binaries, .is_required = true};
   return job;
 }

@@ -125,10 +125,16 @@ bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
   const sim::PropertyResult& violated = result.search.properties[property];
   documented.clients = find_run_target(target, result, property).scenario->clients;
   if (count_faults(*violated.run) == 0) documented.faults.clear();
-  keep_only_check(violated.name, documented);
+  if (violated.name == properties::kNoLastingDamage) {  // It exists only beside the default ones.
+    documented.checks = scenario::make_default_checks(documented);
+  } else {
+    keep_only_check(violated.name, documented);
+  }
   const std::uint32_t delays = result.origins.at(property).delays;  // of the counterexample
   const auto found = check_variant(documented, target, delays, options);
-  return found.search.properties.front().severity == sim::Severity::permanent;
+  const auto* const same =
+      find_by(found.search.properties, &sim::PropertyResult::name, violated.name);
+  return same != nullptr && same->severity == sim::Severity::permanent;
 }
 
 // ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError

@@ -19,6 +19,7 @@ Question prepare_question(Question question) {
         {question.is_unreduced, properties::list_goal_operands(question.goal.value_or(""))});
   }
   if (question.goal) set_reachability_goal(*question.goal, target);
+  if (has_default_checks(target)) add_end_property(target);
   std::map<std::string, std::string> idle;
   if (target.scenario && !question.goal && target.scenario->expects.empty())
     sim::run_within(question.search.budget, [&] { idle = find_idle_tools(target); });

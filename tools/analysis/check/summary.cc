@@ -14,6 +14,8 @@
 namespace slotlab {
 namespace {
 
+constexpr const char* kEndedAtFailure = "another property fails";
+
 SearchResult make_undecided_result(const CheckTarget& target, const std::string& reason) {
   SearchResult result;
   for (std::size_t i = 0; i < target.space->property_count(); ++i) {
@@ -57,12 +59,9 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
-  const auto has_epoch = [](const auto& node) { return node.epoch.has_value(); };
-  if (has_open_epochs(*target.scenario) &&
-      (depends_on_epoch_values(target) || std::ranges::any_of(target.scenario->nodes, has_epoch)))
-    list.push_back(
-        {"epoch-values",
-         "config epochs that the scenario leaves open are the smallest unused numbers from 1"});
+  for (const scenario::Assumption& each : list_unvaried_inputs(target)) {
+    if (!contains(list, each.name, &scenario::Assumption::name)) list.push_back(each);
+  }
   if (takes_new_id(*target.scenario))
     list.push_back({"new-id", "a fixed ID after CLUSTER RESET HARD, which rules out a proof"});
   if (!target.kept_nodes.empty()) list.push_back({"pruned-nodes", target.kept_nodes});
@@ -76,6 +75,16 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                 : " exist")});
   }
   return list;
+}
+
+// Returns the assumptions without which the same question could fail on real servers, although the
+// user may not know of them.
+std::vector<std::string> list_conditions_of_proof(const CheckTarget& target) {
+  std::vector<scenario::Assumption> list = list_unvaried_inputs(target);
+  if (const auto* links =
+          find_by(target.assumptions, &scenario::Assumption::name, "one-connection"))
+    list.insert(list.begin(), *links);
+  return map_to_vector(list, &scenario::Assumption::text);
 }
 
 // Lists the limits that restrict a search besides the bounds of its scenario.
@@ -129,8 +138,7 @@ class ClusterSummarizer {
     SearchResult& result = summary.result;
     add_totals(result);
     for (std::size_t p = 0; p < main_.properties.size(); ++p) add_property(p, summary);
-    result.stop =
-        find_procedure_stop(main_, gather_check(Variant::Check::termination), result.coverage);
+    result.stop = find_procedure_stop(main_, gather_termination(), result.coverage);
     if (variant_.added_command.empty()) result.client_error = describe_client_error(main_);
     require_coverage(*target_, result, is_never_done(main_));
     // The default properties ask one question, whose answer needs the samples too.
@@ -165,10 +173,10 @@ class ClusterSummarizer {
     main_.properties[failure_->property].kept = *failure_;
   }
 
-  Evidence gather_check(Variant::Check check) const {
+  Evidence gather_termination() const {
     Variant variant = variant_;
-    variant.check = check;
-    variant.is_whole = variant.is_whole && check == Variant::Check::recovery;
+    variant.check = Variant::Check::termination;
+    variant.is_whole = false;
     return gather_evidence(results_, variant);
   }
 
@@ -199,7 +207,7 @@ class ClusterSummarizer {
                  ? "the search stopped early"
                  : fmt::format("level {} is incomplete", unfinished->job.delays);
     }
-    return has_ended_at_failure() ? "the search has ended at the first failure" : "";
+    return has_ended_at_failure() ? kEndedAtFailure : "";
   }
 
   bool has_failure() const {
@@ -310,7 +318,13 @@ class ClusterSummarizer {
     std::string gap = result.describe_unmodelled();
     if (gap.empty()) gap = property.gap;
     if (gap.empty()) gap = describe_unfinished();
+    // The runs with lasting damage belong to the other properties, if they violate any.
+    const bool is_end = p == find_end_property(*target_);
+    if (gap.empty() && has_failure() && (is_end || property.kept)) gap = kEndedAtFailure;
     result.search.properties.push_back(decide(property, gap));
+    sim::PropertyResult& decided = result.search.properties.back();
+    if (is_end && decided.verdict == sim::Verdict::bounded && result.completed_delays())
+      decided.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);
     if (!property.kept && !result.describe_unmodelled().empty())
       result.search.properties[p] = withdraw_verdict(result.search.properties[p], gap);
     result.gaps.push_back(gap);
@@ -354,11 +368,10 @@ class ClusterSummarizer {
     }
   }
 
+  // Whether no end has damage, so that each violation of a default property is transient.
   bool has_proved_recovery() const {
-    const Evidence proof = gather_check(Variant::Check::recovery);
-    const auto is_lasting = [](auto& each) { return each.severity() > sim::Severity::transient; };
-    return proof.exhaustive && can_prove() && std::ranges::none_of(main_.properties, is_lasting) &&
-           std::ranges::all_of(proof.properties, &PropertyEvidence::is_proved);
+    const std::optional<std::size_t> end = find_end_property(*target_);
+    return end && main_.properties[*end].is_proved() && can_prove();
   }
 
   void add_scope(SearchSummary& summary) const {
@@ -372,7 +385,9 @@ class ClusterSummarizer {
     const auto has_gap = [](const PropertyEvidence& each) { return !each.gap.empty(); };
     if (std::ranges::none_of(main_.properties, has_gap) && result.describe_unmodelled().empty()) {
       scope.delays = result.completed_delays();
-      if (main_.exhaustive && (summary.tolerated_runs.empty() || has_proved_recovery()))
+      const std::optional<std::size_t> end = find_end_property(*target_);
+      if (main_.exhaustive &&
+          (end ? main_.properties[*end].is_proved() : summary.tolerated_runs.empty()))
         scope.all_states = main_.exhaustive->search.counts.states;
     }
     const JobResult& claimed = scope.all_states ? *main_.exhaustive : *main_.results.front();
@@ -406,6 +421,7 @@ SearchSummary conclude(const Question& question, SearchSummary summary) {
     draw_conclusions(target, result);
   }
   result.assumptions = select_assumptions(target, result);
+  if (result.answer == Answer::pass) result.scope.conditions = list_conditions_of_proof(target);
   add_limits(target, question.search, result);
   return summary;
 }
@@ -518,7 +534,7 @@ void note_other_violations(const CheckTarget& target, SearchResult& result) {
       property.verdict = sim::Verdict::inconclusive;
       property.explanation = "violated in the reported run too: " + verdict.explanation;
     } else if (property.verdict == sim::Verdict::inconclusive && property.explanation.empty()) {
-      property.explanation = "the search has ended at the first failure";
+      property.explanation = kEndedAtFailure;
     }
   }
 }
@@ -530,6 +546,7 @@ SearchSummary summarize_search(const Question& question, JobResults results,
   const CheckTarget& asked = question.target.value();
   if (asked.is_textbook() || !asked.obstacle.empty())
     return summarize_without_orders(question, results);
+  results = select_relevant_results(results);
   const Failures failures = list_failures(question, results);
   if (!failure && !failures.empty()) failure = &select_failure(failures, results);
   SearchSummary summary;

@@ -59,35 +59,20 @@ bool has_failure(const Question& question, JobResults results) {
          (question.target && !list_failures(question, results).empty());
 }
 
-// Returns why the search for such a failure is incomplete, or "" if it is complete or was not made.
-std::string describe_incomplete_search(JobResults results, const WantedOutcome& wanted) {
-  // Unless the levels are complete, a sample follows them.
-  const JobResult* const last = find_last_if(results, [&](const JobResult& each) {
-    return each.job.outcome && each.job.outcome->includes(wanted) &&
-           each.job.variant.added_command.empty();
-  });
-  if (!last || (!last->job.is_sparse && last->search.is_complete)) return {};
-  return fmt::format(
-      "the search for {} is incomplete ({})", wanted.name(),
-      format_stop_cause(last->search.find_cancellation().value_or(sim::StopCause::states)));
-}
-
 // Returns why the search may have missed something worse than its counterexamples, or "".
-std::string describe_unsearched(JobResults results, const CheckVerdict& found) {
-  const OutcomeKind worst = found.counterexamples.rbegin()->first;
-  std::vector<WantedOutcome> missing;
-  for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
-    if (kind > worst) missing.push_back({kind});
-  }
-  if (!found.unowned_slot) missing.push_back(kUnownedSlot);
-  for (const WantedOutcome& wanted : missing) {
-    if (std::string reason = describe_incomplete_search(results, wanted); !reason.empty())
-      return reason;
-  }
+std::string describe_unsearched(const Question& question, JobResults results,
+                                const CheckVerdict& found) {
+  const bool has_loss = found.counterexamples.contains(OutcomeKind::data_loss);
+  Variant variant = list_failures(question, results).begin()->second.result->job.variant;
+  variant.added_command.clear();
+  const Evidence evidence = gather_evidence(results, variant);
   const std::optional<sim::StopCause> cause = find_cancellation(results);
-  if (!cause || missing.empty()) return {};
-  return fmt::format("the search for a worse outcome is incomplete ({})",
-                     format_stop_cause(*cause));
+  const std::uint32_t delays =
+      std::min(find_requested_delays(question).value_or(kUsualDelays), kUsualDelays);
+  if ((has_loss && found.unowned_slot) || (!cause && evidence.has_level(delays))) return {};
+  return fmt::format("the search for {} is incomplete ({})",
+                     has_loss ? "a slot without an owner" : "data loss",
+                     format_stop_cause(cause.value_or(sim::StopCause::states)));
 }
 
 BriefAnswer replay_failure(const Question& question, JobResults results, const KeptRun& failure,
@@ -117,12 +102,12 @@ std::optional<BriefAnswer> select_unowned_slot(const Question& question, JobResu
                                                const CheckVerdict& found,
                                                const AnalysisContext& context) {
   for (const auto& [kind, brief] : found.counterexamples) {
-    if (kUnownedSlot.accepts(brief.outcome)) return brief;
+    if (has_unowned_slot(brief.outcome)) return brief;
   }
   const std::optional<KeptRun> failure = find_unowned_slot(question, results);
   if (!failure) return std::nullopt;
   const BriefAnswer brief = replay_failure(question, results, *failure, context);
-  return kUnownedSlot.accepts(brief.outcome) ? std::optional(brief) : std::nullopt;
+  return has_unowned_slot(brief.outcome) ? std::optional(brief) : std::nullopt;
 }
 
 // A pass does not count if some work has no result. Documented damage that was found stands.
@@ -145,12 +130,49 @@ bool has_counterexample(const CheckVerdict& result, const frequency::OrdinaryRun
          run.violation->severity <= target.expected_severity[*index];
 }
 
+bool is_proof(const sim::PropertyResult& property) {
+  return property.verdict == sim::Verdict::holds && !is_goal(property);
+}
+
+// Whether the run fails where the search has claimed a proof. The default properties ask a single
+// question, so one of them alone is no such claim.
+bool contradicts_proof(const frequency::OrdinaryRun& run, const CheckVerdict& result) {
+  if (run.failure == OutcomeKind::done) return false;
+  const SearchResult& search = *result.search;
+  const auto* const own =
+      find_by(search.search.properties, &sim::PropertyResult::name, run.violation->property);
+  return search.answer == Answer::pass ||
+         (!has_default_checks(result.target()) && own && is_proof(*own));
+}
+
+// REQUIRES: there are timed runs.
+const frequency::OrdinaryRun* select_timed_run(const CheckVerdict& result) {
+  const frequency::Estimate& estimate = *result.estimate;
+  const SearchResult& search = *result.search;
+  // An expected violation must not hide the failure of another property.
+  const auto is_unexpected = [&](const frequency::OrdinaryRun& run) {
+    return run.failure != OutcomeKind::done && !has_counterexample(result, run);
+  };
+  for (const auto* runs : {&estimate.runs, &estimate.other_runs}) {
+    if (search.verdict != sim::Verdict::violated || search.status == Status::failed) break;
+    if (const auto* run = find_first_if(*runs, is_unexpected)) return run;
+  }
+  // A run that contradicts a proof says most.
+  const auto* const within_proof = find_first_if(estimate.runs, [&](const auto& run) {
+    return contradicts_proof(run, result) && run.departure == run::Departure::none;
+  });
+  if (within_proof) return within_proof;
+  const OutcomeCounts failures = count_failures(&estimate);
+  return failures.empty() ? estimate.find_worst()
+                          : estimate.find_worst(find_most_frequent(failures));
+}
+
 // Returns the verdict of all jobs. A timed run is explained only if no counterexample is like it.
 BriefAnswer merge_verdicts(const CheckVerdict& result) {
   BriefAnswer verdict = result.untimed_verdict;
   if (!result.estimate) return verdict;
   const frequency::Estimate& estimate = *result.estimate;
-  const frequency::OrdinaryRun* const run = result.select_timed_run();
+  const frequency::OrdinaryRun* const run = result.timed_run;
   // A violation that the scenario expects is no failure, except on a binary.
   const bool is_expected = !result.server && run && run->failure != OutcomeKind::done &&
                            has_counterexample(result, *run);
@@ -164,7 +186,8 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
                            !verdict.outcome.list_down_slots().empty() &&
                            estimate.max(frequency::Measure::down_slots) == 0;
   if (run && run->failure != OutcomeKind::done &&
-      (!has_failed || (can_yield && run->failure != verdict.kind()))) {
+      (!has_failed || (can_yield && run->failure != verdict.kind()) ||
+       (!result.server && contradicts_proof(*run, result)))) {
     verdict = make_timed_answer(*run, /*has_failed=*/true);
   } else if (run && run->violation && verdict.answer != Answer::fail &&
              (run->outcome.kind() > verdict.outcome.kind() || is_atypical) &&
@@ -188,22 +211,27 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
              : add_unchecked(verdict, stop.empty() ? estimate.unchecked : stop);
 }
 
-}  // namespace
-
-const frequency::OrdinaryRun* CheckVerdict::select_timed_run() const {
-  if (!estimate) return nullptr;
-  // An expected violation must not hide the failure of another property.
-  const auto is_unexpected = [&](const frequency::OrdinaryRun& run) {
-    return run.failure != OutcomeKind::done && !has_counterexample(*this, run);
-  };
-  for (const auto* runs : {&estimate->runs, &estimate->other_runs}) {
-    if (search->verdict != sim::Verdict::violated || search->status == Status::failed) break;
-    if (const auto* run = find_first_if(*runs, is_unexpected)) return run;
+void withdraw_proofs(const std::string& reason, SearchResult& search) {
+  for (sim::PropertyResult& each : search.search.properties) {
+    if (!is_proof(each)) continue;
+    each = withdraw_verdict(each, reason);
+    search.verdict = sim::Verdict::violated;
   }
-  const OutcomeCounts failures = count_failures(estimate.get());
-  return failures.empty() ? estimate->find_worst()
-                          : estimate->find_worst(find_most_frequent(failures));
 }
+
+// Returns the least departure of the timed runs that contradict a proof.
+std::optional<run::Departure> find_contradiction(const CheckVerdict& result) {
+  std::optional<run::Departure> least;
+  for (const auto* runs : {&result.estimate->runs, &result.estimate->other_runs}) {
+    for (const frequency::OrdinaryRun& run : *runs) {
+      if (contradicts_proof(run, result))
+        least = std::min(least.value_or(run.departure), run.departure);
+    }
+  }
+  return least;
+}
+
+}  // namespace
 
 std::vector<JobResult> run_jobs(const Question& question, const AnalysisContext& context) {
   std::vector<JobResult> results;
@@ -229,15 +257,26 @@ CheckVerdict make_verdict(const Question& question, JobResults results,
     result.search = describe_runs(question, summary, context);
     result.untimed_verdict = make_brief_answer(*result.search);
   }
+  results = select_relevant_results(results);
   if (result.search) {
     result.estimate = find_estimate(results, result.search->scope.needs_more_masters());
     result.counterexamples = list_counterexamples(question, results, *result.search, context);
   }
   if (!result.counterexamples.empty()) {
     result.unowned_slot = select_unowned_slot(question, results, result, context);
-    result.unsearched = describe_unsearched(results, result);
+    result.unsearched = describe_unsearched(question, results, result);
   }
+  if (result.estimate) result.timed_run = select_timed_run(result);
   result.verdict = merge_verdicts(result);
+  if (!result.search || result.verdict.answer != Answer::fail) return result;
+  if (result.estimate) result.contradiction = find_contradiction(result);
+  const bool has_failed_run = !count_failures(result.estimate.get()).empty();
+  if (result.contradiction || (has_failed_run && has_default_checks(result.target()))) {
+    withdraw_proofs("a timed run fails", *result.search);
+  } else if (result.server && result.search->answer == Answer::pass) {
+    withdraw_proofs("a run on the binary fails", *result.search);
+  }
+  if (result.contradiction && !result.server) result.search->scope.all_states.reset();
   return result;
 }
 

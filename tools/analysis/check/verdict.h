@@ -17,8 +17,13 @@ struct CheckVerdict {
   std::map<OutcomeKind, BriefAnswer> counterexamples = {};  // by the outcome of their failure
   std::optional<BriefAnswer> unowned_slot = {};             // a counterexample that ends with one
   std::string unsearched = {};  // why the search may have missed a worse outcome, or ""
+  // Set if a timed run fails although the search had a proof, which is then withdrawn. It says how
+  // that run leaves the assumptions of the proof. If it does not, Slotlab has a bug.
+  std::optional<run::Departure> contradiction = {};
   std::optional<ServerResult> server = {};
   std::shared_ptr<const frequency::Estimate> estimate = {};  // may be null
+  // The worst of them, if possible of those with the most frequent failure, or null.
+  const frequency::OrdinaryRun* timed_run = nullptr;
 
   const CheckTarget& target() const {
     SIM_ASSERT(searched != nullptr);
@@ -28,8 +33,6 @@ struct CheckVerdict {
     return verdict.seed || verdict.answer != untimed_verdict.answer ||
            verdict.status != untimed_verdict.status;
   }
-  // Returns the worst timed run, if possible of those with the most frequent failure, or null.
-  const frequency::OrdinaryRun* select_timed_run() const;
 };
 
 // Runs the jobs that choose_next_job() returns, and returns their results in that order.

@@ -121,7 +121,11 @@ Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Clas
   if (!can_recover) return result;
   // The severity remains that of the model: the judge of the free run has not seen what led to it.
   const auto lasts = [](const auto& each) { return each.severity > sim::Severity::transient; };
-  if (end && std::ranges::any_of(end->violations, lasts)) {
+  // So it may take a lost key for one that a crashed node still has, which violates no property.
+  const bool has_lost_key = end && end->end && !classified.violation.key.empty() &&
+                            (end->end->outcome.count(&properties::SlotKeys::lost) > 0 ||
+                             end->end->outcome.count(&properties::SlotKeys::lost_writes) > 0);
+  if (has_lost_key || (end && std::ranges::any_of(end->violations, lasts))) {
     result.verdict = ReplayVerdict::confirmed;
   } else if (result.verdict == ReplayVerdict::confirmed) {
     result.verdict =

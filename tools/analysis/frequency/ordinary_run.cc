@@ -228,8 +228,8 @@ std::map<std::string, sim::Duration> plan_starts(const TimedScenario& timed, con
   return starts;
 }
 
-auto measure_extent(const StartedRun& run, const RunOutcome& outcome,
-                    const std::optional<cluster::Evidence>& end) {
+auto measure_extent(const StartedRun& run, const RunOutcome& outcome) {
+  const std::optional<cluster::Judgement>& end = outcome.end;
   std::array<std::uint64_t, kMeasureCount> extent = {};
   const auto at = [&](Measure measure) -> auto& {
     return extent[static_cast<std::size_t>(measure)];
@@ -266,13 +266,32 @@ auto measure_extent(const StartedRun& run, const RunOutcome& outcome,
   return extent;
 }
 
+// A node is suspected after a node timeout without a reply. A ping waits for up to half of that,
+// and on its way it can meet each delay twice.
+run::Departure find_departure(const TimedScenario& timed, const StartedRun& run,
+                              const RunOutcome& outcome) {
+  using enum scenario::Delay;
+  const scenario::TimingSpec& timing = timed.scenario().timing;
+  sim::Duration stall = run.execution.actors().longest_command();
+  for (const scenario::Delay each : {latency, config_write, config_fsync, socket_write, reconnect})
+    stall = stall + timing.get(each).max;
+  // With failure detection, the search has the suspicions that a fault causes.
+  const sim::Duration fault = scenario::has_failure_detection(timed.scenario())
+                                  ? sim::Duration()
+                                  : run.context.longest_fault();
+  if (4 * stall.us + fault.us >= run.context.node_timeout().us) return run::Departure::stall;
+  const bool has_more_data = timed.size().traffic > 0 || timing.batch;
+  return outcome.departure == run::Departure::none && has_more_data ? run::Departure::more_data
+                                                                    : outcome.departure;
+}
+
 // Operators that wait for each other are one procedure. Others may well stop each other.
 bool is_one_procedure(const scenario::Scenario& scenario) {
   return list_independent_operators(scenario).size() <= 1;
 }
 
-bool is_done(const std::optional<cluster::Evidence>& end) {
-  return end && end->outcome.kind() == properties::OutcomeKind::done;
+bool is_done(const RunOutcome& run) {
+  return run.end && run.end->outcome.kind() == properties::OutcomeKind::done;
 }
 
 // A fault changes how long the later steps take, so the window of another can close before that one
@@ -317,7 +336,7 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
     setup.poll_without_faults = first.find_endless_poll();
     if (is_one_procedure(setup.scenario)) run.stop_without_faults = describe_stop(first);
     if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
-        is_done(first.execution.observe_end()))
+        is_done(first.execution.judge(first.execution.observe_end())))
       run.stop_without_faults.clear();
     run.work = first.measure_work();
   }
@@ -357,8 +376,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   PlotContext& context = started.context;
   run::Execution& execution = started.execution;
   execution.finish_work();
-  const std::optional<cluster::Evidence> end = execution.observe_end();
-  const RunOutcome outcome = execution.judge(end);
+  const RunOutcome outcome = execution.judge(execution.observe_end());
   for (const PlannedFault& fault : setup.request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
@@ -366,23 +384,28 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   }
   run.work += started.measure_work();
   run.fault_count = outcome.fault_count;
+  run.departure = find_departure(timed, started, outcome);
   run.stop = describe_stop(started);
   if (const std::optional<EndlessPoll>& poll = setup.poll_without_faults)
     run.has_awaited_fault = started.get_operator(poll->operator_index).phase() > poll->phase;
   if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario) &&
-      !is_done(end))
+      !is_done(outcome))
     run.stop_without_faults = run.stop;
-  run.extent = measure_extent(started, outcome, end);
-  RecordedRun result{add_verdict(std::move(run), context, outcome, end)};
+  run.extent = measure_extent(started, outcome);
+  RecordedRun result{add_verdict(std::move(run), context, outcome)};
   if (!records) return result;
   if (result.violation)
     context.trace({sim::EventKind::step, "monitor"},
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
   result.events = context.events();
-  if (has_plot)
-    result.plot = context.make_plot(execution.traffic(), {result.get(Measure::duration)},
-                                    end ? end->lost_writes : std::vector<std::string>());
+  if (has_plot) {
+    const cluster::KeyTable& keys = context.monitor.history().values.keys;
+    result.plot =
+        context.make_plot(execution.traffic(), {result.get(Measure::duration)},
+                          map_to_vector(outcome.end.value_or(cluster::Judgement()).lost_writes,
+                                        [&](cluster::KnownKey key) { return keys.name(key); }));
+  }
   if (const auto* write =
           execution.traffic().find_write(result.violation ? result.violation->key : ""))
     result.events.insert(
@@ -477,17 +500,16 @@ bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
          run.violation->severity >= run::select_fail_on(scenario, run.violation->property, fail_on);
 }
 
-OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome judged,
-                        const std::optional<cluster::Evidence>& end) {
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome judged) {
   if (const auto& failures = context.cluster.failures(); !failures.empty())
     judged.violations = {{cluster::describe_server_failure(failures.front())}};
-  if (end) run.outcome = end->outcome;
+  if (judged.end) run.outcome = judged.end->outcome;
   const auto rank = [&](const properties::Violation& each) {  // An expected one hides no other.
     const bool is_expected = std::ranges::any_of(context.scenario.expects, [&](const auto& expect) {
       return expect.check.value == each.property &&
              expect.expectation == scenario::Expectation::violated;
     });
-    return std::tuple(each.severity, !is_expected, each.outcome());
+    return std::pair(each.severity, !is_expected);
   };
   for (const run::RunViolation& each : judged.violations) {
     run.outcome.is_unfinished |= each.severity > sim::Severity::transient;
@@ -499,12 +521,8 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
     if (is_asked && matters && (!run.violation || rank(each) > rank(*run.violation)))
       run.violation = each;
   }
-  OutcomeKind& permanent = run.outcome.permanent;
-  if (run.violation && run.violation->severity == sim::Severity::permanent) {
-    permanent = std::clamp(run.violation->outcome(), permanent, run.outcome.kind());
-    return run;
-  }
-  permanent = OutcomeKind::done;
+  run.outcome = cluster::report_outcome(run.outcome, run.violation);
+  if (run.outcome.permanent != OutcomeKind::done) return run;
   if (run.outcome.kind() < OutcomeKind::outage) run.violation.reset();
   if (!judged.is_complete) run.unchecked = *judged.unchecked.begin();
   SIM_ASSERT(run.violation || run.outcome.kind() < OutcomeKind::outage || !judged.is_complete ||
@@ -558,7 +576,7 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
   }
   const std::optional<cluster::Evidence> end = execution.observe_end();
   if (end && !execution.traffic().has_exceeded_limit())
-    result.set_end(end->outcome, started.get_operator(0));
+    result.set_end(judge_end_state(*end).outcome, started.get_operator(0));
   return result;
 }
 

@@ -41,7 +41,7 @@ enum class Measure : std::uint8_t {
   lost_keys,
   unreadable_keys,
   lost_writes,
-  unreplicated_writes,  // see cluster::Evidence
+  unreplicated_writes,  // see cluster::Judgement
   longest_wait,         // see run::ClientReport; kForever after an outage
   error_time,           // likewise
   error_time_commands,
@@ -63,9 +63,10 @@ struct OrdinaryRun {
   OutcomeKind failure = OutcomeKind::done;  // in an Estimate: the outcome of its failing damage
   std::vector<std::string> faults = {};     // such as "crash of B, 3200us after step 3"
   std::uint64_t fault_count = 0;            // how many of them have had an effect
-  bool lacks_fault = false;                 // one of them could not occur
-  std::string unchecked = {};               // why the run has no verdict, if so
-  sim::Duration window = {};                // the longest of any fault
+  run::Departure departure = {};
+  bool lacks_fault = false;                      // one of them could not occur
+  std::string unchecked = {};                    // why the run has no verdict, if so
+  sim::Duration window = {};                     // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
   // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway,
   // with work left.
@@ -77,8 +78,9 @@ struct OrdinaryRun {
   std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
 
   auto members() {  // for serialization
-    return std::tie(seed, outcome, violation, faults, fault_count, lacks_fault, unchecked, window,
-                    step_lengths, stop, stop_without_faults, has_awaited_fault, extent, work);
+    return std::tie(seed, outcome, violation, faults, fault_count, departure, lacks_fault,
+                    unchecked, window, step_lengths, stop, stop_without_faults, has_awaited_fault,
+                    extent, work);
   }
 };
 
@@ -93,9 +95,8 @@ struct Pilot {
 };
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend);
 
-// Returns `run` with the outcome of `end`, and the worst violation in `judged`.
-OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome judged,
-                        const std::optional<cluster::Evidence>& end);
+// Returns `run` with the outcome of `judged`, and the worst violation that the scenario asks about.
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome judged);
 
 // The seed alone determines the run, including its order of config epochs and node IDs.
 // ERRORS: the functions with a backend throw as its cluster does.

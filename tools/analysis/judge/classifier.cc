@@ -18,7 +18,6 @@
 namespace slotlab {
 namespace {
 
-using properties::Damage;
 using properties::Violation;
 
 // Sets `is_violation` and the positions. truth[N] says whether the property holds after N actions.
@@ -52,24 +51,14 @@ std::optional<Violation> find_lasting_violation(const sim::Property& property,
   const std::optional<Violation> violation = properties::find_violation(property, end);
   if (violation && has_message(*violation)) return violation;
   // A property without details, such as procedure-done, gets a general message.
-  return Violation{.property = property.name, .kind = Violation::Kind::still_violated};
+  const properties::PropertyInfo* const row = properties::find_property_info(property);
+  return Violation{.property = property.name,
+                   .kind = Violation::Kind::still_violated,
+                   .found_by = row && row->name != property.name ? std::string(row->name) : ""};
 }
 
 bool is_data_property(const sim::Property& property) {
   return find_scope(property.name) == properties::Scope::data;
-}
-
-// Returns the severity and the excuse of a violation that remains in `end`.
-properties::Rating rate_lasting(const Violation& violation, const sim::Property& property,
-                                const properties::DamageMonitor& monitor,
-                                const sim::SystemView& end) {
-  // A violation about keys, or one with an excuse, was rated by the property that found it.
-  if (is_data_property(property) || !violation.excuse.empty())
-    return {violation.severity, violation.excuse};
-  // The monitor rates the others by what has happened in the run. It has further rules for some
-  // built-in properties: no-open-slots, for example, is excused if the operator was interrupted.
-  const properties::PropertyInfo* const built_in = properties::find_property_info(property);
-  return monitor.rate_lasting_violation(built_in ? built_in->name : "", end);
 }
 
 // Whether the outcome is `damage`, although a violation of `property` lasts too. Nothing is worse
@@ -90,17 +79,18 @@ bool checks_property(const CheckTarget& target, const char* name) {
 std::size_t find_last_promotion(const Classification& result, const sim::SystemView& end) {
   if (!contains(end.environment().status, sim::Status::permanently_down)) return 0;
   const auto* const promotion = find_last_if(result.milestones, [](const auto& milestone) {
-    return milestone.kind == properties::Milestone::Kind::promotion;
+    return milestone.kind == Milestone::Kind::promotion;
   });
   return promotion ? promotion->event : 0;
 }
 
-// Returns the position at which a reader can first see `damage`, the outcome of `run`.
-std::size_t locate_damage(const Damage& damage, const Classification& run, bool violation_lasts) {
-  if (!violation_lasts) return std::max(run.first_violation, damage.event);
+// Returns the position at which a reader can first see `damage`, the outcome of `run`, which is
+// there after `events`.
+std::size_t locate_damage(const Damage& damage, std::size_t events, const Classification& run,
+                          bool violation_lasts) {
+  if (!violation_lasts) return std::max(run.first_violation, events);
   // A lasting violation is evidence enough, except that no single state shows an undone failover.
-  return damage.kind == Damage::Kind::undone_failover ? std::max(run.onset, damage.event)
-                                                      : run.onset;
+  return damage.kind == Damage::Kind::undone_failover ? std::max(run.onset, events) : run.onset;
 }
 
 }  // namespace
@@ -114,6 +104,30 @@ properties::Scope find_scope(const std::string& property) {
   return info == nullptr ? properties::Scope::cluster : info->scope;
 }
 
+std::vector<Violation> list_lasting_violations(const std::vector<sim::Property>& checked,
+                                               const properties::ActorRoles& roles,
+                                               const sim::SystemView& end) {
+  std::vector<Violation> violations;
+  for (const sim::Property& property : checked) {
+    const bool is_violated = property.modality == sim::Modality::leads_to
+                                 ? property.holds(end) && !property.then(end)
+                                 : !is_goal(property) && !property.holds(end);
+    if (!is_violated) continue;
+    if (const auto lasting = find_lasting_violation(property, roles, {}, end))
+      violations.push_back(*lasting);
+  }
+  return violations;
+}
+
+std::optional<sim::EndClass> classify_end(const Outcome& outcome, sim::Severity severity) {
+  if (severity == sim::Severity::transient) return std::nullopt;
+  unsigned kind =
+      4 * static_cast<unsigned>(outcome.permanent) + static_cast<unsigned>(outcome.kind());
+  kind = 4 * kind + (outcome.damages_slots_or_keys() ? 2 : 0) +
+         (outcome.unowned_slots.empty() ? 0 : 1);
+  return sim::EndClass{severity, static_cast<std::uint8_t>(kind)};
+}
+
 std::string format_with_excuse(const Classification& run) {
   if (run.has_documented_data_damage()) return format_excuse(run.violation.excuse);
   return properties::format_with_excuse(run.violation);
@@ -121,7 +135,8 @@ std::string format_with_excuse(const Classification& run) {
 
 Classifier::Classifier(const CheckTarget& target) : target_(target), continuation_(target) {
   const sim::World initial(target.system);
-  initial_damage_ = properties::DamageMonitor(*target.roles, initial).list_damage(initial);
+  if (!find_end_property(target))
+    initial_damage_ = cluster::ModelRun(*target.roles, initial).judge(initial).damage;
 }
 
 // Evaluates the property in the current state. For `P leads to Q`, evaluates Q.
@@ -137,7 +152,8 @@ bool Classifier::holds(std::size_t property) const {
 // the first fault after the last violating state, since that fault is unrelated to the violation.
 std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
   const std::size_t size = run.actions.size();
-  if (target_.properties[property].modality != sim::Modality::always) return size;
+  const sim::Property& checked = target_.properties[property];
+  if (checked.modality != sim::Modality::always || is_end_property(checked)) return size;
   continuation_.restart();
   std::size_t last_violation = size;  // a position; stays at the end if there is no violation
   for (std::size_t position = 0; position <= size; ++position) {
@@ -156,6 +172,7 @@ std::vector<Damage> Classifier::select_damage(const sim::Property& property,
   const auto ignore = [&](Damage::Kind kind) {
     std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
   };
+  ignore(Damage::Kind::property);
   // A master crashes, and both its slot and an unreplicated key are lost. A property about keys
   // then reports the key, provided that another property of the scenario reports the rest.
   if (is_data_property(property) && contains(list, Damage::Kind::data, &Damage::kind) &&
@@ -177,35 +194,45 @@ std::vector<Damage> Classifier::select_damage(const sim::Property& property,
 
 // Sets `violation`, `outcome`, `damage` and `shown_at` of a violating run whose last state is
 // `end`.
-void Classifier::set_outcome(const sim::Property& property,
-                             const properties::DamageMonitor& monitor, const sim::SystemView& end,
-                             Classification& result) const {
+void Classifier::set_outcome(const sim::Property& property, const RunObserver& observer,
+                             const sim::SystemView& end, Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
-  const std::vector<Damage> all = select_damage(property, monitor.list_damage(end));
+  const cluster::Judgement judgement =
+      observer.judge(lasting ? std::vector{*lasting} : std::vector<Violation>());
+  const std::vector<Damage> all = select_damage(property, judgement.damage);
   const Damage* const damage = all.empty() ? nullptr : &all.front();
   const std::size_t promotion = find_last_promotion(result, end);
   if (damage && (!lasting || supersedes_violation(*damage, property))) {
     result.violation = damage->violation;
     result.damage = damage->kind;
-    result.shown_at = std::max(locate_damage(*damage, result, lasting.has_value()), promotion);
+    result.shown_at = std::max(
+        locate_damage(*damage, observer.locate(*damage), result, lasting.has_value()), promotion);
   } else if (lasting) {
-    result.violation = *lasting;
-    result.violation.set_rating(rate_lasting(*lasting, property, monitor, end));
+    result.violation = find_by(judgement.damage, &Damage::kind, Damage::Kind::property)->violation;
     result.shown_at = std::max(result.onset, promotion);
   } else {
     result.violation = {.property = property.name, .kind = Violation::Kind::recovered};
     result.violation.set_rating(properties::classify({.has_recovered = true}));
     result.shown_at = result.first_violation;
   }
-  if (damage || lasting) result.outcome = monitor.measure_outcome(end);
+  if (damage || lasting) result.outcome = judgement.outcome;
   result.outcome.is_unfinished = true;
-  OutcomeKind worst = std::max(result.outcome.permanent, result.violation.outcome());
-  for (const Damage& each : all) {
-    if (each.violation.excuse.empty()) worst = std::max(worst, each.violation.outcome());
-  }
-  const bool is_permanent = result.violation.severity == sim::Severity::permanent;
-  result.outcome.permanent =
-      is_permanent ? std::min(worst, result.outcome.kind()) : OutcomeKind::done;
+  result.outcome = cluster::report_outcome(result.outcome, result.violation);
+}
+
+// Classifies a run for the end property, which any lasting damage violates.
+void Classifier::set_worst_damage(const RunObserver& observer, const sim::SystemView& end,
+                                  Classification& result) const {
+  const cluster::Judgement judgement =
+      observer.judge(list_lasting_violations(target_.properties, *target_.roles, end));
+  if (judgement.damage.empty()) return;
+  const Damage& worst = judgement.damage.front();
+  result.is_violation = true;
+  result.violation = worst.violation;
+  if (worst.kind != Damage::Kind::property) result.damage = worst.kind;
+  result.outcome = judgement.outcome;
+  result.first_violation = result.onset = observer.locate(worst);
+  result.shown_at = std::max(result.onset, find_last_promotion(result, end));
 }
 
 // Whether `run` uses up a bound of the search, such as that on elections, which a server lacks.
@@ -258,12 +285,11 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   const std::size_t related = count_related_events(property, run);
   continuation_.restart();
   Classification result;
-  std::optional<properties::DamageMonitor> monitor;  // collects the damage and the milestones
-  continuation_.visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
+  RunObserver observer(*target_.roles, continuation_);
   std::vector<bool> truth = {holds(property)};  // by position
   const auto record = [&](sim::Action action) {
     result.actions.push_back(action);
-    continuation_.visit([&](const sim::SystemView& view) { monitor->observe(view); });
+    observer.observe();
     truth.push_back(holds(property));
   };
   for (std::size_t i = 0; i < related; ++i) {
@@ -277,16 +303,18 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   // A liveness property must come true even without the steps that an operator may put off forever.
   const bool is_fully_known =
       has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
-  result.milestones = monitor->milestones();
+  result.milestones = observer.milestones();
   locate_violations(truth, allows_recovery, has_cycle, result);
   if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
     result.shown_at = result.first_violation;
     result.violation = {.property = checked.name,
                         .kind = Violation::Kind::not_quiescent,
                         .values = {format_count(kMaxContinuationEvents, "further event")}};
-  } else if (result.is_violation) {
-    continuation_.visit(
-        [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
+  } else {
+    continuation_.visit([&](const sim::SystemView& end) {
+      if (result.is_violation) set_outcome(checked, observer, end, result);
+      if (is_end_property(checked)) set_worst_damage(observer, end, result);
+    });
     result.severity = result.violation.severity;
   }
   return result;

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "models/properties/damage.h"
 #include "models/properties/outcome.h"
+#include "sim/bounded/bounded_search.h"
 #include "sim/bounded/predicate_cache.h"
 #include "sim/property/severity.h"
-#include "tools/analysis/judge/continuation.h"
+#include "tools/analysis/judge/run_observer.h"
 
 namespace slotlab {
 
@@ -20,11 +20,11 @@ namespace slotlab {
 struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
-  std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
-  properties::Violation violation = {};                 // The reason for `severity`.
+  std::optional<Damage::Kind> damage = {};  // The damage that decides the severity.
+  properties::Violation violation = {};     // The reason for `severity`.
   Outcome outcome = {};  // With the damage of any severity. `done` if the run never becomes stable.
-  std::vector<sim::Action> actions = {};               // The run, continued until it is quiescent.
-  std::vector<properties::Milestone> milestones = {};  // Notable events, such as promotions.
+  std::vector<sim::Action> actions = {};   // The run, continued until it is quiescent.
+  std::vector<Milestone> milestones = {};  // Notable events, such as promotions.
   std::size_t first_violation = 0;
   std::size_t onset = 0;                     // Where the property last becomes false.
   std::optional<std::size_t> recovery = {};  // Where it becomes true again after `onset`.
@@ -36,7 +36,7 @@ struct Classification {
            outcome.permanent == other.outcome.permanent;
   }
   bool has_documented_data_damage() const {
-    return damage == properties::Damage::Kind::data && severity == sim::Severity::documented;
+    return damage == Damage::Kind::data && severity == sim::Severity::documented;
   }
 };
 
@@ -46,6 +46,13 @@ std::string format_with_excuse(const Classification& run);
 // then does a headline begin with the outcome.
 bool checks_outcome(const CheckTarget& target);
 properties::Scope find_scope(const std::string& property);  // the kind of state that it reads
+
+// Returns the violations of a target's properties that remain in `end`, a quiescent state.
+std::vector<properties::Violation> list_lasting_violations(
+    const std::vector<sim::Property>& checked, const properties::ActorRoles& roles,
+    const sim::SystemView& end);
+// The search keeps one run for each class. They tell apart all that a report says about outcomes.
+std::optional<sim::EndClass> classify_end(const Outcome& outcome, sim::Severity severity);
 
 // Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
 class Classifier {
@@ -67,15 +74,16 @@ class Classifier {
   bool renews_ban(const sim::Run& run);
   Classification classify(std::size_t property, const sim::Run& run, bool allows_recovery);
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
-  std::vector<properties::Damage> select_damage(const sim::Property& property,
-                                                std::vector<properties::Damage> list) const;
-  void set_outcome(const sim::Property& property, const properties::DamageMonitor& monitor,
+  std::vector<Damage> select_damage(const sim::Property& property, std::vector<Damage> list) const;
+  void set_outcome(const sim::Property& property, const RunObserver& observer,
                    const sim::SystemView& end, Classification& result) const;
+  void set_worst_damage(const RunObserver& observer, const sim::SystemView& end,
+                        Classification& result) const;
 
   const CheckTarget& target_;
   Continuation continuation_;  // extends a run without faults until it is quiescent
   mutable sim::PredicateCache predicates_{continuation_.scheduler().stepper().tables()};
-  std::vector<properties::Damage> initial_damage_;  // Present before any event, so it is ignored.
+  std::vector<Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 
 }  // namespace slotlab

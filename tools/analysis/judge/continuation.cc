@@ -68,7 +68,31 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
       if (position++ == earlier_visits) return choice.action;
     }
   }
-  return std::nullopt;
+  if (choices_.empty() || find_turn(choices_.front()) != scheduler_default) return std::nullopt;
+  // The nodes repeat a cycle of messages and short timers, which a longer timer may end. That may
+  // be enabled only in another state of the cycle, so the last choice is to go round once more.
+  const sim::Action next = *choices_.front().action;
+  for (const sim::Action timer : list_timers()) {
+    if (timer != next && position++ == earlier_visits) return timer;
+  }
+  return position == earlier_visits ? std::optional(next) : std::nullopt;
+}
+
+// Returns the timers of the nodes that would change the state, apart from those that send a packet.
+std::vector<sim::Action> Continuation::list_timers() {
+  sim::Stepper& stepper = scheduler_.stepper();
+  std::vector<sim::Action> timers;
+  for (const sim::ActorId id : nodes_) {
+    for (const sim::ScheduledTimer& timer : stepper.find_step_list(state_, id).timers) {
+      if (timer.link == sim::kNoLink) timers.push_back(sim::make_step_action(id, timer.code));
+    }
+  }
+  std::erase_if(timers, [&](sim::Action timer) {
+    sim::GlobalState next = state_;
+    stepper.take(next, timer);
+    return next.fingerprint == state_.fingerprint;
+  });
+  return timers;
 }
 
 bool Continuation::finish(bool is_fair_only, const std::function<void(sim::Action)>& observe) {

@@ -50,6 +50,8 @@ class Continuation {
   bool finish(bool is_fair_only, const std::function<void(sim::Action)>& observe);
 
  private:
+  std::vector<sim::Action> list_timers();
+
   std::vector<sim::ActorId> nodes_;
   std::optional<sim::ActorId> sole_actor_;
   std::shared_ptr<const sim::System> system_;

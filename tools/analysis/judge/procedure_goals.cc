@@ -117,7 +117,8 @@ std::vector<StepEffect> list_doubtful_effects(const CheckTarget& original) {
 
 ProcedureGoals::ProcedureGoals(const CheckTarget& original)
     : effects_(list_doubtful_effects(original)) {
-  const std::size_t other_properties = original.properties.size() + kFirstEffectGoal;
+  // An exhaustive search adds one more.
+  const std::size_t other_properties = original.properties.size() + kFirstEffectGoal + 1;
   SIM_ASSERT(other_properties < sim::kMaxProperties);
   is_truncated_ = other_properties + effects_.size() > sim::kMaxProperties;
   if (is_truncated_) effects_.resize(sim::kMaxProperties - other_properties);

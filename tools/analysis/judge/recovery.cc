@@ -1,10 +1,9 @@
 #include "tools/analysis/judge/recovery.h"
 
-#include "models/properties/damage.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/judge/continuation.h"
 #include "tools/analysis/judge/event_clause.h"
+#include "tools/analysis/judge/run_observer.h"
 #include "tools/analysis/target/variation.h"
 
 namespace slotlab {
@@ -69,8 +68,7 @@ RecoveredRun recover_counterexample(const CheckTarget& target, const sim::Run& r
   SIM_ASSERT(!recovery.fair && !recovery.wait_for);
   const auto id = static_cast<sim::ActorId>(target.system->actor_count());
   Continuation rest(add_recovery_actor(target, recovery));
-  std::optional<properties::DamageMonitor> monitor;
-  rest.visit([&](const sim::SystemView& view) { monitor.emplace(*target.roles, view); });
+  RunObserver observer(*target.roles, rest);
   RecoveredRun result;
   const auto* op = static_cast<const oper::Operator*>(rest.system()->spec().actors.back().get());
   const auto observe = [&](sim::Action action) {
@@ -78,8 +76,8 @@ RecoveredRun recover_counterexample(const CheckTarget& target, const sim::Run& r
       const sim::EventLabel label = op->describe_step(oper::Operator::kNextCommand);
       result.commands.push_back(label.to + "> " + label.description);
     }
+    observer.observe();
     rest.visit([&](const sim::SystemView& view) {
-      monitor->observe(view);
       op = &static_cast<const oper::Operator&>(view.actor(id));
     });
   };
@@ -88,11 +86,10 @@ RecoveredRun recover_counterexample(const CheckTarget& target, const sim::Run& r
     observe(action);
   }
   if (!rest.finish(/*is_fair_only=*/true, observe)) return result;
-  rest.visit([&](const sim::SystemView& end) { result.before = monitor->measure_outcome(end); });
+  result.before = observer.judge().outcome;
   rest.keep_only(id);
   if (!rest.finish(/*is_fair_only=*/false, observe)) return result;
-  rest.visit(
-      [&](const sim::SystemView& end) { result.set_end(monitor->measure_outcome(end), *op); });
+  result.set_end(observer.judge().outcome, *op);
   return result;
 }
 

@@ -5,6 +5,7 @@
 
 #include "sim/search/run_path.h"
 #include "sim/system/world.h"
+#include "tools/analysis/judge/classifier.h"
 
 namespace slotlab {
 namespace {
@@ -54,6 +55,13 @@ std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& ru
 RunVerdict evaluate_property(const CheckTarget& target, std::size_t index, const sim::Run& run) {
   const sim::Property& property = target.properties[index];
   RunVerdict verdict{.name = property.name, .modality = property.modality};
+  if (is_end_property(property)) {
+    const Classification end = Classifier(target).evaluate(index, run);
+    verdict.violated = end.is_violation && end.first_violation <= run.actions.size();
+    if (verdict.violated)
+      std::tie(verdict.event, verdict.explanation) = std::pair(end.onset, format_with_excuse(end));
+    return verdict;
+  }
   sim::World world(target.system);
   const auto explain = [&] { return property.explain ? property.explain(world) : ""; };
   for (std::size_t events = 0; events <= run.actions.size(); ++events) {

@@ -86,6 +86,7 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   CheckTarget target;
   try {
     target = parse_target(trace.scenario_path, trace.scenario_text, dialect, search);
+    if (trace.property == properties::kNoLastingDamage) add_end_property(target);
   } catch (const InputError& error) {
     // The error location refers to the embedded text, not to the original scenario file.
     throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",

@@ -54,10 +54,8 @@ Classification classify_with_extent(const CheckTarget& target, Classifier& class
     if (i >= std::max(run.actions.size(), result.shown_at) &&
         result.outcome.kind() >= OutcomeKind::outage &&
         (is_command || action.kind() == sim::ActionKind::recovery)) {
-      replay.visit([&](const sim::SystemView& state) {
-        const Outcome now = properties::DamageMonitor(*target.roles, state).measure_outcome(state);
-        if (now.extent() != result.outcome.extent()) result.shown_at = i + 1;
-      });
+      const Outcome now = RunObserver(*target.roles, replay).judge().outcome;
+      if (now.extent() != result.outcome.extent()) result.shown_at = i + 1;
     }
     replay.take(action);
   }
@@ -155,9 +153,12 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
       return false;
     const Classification classified = classify_with_extent(target, classifier, property, candidate);
     if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
+    if (is_invariant && classified.first_violation > candidate.actions.size()) return false;
     return classified.has_same_outcome(original) && fits_scenario(target, candidate);
   };
-  const sim::SystemSpace space(target.system, {target.properties[property]});
+  sim::Property refuted = target.properties[property];
+  if (is_end_property(refuted)) refuted.holds = [](const sim::SystemView&) { return false; };
+  const sim::SystemSpace space(target.system, {refuted});
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
   // Reordering is safe only in a finite run that contains its outcome.
@@ -332,11 +333,6 @@ sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events
   sim::Run run{.actions = actions};
   run.actions.resize(std::min(events, actions.size()));
   return run;
-}
-
-std::uint32_t count_faults(const sim::Run& run) {
-  return static_cast<std::uint32_t>(
-      std::ranges::count_if(run.actions, sim::is_fault, &sim::Action::kind));
 }
 
 }  // namespace slotlab

@@ -79,8 +79,6 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
 // Ignores its cycle, which may keep sending to a node that never reads.
 bool fits_scenario(const CheckTarget& target, const sim::Run& run);
 
-std::uint32_t count_faults(const sim::Run& run);
-
 // Returns the run of the first `events` actions, or of all if there are fewer.
 sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events);
 

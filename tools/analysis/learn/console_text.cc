@@ -67,12 +67,14 @@ std::string format_event(const sim::EventLabel& label) {
   return label.step.empty() ? label.text() : fmt::format("{} (step {})", label.text(), label.step);
 }
 
-// If several events have the keywords, prefers the one that contains `query` verbatim.
+// If several events have the keywords, prefers the one that is `query`, or else contains it
+// verbatim.
 sim::Action find_event_by_keywords(const sim::World& world, const std::string& query) {
   std::vector<sim::Action> matches, exact;
   std::string labels;
   for (const sim::Action action : world.enabled_actions()) {
     const std::string text = format_event(world.describe(action));
+    if (text == query) return action;
     if (!has_keywords(text, query)) continue;
     matches.push_back(action);
     labels += "\n    " + text;

@@ -8,6 +8,8 @@
 
 #include "models/node/node.h"
 #include "models/properties/names.h"
+#include "models/properties/view.h"
+#include "models/scenario/build_parts.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
 #include "tools/analysis/judge/classifier.h"
@@ -16,6 +18,9 @@
 
 namespace slotlab {
 namespace {
+
+constexpr const char* kOverflowGap =
+    "the counterexample overflows a link; raise 'max-messages-in-flight'";
 
 // Encodes a node's slot table and keys, its own role, config epoch and election, and the slots that
 // their owners have stopped announcing (`not_claiming`). The guided walks look for new ways in
@@ -34,16 +39,86 @@ std::string encode_node_feature(const sim::Actor& actor) {
 }
 
 // A search may have only some of the properties, so this looks up the index in the target.
-sim::Severity find_run_severity(const CheckTarget& target, std::optional<WantedOutcome> outcome,
+sim::Severity find_run_severity(const CheckTarget& target,
                                 const std::shared_ptr<Classifier>& classifier,
                                 const sim::Property& property, const sim::Run& run) {
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const sim::Property& each = target.properties[i];
     if (each.name != property.name || each.modality != property.modality) continue;
-    const Classification end = classifier->evaluate(i, run);
-    return !outcome || outcome->accepts(end.outcome) ? end.severity : sim::Severity::transient;
+    return classifier->evaluate(i, run).severity;
   }
   SIM_ASSERT(false, property.name);
+}
+
+class DefaultEndJudge final : public sim::EndJudge {
+ public:
+  explicit DefaultEndJudge(const CheckTarget& target) : target_(target) {}
+
+  std::optional<sim::EndClass> judge_state(const sim::SystemView& end,
+                                           const sim::History& history) override {
+    const cluster::Judgement found = static_cast<const cluster::ModelRun&>(history).judge(
+        end, list_lasting_violations(target_.properties, *target_.roles, end));
+    if (found.damage.empty()) return std::nullopt;
+    return classify_end(found.outcome, found.damage.front().violation.severity);
+  }
+
+  std::optional<sim::EndClass> judge_run(const sim::Run& run) override {
+    if (!classifier_) classifier_.emplace(target_);
+    const Classification end = classifier_->evaluate(find_end_property(target_).value(), run);
+    return end.is_violation ? classify_end(end.outcome, end.severity) : std::nullopt;
+  }
+
+ private:
+  const CheckTarget& target_;
+  std::optional<Classifier> classifier_;
+};
+
+// An exhaustive search has no history. So in place of the end property, it checks two that together
+// imply it: no end has damage, whatever has led to it, and no failover occurs that could be undone.
+// The second is the last property of the result.
+CheckTarget replace_end_property(CheckTarget target, std::size_t index) {
+  const auto has_no_damage = [roles = target.roles,
+                              checked = target.properties](const sim::SystemView& view) {
+    cluster::ModelRun run(*roles, view);
+    run.record_repair(view);
+    return run.judge(view, list_lasting_violations(checked, *roles, view)).damage.empty();
+  };
+  const auto keeps_roles = [roles = target.roles, can_promote = uses_replication(*target.scenario)](
+                               const sim::SystemView& view) {
+    return !can_promote || std::ranges::all_of(roles->nodes, [&](sim::ActorId id) {
+      const auto& initial = static_cast<const node::Node&>(view.system().initial_actor(id));
+      return properties::is_master(properties::node_state(view, id).config) ==
+             properties::is_master(initial.state().config);
+    });
+  };
+  std::vector<sim::Property> checked = target.properties;
+  checked[index].modality = sim::Modality::eventually_always;
+  checked[index].holds = sim::ProjectedPredicate{has_no_damage, cluster::encode_judged_state};
+  checked.push_back({"no role changes",
+                     sim::Modality::always,
+                     sim::ProjectedPredicate{keeps_roles, properties::encode_slots_and_keys},
+                     {}});
+  set_properties(std::move(checked), target);
+  return target;
+}
+
+// Undoes replace_end_property() in `result`. The counterexamples of the two become its ends.
+void restore_end_property(const CheckTarget& target, std::size_t index, SearchFindings& result) {
+  const sim::PropertyResult roles = result.search.properties.back();
+  result.search.properties.pop_back();
+  result.gaps.pop_back();
+  sim::PropertyResult& own = result.search.properties[index];
+  DefaultEndJudge judge(target);
+  for (const std::optional<sim::Run>& found : {own.run, roles.run}) {
+    const sim::Run run{.actions = found.value_or(sim::Run()).actions};
+    const auto end = found && fits_scenario(target, run) ? judge.judge_run(run) : std::nullopt;
+    if (end) result.ends.push_back({*end, run, sim::SearchStage::exhaustive});
+  }
+  const bool is_proved = own.verdict == sim::Verdict::holds && roles.verdict == own.verdict;
+  own = {.name = own.name,
+         .modality = sim::Modality::always,
+         .verdict = is_proved ? sim::Verdict::holds : sim::Verdict::inconclusive,
+         .explanation = {}};
 }
 
 // An operator's phase is the number of steps that it has completed. REQUIRES: a complete search.
@@ -66,7 +141,7 @@ void reject_overflowing_runs(const CheckTarget& target, SearchFindings& result) 
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
     if (fits_scenario(target, *property.run)) continue;
     result.has_overflow = true;
-    result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
+    result.gaps[i] = kOverflowGap;
     property = withdraw_verdict(property, result.gaps[i]);
     property.run.reset();
     property.depth.reset();
@@ -108,7 +183,10 @@ SearchFindings reject_unsound_verdicts(const CheckTarget& target, bool requires_
 
 }  // namespace
 
-SearchFindings search(const CheckTarget& target, const ExhaustiveSearch& request) {
+SearchFindings search(const CheckTarget& asked, const ExhaustiveSearch& request) {
+  const std::optional<std::size_t> end = find_end_property(asked);
+  const CheckTarget replaced = end ? replace_end_property(asked, *end) : CheckTarget();
+  const CheckTarget& target = end ? replaced : asked;
   SearchFindings result;
   result.search = sim::explore(*target.space, request.options);
   // Puts the omitted messages back into the runs.
@@ -118,43 +196,46 @@ SearchFindings search(const CheckTarget& target, const ExhaustiveSearch& request
   }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
+  if (end) restore_end_property(asked, *end, result);
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
 SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
-  sim::BoundedModel model = make_bounded_model(target, request.outcome);
+  sim::BoundedModel model = make_bounded_model(target);
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
   if (contains(model.properties, kLearnLevelGoal, &sim::Property::name)) {
     model.make_classifier = nullptr;  // A classifier computes severities, and this goal has none.
     model.history.reset();
   }
+  if (std::ranges::none_of(model.properties, is_end_property)) model.make_judge = nullptr;
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   SearchFindings result;
   result.search = std::move(bounded.search);
-  for (sim::PropertyResult& each : result.search.properties) {
-    if (request.outcome && each.severity == sim::Severity::transient)
-      each = {.name = each.name,
-              .modality = each.modality,
-              .verdict = sim::Verdict::bounded,
-              .explanation = "no failure with this outcome"};
-  }
+  result.ends = std::move(bounded.ends);
   result.bounded = std::move(bounded.summary);
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
   result.has_overflow = bounded.needs_longer_links;
+  if (const auto end =
+          find_index(model.properties, properties::kNoLastingDamage, &sim::Property::name);
+      end && result.has_overflow)
+    result.gaps[*end] = kOverflowGap;
   result.coverage = std::move(bounded.coverage);
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
-sim::BoundedModel make_bounded_model(const CheckTarget& target,
-                                     std::optional<WantedOutcome> outcome) {
-  const auto make_classifier = [&target, outcome]() -> sim::RunClassifier {
-    return std::bind_front(find_run_severity, std::cref(target), outcome,
+sim::BoundedModel make_bounded_model(const CheckTarget& target) {
+  const auto make_classifier = [&target]() -> sim::RunClassifier {
+    return std::bind_front(find_run_severity, std::cref(target),
                            std::make_shared<Classifier>(target));
   };
-  return {target.system,       target.properties, target.roles->nodes,
-          encode_node_feature, make_classifier,   properties::make_damage_history(*target.roles)};
+  sim::BoundedModel model{target.system,       target.properties,
+                          target.roles->nodes, encode_node_feature,
+                          make_classifier,     cluster::make_history_model(*target.roles)};
+  if (find_end_property(target))
+    model.make_judge = [&target] { return std::make_unique<DefaultEndJudge>(target); };
+  return model;
 }
 
 void require_coverage(const CheckTarget& target, SearchFindings& result, bool is_never_done) {

@@ -22,9 +22,10 @@ inline constexpr const char* kLearnLevelGoal = "goal";
 struct SearchFindings {
   sim::ExploreResult search;  // The verdict and the run of each property, and the state counts.
   std::optional<sim::BoundedSummary> bounded;  // Set if a bounded search has run.
-  sim::WalkStatistics walks;                   // The random walks of that search.
-  sim::SearchCoverage coverage;                // The faults and steps that some run has reached.
-  std::string unreached_step;  // "no run completes step 2", or "" if all steps are reached.
+  std::vector<sim::EndRun> ends;  // The runs with lasting damage, if the end property is searched.
+  sim::WalkStatistics walks;      // The random walks of that search.
+  sim::SearchCoverage coverage;   // The faults and steps that some run has reached.
+  std::string unreached_step;     // "no run completes step 2", or "" if all steps are reached.
 
   // Per property, why a violation may have been missed, such as "the search stopped early", or "".
   std::vector<std::string> gaps;
@@ -56,7 +57,6 @@ struct BoundedSearch {
   sim::BoundedOptions options;
   std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
   bool requires_coverage = true;
-  std::optional<WantedOutcome> outcome = {};  // if set, only such a run is a counterexample
 };
 
 // Each returned run has all its messages, even if the search has omitted those without an effect.
@@ -76,7 +76,6 @@ sim::PropertyResult withdraw_verdict(sim::PropertyResult property, const std::st
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.
-sim::BoundedModel make_bounded_model(const CheckTarget& target,
-                                     std::optional<WantedOutcome> outcome = {});
+sim::BoundedModel make_bounded_model(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -26,16 +26,17 @@ struct Job {
 
   // The bound. Apart from `delays`, each of these omits runs, so that the job rules nothing out.
   std::uint32_t delays = 0;
-  std::uint32_t max_faults = UINT32_MAX;      // per run
-  bool is_sparse = false;                     // see sim::BoundedOptions
-  std::optional<WantedOutcome> outcome = {};  // only such a run is a counterexample
+  std::uint32_t max_faults = UINT32_MAX;  // per run
+  bool is_sparse = false;                 // see sim::BoundedOptions
   // The job only looks for a simpler run than the known one of the property with this index.
   std::optional<std::size_t> simplified_property = {};
 
   // The budget.
   std::uint64_t max_work = UINT64_MAX;    // for all orders together; see ../work_budget.h
   std::uint64_t max_states = UINT64_MAX;  // for each order
-  bool is_required = false;               // Unless it is completed, the check is inconclusive.
+  // It may do this much work although it has found a run of the severity `stop_at`.
+  std::uint64_t min_work = 0;
+  bool is_required = false;  // Unless it is completed, the check is inconclusive.
 
   // What earlier jobs have found.
   std::vector<std::size_t> ignored_properties = {};  // by index; they are decided or irrelevant
@@ -45,7 +46,7 @@ struct Job {
 
   bool is_search() const { return engine != Engine::timed_runs && engine != Engine::binaries; }
   bool is_restricted() const {
-    return max_faults != UINT32_MAX || is_sparse || outcome || simplified_property;
+    return max_faults != UINT32_MAX || is_sparse || simplified_property;
   }
 };
 

@@ -113,13 +113,18 @@ class OrderSearch {
     // Give up early on a job that is too large. If 10 orders are left, this one may use a fifth of
     // the remaining work, which is twice its even share. Walks take just their share.
     const std::size_t orders_left = record_.orders.list.size() - order;
-    const std::uint64_t share =
-        subtract_work(job_.max_work, record_.work) /
-        (job_.engine == Engine::walks ? orders_left : (orders_left + 1) / 2);
-    const std::uint64_t work = share / weight_ * 100 + 1;  // in transitions
-    const SearchFindings found = job_.engine == Engine::exhaustive
-                                     ? search_exhaustively(*ordered)
-                                     : search_within_bound(*ordered, searched, order, work);
+    const auto find_share = [&](std::uint64_t total) {  // in transitions
+      const std::uint64_t parts =
+          job_.engine == Engine::walks ? orders_left : (orders_left + 1) / 2;
+      return subtract_work(total, record_.work) / parts / weight_ * 100;
+    };
+    const std::uint64_t min_work = find_share(job_.min_work);
+    const std::uint64_t work =
+        1 + find_share(std::min(job_.max_work, has_stop_run() ? job_.min_work : UINT64_MAX));
+    const SearchFindings found =
+        job_.engine == Engine::exhaustive
+            ? search_exhaustively(*ordered)
+            : search_within_bound(*ordered, searched, order, work, min_work);
     add_findings(found, searched, order, ordered);
     if (job_.engine != Engine::walks && !job_.simplified_property) {
       const std::vector<IdPair> own = list_compared_ids(*ordered, record_.orders.list[order]);
@@ -127,6 +132,7 @@ class OrderSearch {
                                      unite_across_ranks(own, context_.communicator));
     }
     const std::optional<sim::StopCause> stop = found.search.stopped_by;
+    if (stop == sim::StopCause::states && has_stop_run()) return sim::StopCause::decided;
     if (job_.engine == Engine::level) return stop == sim::StopCause::delays ? std::nullopt : stop;
     if (job_.engine == Engine::walks) return stop == sim::StopCause::states ? std::nullopt : stop;
     // A breadth-first search is likely to end soon if under a third of its states await expansion.
@@ -148,7 +154,7 @@ class OrderSearch {
 
   SearchFindings search_within_bound(const CheckTarget& ordered,
                                      const std::vector<std::size_t>& searched, std::size_t order,
-                                     std::uint64_t work) const {
+                                     std::uint64_t work, std::uint64_t min_work) const {
     const auto show_progress = [&](const std::string& text) {
       context_.on_progress(
           fmt::format("initial state {} of {}, {}", order + 1, record_.orders.list.size(), text));
@@ -159,6 +165,8 @@ class OrderSearch {
                                 .max_depth = options_.max_depth.value_or(UINT32_MAX),
                                 .max_level_work = work,
                                 .stop_at = job_.stop_at,
+                                .min_work = min_work,
+                                .known_ends = known_ends_,
                                 .shrinks_counterexamples = false,  // Only the reported ones are.
                                 .threads = context_.communicator ? 1 : options_.threads,
                                 .budget = options_.budget,
@@ -170,8 +178,7 @@ class OrderSearch {
       options.max_total_work = std::max(work, kMinUsefulWork);
       options.seed = job_.seed + order;
     }
-    return search(ordered,
-                  BoundedSearch{options, searched, /*requires_coverage=*/false, job_.outcome});
+    return search(ordered, BoundedSearch{options, searched, /*requires_coverage=*/false});
   }
 
   void add_properties(const CheckTarget& target) {
@@ -184,19 +191,24 @@ class OrderSearch {
   std::vector<std::size_t> list_searched_properties() const {
     const auto indices = std::views::iota(std::size_t{0}, record_.properties.size());
     return filter_to_vector(indices, [&](std::size_t p) {
-      const std::optional<FoundRun>& run = record_.properties[p].run;
+      const bool is_final = std::ranges::any_of(record_.properties[p].runs, &FoundRun::is_final);
       return job_.engine == Engine::exhaustive ||
-             (!contains(job_.ignored_properties, p) && !(run && run->is_final()));
+             (!contains(job_.ignored_properties, p) && (!is_final || p == end_property_));
     });
+  }
+
+  bool has_stop_run() const {
+    const auto runs =
+        record_.properties | std::views::transform(&PropertyFinding::runs) | std::views::join;
+    return job_.engine != Engine::exhaustive && job_.stop_at &&
+           std::ranges::any_of(runs,
+                               [&](auto& run) { return run.result.severity >= job_.stop_at; });
   }
 
   bool is_decided() const {
     if (job_.engine == Engine::exhaustive) return false;
-    const auto ends_job = [&](const PropertyFinding& each) {
-      return job_.stop_at && each.run && each.run->result.severity >= job_.stop_at;
-    };
     const std::vector<std::size_t> searched = list_searched_properties();
-    return std::ranges::any_of(record_.properties, ends_job) || searched.empty() ||
+    return (has_stop_run() && record_.work >= job_.min_work) || searched.empty() ||
            searched.front() >= target_.properties.size();
   }
 
@@ -226,6 +238,11 @@ class OrderSearch {
       if (result.run)
         add_run(searched[i], {result, record_.orders.list[order], ordered}, classifier);
     }
+    for (const sim::EndRun& end : found.ends) {
+      known_ends_[end.end] = count_faults(end.run);
+      if (!classifier) classifier.emplace(*ordered);
+      add_end(end, {{}, record_.orders.list[order], ordered}, *classifier);
+    }
   }
 
   // `classifier` is that of run.target, once it has been needed.
@@ -235,8 +252,10 @@ class OrderSearch {
     run.prefers_fewer_faults =
         run.result.modality == sim::Modality::always ||
         std::ranges::all_of(target_.scenario->operators, &scenario::OperatorSpec::fair);
-    std::optional<FoundRun>& kept = record_.properties[property].run;
-    const auto is_better = [&] { return !kept || run.rank() > kept->rank(); };
+    std::vector<FoundRun>& kept = record_.properties[property].runs;
+    const auto is_better = [&] {
+      return std::ranges::all_of(kept, [&](auto& each) { return run.rank() > each.rank(); });
+    };
     const std::optional<sim::Severity> severity = run.result.severity;  // if the engine knows it
     const bool is_violation = run.result.verdict == sim::Verdict::violated;
     if (is_violation && (!severity || (severity != sim::Severity::transient && is_better()))) {
@@ -246,7 +265,48 @@ class OrderSearch {
       run.result.severity = run.end->severity;
       record_.unconfirmed_property.clear();
     }
-    if (is_better()) kept = std::move(run);
+    if (!is_better()) return;
+    if (!end_property_) kept.clear();
+    kept.push_back(std::move(run));
+  }
+
+  // Makes the run a counterexample of each invariant that it violates with this end, or else of the
+  // end property. `found` has its order and its target.
+  void add_end(const sim::EndRun& end, FoundRun found, Classifier& classifier) {
+    const auto add = [&](std::size_t property) {
+      const auto has_class = [&](const Classification& each) {
+        return each.is_violation && classify_end(each.outcome, each.severity) == end.end;
+      };
+      sim::Run run = end.run;
+      found.end = classifier.evaluate(property, run);
+      const std::size_t depth = found.end->first_violation;
+      if (!has_class(*found.end) || (depth > run.actions.size() && property != end_property_))
+        return false;
+      // Such an end concerns only the properties that report it, as for an open slot.
+      if (property == end_property_ && !found.end->violation.excuse.empty() &&
+          found.end->outcome.kind() < OutcomeKind::outage)
+        return false;
+      const sim::Run prefix = make_prefix(run.actions, depth);
+      if (classifier.evaluate(property, prefix).has_same_outcome(*found.end)) run = prefix;
+      found.result = {.name = target_.properties[property].name,
+                      .modality = sim::Modality::always,
+                      .verdict = sim::Verdict::violated,
+                      .explanation = format_with_excuse(*found.end)};
+      found.result.depth = static_cast<std::uint32_t>(depth);
+      std::tie(found.result.run, found.result.severity) = std::tie(run, found.end->severity);
+      // Only the invariant itself has a shortest run.
+      found.result.found_by = std::max(end.found_by, sim::SearchStage::level);
+      record_.properties[property].runs.push_back(found);
+      return true;
+    };
+    if (end.end.severity == sim::Severity::permanent)
+      record_.unconfirmed_property = properties::kNoLastingDamage;
+    bool is_added = false;
+    for (std::size_t p = 0; p < end_property_; ++p) {
+      if (target_.properties[p].modality == sim::Modality::always && add(p)) is_added = true;
+    }
+    if (!is_added) add(*end_property_);
+    record_.unconfirmed_property.clear();
   }
 
   const CheckTarget& target_;
@@ -254,6 +314,8 @@ class OrderSearch {
   const SearchOptions& options_;
   const AnalysisContext& context_;
   const std::uint64_t weight_;
+  const std::optional<std::size_t> end_property_ = find_end_property(target_);
+  sim::KnownEnds known_ends_;
   std::optional<ProcedureGoals> goals_;
   bool has_overflow_ = false;
   SearchRecord record_;
@@ -261,8 +323,11 @@ class OrderSearch {
 
 }  // namespace
 
-std::pair<std::optional<sim::Severity>, std::int64_t> FoundRun::rank() const {
-  return {result.severity, prefers_fewer_faults ? -std::int64_t{count_faults(*result.run)} : 0};
+// Of the documented ends, a check of the default properties reports the worst.
+std::tuple<std::optional<sim::Severity>, OutcomeKind, std::int64_t> FoundRun::rank() const {
+  const bool has_outcome = end && !end->violation.excuse.empty() && find_end_property(*target);
+  return {result.severity, has_outcome ? end->outcome.kind() : OutcomeKind::done,
+          prefers_fewer_faults ? -std::int64_t{count_faults(*result.run)} : 0};
 }
 
 std::optional<sim::StopCause> SearchRecord::find_cancellation() const {

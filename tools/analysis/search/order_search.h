@@ -21,7 +21,7 @@ struct FoundRun {
   bool prefers_fewer_faults = true;
 
   // Of two runs of a property, the one with the greater rank is reported.
-  std::pair<std::optional<sim::Severity>, std::int64_t> rank() const;
+  std::tuple<std::optional<sim::Severity>, OutcomeKind, std::int64_t> rank() const;
   // Whether no further run can change the verdict or the severity of its property.
   bool is_final() const { return !result.severity || result.severity == sim::Severity::permanent; }
 };
@@ -29,7 +29,8 @@ struct FoundRun {
 struct PropertyFinding {
   std::string name;
   sim::Modality modality = sim::Modality::always;
-  std::optional<FoundRun> run = {};
+  // The worst run. With the end property, one for each class of ends follows it.
+  std::vector<FoundRun> runs = {};
   std::optional<sim::PropertyResult> verdict = {};  // of a complete job that has not ignored it
   std::string gap = {};  // Why even a complete job may have missed a violation, or "".
 };

@@ -185,7 +185,9 @@ std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target
   const std::unique_ptr<sim::Space> full = target.full_space();
   const std::size_t property = find_property_index(*full, run.trace.property, "property");
   const sim::Run actions = resolve_trace_actions(*full, run.trace, target.name);
-  if (!sim::extract_counterexample(*full, actions, property)) return std::nullopt;
+  if (!is_end_property(target.properties[property]) &&
+      !sim::extract_counterexample(*full, actions, property))
+    return std::nullopt;
   return summarize_run(target, property, actions);
 }
 

@@ -265,6 +265,8 @@ std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target
   std::vector<scenario::Assumption> list;
   if (has_open_epochs(scenario) && depends_on_epoch_values(target))
     list.push_back({"epoch-values", "unstated config epochs are the smallest unused numbers"});
+  else if (has_open_epochs(scenario))
+    list.push_back({"distinct-epochs", "no unstated config epoch equals that of another master"});
   if (depends_on_current_epoch(target))
     list.push_back({"current-epoch", "the current epoch is the greatest config epoch"});
   if (depends_on_replica_epochs(scenario))

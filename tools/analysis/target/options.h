@@ -27,33 +27,6 @@ constexpr const char* search_kind_name(SearchKind kind) {
 // The bound that a check tries unless the user gives one.
 inline constexpr std::uint32_t kUsualDelays = 1;
 
-// The failures that a search looks for.
-struct WantedOutcome {
-  std::optional<OutcomeKind> permanent;  // Unset if only `or_unowned_slot` counts.
-  bool damages_slots_or_keys = false;    // If set, they must, and without a documented loss.
-  bool or_unowned_slot = false;          // If set, a failure with such a slot is wanted too.
-
-  bool accepts(const Outcome& outcome) const {
-    const bool has_unowned_slot =
-        outcome.permanent >= OutcomeKind::outage && !outcome.unowned_slots.empty();
-    if (or_unowned_slot && has_unowned_slot) return true;
-    return outcome.permanent == permanent &&
-           (!damages_slots_or_keys ||
-            (outcome.damages_slots_or_keys() && outcome.kind() == permanent));
-  }
-  // Whether a search for this is one for `other` too.
-  bool includes(const WantedOutcome& other) const {
-    return (or_unowned_slot || !other.or_unowned_slot) &&
-           (!other.permanent ||
-            (permanent == other.permanent && damages_slots_or_keys == other.damages_slots_or_keys));
-  }
-  std::string name() const {
-    const std::string slot = or_unowned_slot ? "a slot without an owner" : "";
-    return !permanent ? slot : outcome_name(*permanent) + (slot.empty() ? "" : " or " + slot);
-  }
-  bool operator==(const WantedOutcome&) const = default;
-};
-
 struct SearchOptions {
   unsigned threads = 1;                    // 1 to 64.
   std::optional<SearchKind> kind;          // Default: exact, or full for a textbook model.

@@ -185,6 +185,22 @@ bool has_default_checks(const CheckTarget& target) {
          scenario::has_default_checks(*target.scenario);
 }
 
+void add_end_property(CheckTarget& target) {
+  if (find_end_property(target)) return;
+  const sim::ProjectedPredicate is_true{[](const sim::SystemView&) { return true; },
+                                        [](const sim::Actor&, sim::Encoder&) {}};
+  target.properties.push_back({properties::kNoLastingDamage, sim::Modality::always, is_true, {}});
+  reset_space(target);
+}
+
+bool is_end_property(const sim::Property& property) {
+  return property.name == properties::kNoLastingDamage;
+}
+
+std::optional<std::size_t> find_end_property(const CheckTarget& target) {
+  return find_index(target.properties, properties::kNoLastingDamage, &sim::Property::name);
+}
+
 CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenario& variant,
                              std::optional<SearchKind> search) {
   CheckTarget target = make_target(variant, original.dialect, search);
@@ -192,6 +208,7 @@ CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenar
   target.has_fewer_slots = original.has_fewer_slots;
   target.kept_slots = original.kept_slots;
   target.kept_nodes = original.kept_nodes;
+  if (find_end_property(original)) add_end_property(target);
   return target;
 }
 

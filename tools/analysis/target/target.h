@@ -87,6 +87,13 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // Whether the target has the default properties, which fail only on a permanent violation.
 bool has_default_checks(const CheckTarget& target);
 
+// A check of the default properties judges the end of every run. Damage that violates none of them,
+// such as an undone failover, is reported as a violation of one more, the end property. That
+// depends on the history, so its predicate is always true, and a Classifier decides it.
+void add_end_property(CheckTarget& target);  // unless it has it
+bool is_end_property(const sim::Property& property);
+std::optional<std::size_t> find_end_property(const CheckTarget& target);
+
 // Returns the target for the same question, but with `searched` as the scenario of its search.
 CheckTarget replace_searched_scenario(const CheckTarget& target,
                                       const scenario::Scenario& searched);

@@ -1,8 +1,6 @@
 #include "tools/analysis/target/variant.h"
 
 #include "models/properties/names.h"
-#include "models/properties/view.h"
-#include "models/scenario/build_parts.h"
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/target/client_probes.h"
 #include "tools/analysis/target/variation.h"
@@ -17,30 +15,9 @@ CheckTarget resize_cluster(const CheckTarget& asked, const Variant& variant, boo
   if (variant.has_more_masters) scenario = add_shards(std::move(scenario), masters + 2);
   const bool keeps_all = is_unreduced || variant.is_whole;
   CheckTarget target = make_target(scenario, asked.dialect, asked.search, {.keeps_all = keeps_all});
+  if (find_end_property(asked)) add_end_property(target);
   if (!keeps_all) prune_bystanders(target);
   return target;
-}
-
-scenario::Scenario check_recovery(scenario::Scenario scenario) {
-  for (const scenario::CheckSpec& check : std::exchange(scenario.checks, {})) {
-    if (check.modality == sim::Modality::always)
-      scenario::add_check(scenario, sim::Modality::eventually_always, check.property.value);
-  }
-  return scenario;
-}
-
-// An undone failover is permanent damage even if all invariants recover. So a proof of recovery
-// must also show that no node can be promoted.
-void rule_out_promotions(CheckTarget& target) {
-  if (!scenario::uses_replication(*target.scenario)) return;
-  const auto has_no_replica = [roles = target.roles](const sim::SystemView& view) {
-    return std::ranges::all_of(roles->nodes, [&](sim::ActorId id) {
-      return properties::is_master(properties::node_state(view, id).config);
-    });
-  };
-  std::vector<sim::Property> checked = target.properties;
-  checked.push_back({"no node is a replica", sim::Modality::always, has_no_replica, nullptr});
-  set_properties(std::move(checked), target);
 }
 
 scenario::Scenario check_termination(scenario::Scenario scenario) {
@@ -66,12 +43,11 @@ CheckTarget make_variant_target(const CheckTarget& asked, const Variant& variant
     scenario::Scenario scenario = target.scenario.value();
     if (variant.has_refusal) scenario = add_refusal(scenario).value();
     if (!variant.added_command.empty()) scenario = add_probe(scenario, variant.added_command);
-    if (variant.check == Variant::Check::recovery) scenario = check_recovery(scenario);
     if (variant.check == Variant::Check::termination) scenario = check_termination(scenario);
     if (link_capacity > 0) scenario.network.max_messages_in_flight = link_capacity;
+    if (variant.check != Variant::Check::asked) target.properties.clear();  // with the end property
     target = replace_searched_scenario(target, scenario);
     if (asked.has_replaced_properties) set_properties(asked.properties, target);
-    if (variant.check == Variant::Check::recovery) rule_out_promotions(target);
   }
   target.name = asked.name;
   target.has_expectations = target.has_expectations && asked.has_expectations;

@@ -9,7 +9,6 @@ namespace slotlab {
 struct Variant {
   enum class Check : std::uint8_t {
     asked,        // the properties of the question
-    recovery,     // whether each of its invariants is, in every run, eventually true forever
     termination,  // whether the operators end in the runs without faults; see below
   };
   // With two more shards, the masters that a migration does not involve are a majority, and can

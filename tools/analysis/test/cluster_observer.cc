@@ -103,19 +103,20 @@ void ClusterObserver::record_exit() {
 // a new cluster, or has yet to move a replica.
 cluster::Task ClusterObserver::describe_task(bool must_finish) const {
   const bool builds_cluster = list_assigned_slots(initial_state_).empty();
-  const properties::LossFacts unfinished{.is_unfinished = true, .was_interrupted = !must_finish};
+  const cluster::History& history = monitor_.history();
   cluster::Task task{.slots = violations_.slots(),  // those that have ever had an owner
-                     .facts = {.is_unfinished = builds_cluster, .was_interrupted = !must_finish},
-                     .facts_by_property = {{properties::kReplicasHaveMaster, unfinished}}};
+                     .procedure = {.was_interrupted = !must_finish}};
+  std::set<std::string>& pending = task.procedure.pending_properties;
+  pending.insert(properties::kReplicasHaveMaster);
+  for (const properties::PropertyInfo& property : properties::registry()) {
+    if (builds_cluster) pending.emplace(property.name);
+  }
   for (const auto& [property, violation] : violations_.active()) {
-    if (violation.origin == TestViolation::Origin::initial_state)
-      task.facts_by_property[property] = unfinished;
-    if (violation.origin == TestViolation::Origin::initial_state &&
-        property != properties::kNoOpenSlots)
-      task.facts_by_property[properties::kStateOk] = unfinished;
+    if (violation.origin != TestViolation::Origin::initial_state) continue;
+    pending.insert(property);
+    if (property != properties::kNoOpenSlots) pending.insert(properties::kStateOk);
   }
   // The properties of clients hold here, because Traffic reports each wrong read itself.
-  const cluster::History& history = monitor_.history();
   for (const properties::PropertyInfo* property : list_task_properties(history, history.checks))
     task.verdicts[std::string(property->name)] = {sim::Verdict::holds};
   return task;

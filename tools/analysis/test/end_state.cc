@@ -98,10 +98,11 @@ void EndState::add_violations(const cluster::FinalJudgement& judgement,
   const ClusterSnapshot& members = end.members;
   TestOutcome& outcome = run.outcome;
   std::map<std::pair<std::string, sim::Severity>, std::set<std::string>> keys;
-  for (Violation each : judgement.violations) {
+  for (const cluster::Damage& damage : judgement.damage) {
+    Violation each = damage.violation;
     if (each.property == properties::kNoLostWrites) {  // A final read has failed.
       if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
-          is_resumable(end, protocol::key_slot(each.key)))
+          damage.is_resumable)
         each.set_rating(rate_unfinished_task(must_finish));
       if (each.kind != Violation::Kind::wrong_read) each = restate_missed_key(each, members);
       keys[{each.property, each.severity}].insert(each.key);
@@ -167,9 +168,9 @@ void EndState::check_all(bool must_finish) const {
   // While a node is stopped, a write may rightly fail, for example for lack of replicas.
   if (are_all_running(end.members)) observer.traffic().report_unwritable_slots();
 
-  for (const auto& [check, reason, unserved_key] : judgement.unchecked) {
+  for (const auto& [check, reason, is_due_to_outage] : judgement.unchecked) {
     // Damage that is already reported, such as a lost slot, explains why a key cannot be read.
-    if (!unserved_key.empty() && run.outcome.severity() > sim::Severity::transient) continue;
+    if (is_due_to_outage && run.outcome.severity() > sim::Severity::transient) continue;
     run.outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
   if (run.request.faults.empty()) check_moved_slots_have_keys(all_nodes);

@@ -29,8 +29,8 @@ void ProgramWrites::check_before_write(const std::string& key) {
   const auto has_key = [&](const auto& entry) { return entry.second.write.keys.contains(key); };
   if (!values.find_register(key) || std::ranges::any_of(unanswered_, has_key)) return;
   const auto members = monitor_.take_members({protocol::key_slot(key)});
-  if (const auto loss = cluster::check_stored({monitor_.history(), members}, key))
-    values.wrong_reads.try_emplace(key, *loss);
+  if (!values.find_register(key)->possible_values().contains(std::nullopt))
+    values.before_writes.add(cluster::find_missing_key({monitor_.history(), members}, key));
 }
 
 void ProgramWrites::record_reply(const serve::LogEntry& entry) {

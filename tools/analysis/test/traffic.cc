@@ -127,8 +127,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   if (args[0] == "PTTL") return report(check_ttl(history_, args[1], exchange.reply));
   if (args[0] == "GET") {
     if (!exchange.succeeded()) return;
-    history_.record_read(args[1], *exchange.reply);
-    auto violation = check_read(history_, args[1], *exchange.reply);
+    auto violation = history_.check_read(args[1], *exchange.reply);
     // The program is not to blame for a wrong read before its first mutating command.
     if (violation && position_.command == 0)
       violation->set_rating(properties::classify({.predates_task = true}));

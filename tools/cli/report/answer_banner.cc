@@ -215,6 +215,11 @@ std::string describe_documented_damage(const CheckTarget& target, const SearchRe
                             format_procedure_notes(result, parts)});
 }
 
+std::string format_conditions(const SearchResult& result) {
+  const std::string conditions = describe_conditions(result.scope);
+  return conditions.empty() ? conditions : "This " + conditions + ".";
+}
+
 std::string describe_default_pass(const CheckTarget& target, const SearchResult& result,
                                   const AnswerParts& parts) {
   const BriefAnswer& verdict = parts.verdict;
@@ -230,8 +235,8 @@ std::string describe_default_pass(const CheckTarget& target, const SearchResult&
   else if (contains(run::list_fault_rules(*target.scenario), sim::FaultKind::abort,
                     &scenario::FaultSpec::kind))
     text += "\nAn operator that stops can leave the slot open, which is no failure.";
-  return join_answer_parts(
-      {text, describe_unjudged_damage(verdict), format_procedure_notes(result, parts)});
+  return join_answer_parts({text, format_conditions(result), describe_unjudged_damage(verdict),
+                            format_procedure_notes(result, parts)});
 }
 
 std::string describe_passed_properties(const CheckTarget& target, const SearchResult& result) {
@@ -280,6 +285,7 @@ std::string format_banners(const CheckTarget& target, const SearchResult& result
                               has_default_checks(target)
                                   ? describe_default_pass(target, result, parts)
                                   : join_answer_parts({describe_passed_properties(target, result),
+                                                       format_conditions(result),
                                                        describe_unjudged_damage(parts.verdict)}));
         break;
     }

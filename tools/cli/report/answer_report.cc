@@ -197,7 +197,6 @@ bool is_about_input(const scenario::Assumption& assumption) {
                                                "other-cluster",
                                                "server-only",
                                                "unreached-steps",
-                                               "epoch-values",
                                                "new-id",
                                                "missing-rules",
                                                "predicted-moves",

@@ -142,6 +142,22 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   return report;
 }
 
+// REQUIRES: the check has a contradiction.
+std::string describe_contradiction(const CheckResult& check) {
+  const run::Departure departure = check.contradiction.value();
+  constexpr std::array kDepartures = {
+      "", "more keys or client commands", "a node that is silent long enough to be suspected",
+      "a command that times out", "a crash during a save of nodes.conf"};
+  if (departure == run::Departure::none && check.server)
+    return "Slotlab's search has missed this failure, although it has tried all its runs. Either "
+           "the binary differs from the model, or that is a bug in Slotlab.";
+  if (departure == run::Departure::none)
+    return "Slotlab's search has missed this failure, although it has tried all its runs. That is "
+           "a bug in Slotlab; please report it with this scenario.";
+  return fmt::format("Slotlab's search has missed this failure. Unlike its runs, that one has {}.",
+                     kDepartures.at(static_cast<std::size_t>(departure)));
+}
+
 // The timed runs have decided. Of the search, the report has only a line and the JSON.
 CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier) {
   const BriefAnswer& verdict = check.verdict;
@@ -156,6 +172,7 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
       text += fmt::format("\nThe example is the timed run with --seed {}{}.", *verdict.seed,
                           faults.empty() ? "" : ", which has the " + join(faults, ", and the "));
     }
+    if (check.contradiction) text += "\n" + describe_contradiction(check);
     banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
              (verdict.unchecked.empty() ? "" : banner);
   }
@@ -163,7 +180,8 @@ CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier
   result.text = banner + "\n";
   if (verdict.answer != Answer::fail && !check.server) {
     result.text += format_answer_line("Searched", describe_scope(check.search->scope));
-  } else if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server) {
+  } else if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server &&
+             !check.contradiction) {
     result.text +=
         format_answer_line("Search", make_sentence(describe_answer(check.untimed_verdict)));
   }
@@ -209,6 +227,11 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
   report.result->details["headline"] =
       check.verdict.violation ? Json(describe_headline(check.verdict)) : Json();
   report.result->details.update(outcomes_to_json(check));
+  report.result->details["contradiction"] =
+      check.contradiction
+          ? Json{{"within_assumptions", check.contradiction == run::Departure::none},
+                 {"text", describe_contradiction(check)}}
+          : Json();
   report.result->details["searched"] = text_or_null(
       check.search && check.verdict.answer != Answer::fail ? describe_scope(check.search->scope)
                                                            : "");

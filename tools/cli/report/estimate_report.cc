@@ -590,6 +590,8 @@ Json estimate_to_json(const Estimate& estimate) {
       {"runs", estimate.runs.size()},
       {"stopped_runs", estimate.count([](auto& run) { return !run.stop.empty(); })},
       {"runs_without_fault", std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked)},
+      {"runs_beyond_search",
+       estimate.count([](auto& run) { return run.departure != run::Departure::none; })},
       {"unchecked", text_or_null(estimate.unchecked)},
       {"window_us", estimate.window().us},
       {"slots_in_a_row", estimate.size.slots_in_a_row},

@@ -19,7 +19,7 @@ std::string name_engine(const Job& job) {
   return kEngineNames.at(static_cast<std::size_t>(job.engine));
 }
 
-// Says how the job's scenario and runs differ from the question's: "10 nodes, only data loss".
+// Says how the job's scenario and runs differ from the question's: "10 nodes, no fault".
 std::string describe_job_scope(const JobResult& result) {
   const Job& job = result.job;
   if (!result.target || !result.target->scenario) return "as given";
@@ -38,14 +38,9 @@ std::string describe_job_scope(const JobResult& result) {
   if (job.max_faults != UINT32_MAX)
     parts.push_back(job.max_faults == 0 ? "no fault"
                                         : "up to " + format_count(job.max_faults, "fault"));
-  if (job.variant.check == Variant::Check::recovery) parts.emplace_back("to see if violations end");
   if (job.variant.check == Variant::Check::termination)
     parts.emplace_back("no fault, to see if the procedure ends");
-  if (job.simplified_property) {
-    parts.emplace_back("to find a simpler run");
-  } else if (job.outcome) {
-    parts.push_back("to find " + job.outcome->name());
-  }
+  if (job.simplified_property) parts.emplace_back("to find a simpler run");
   return join(parts, ", ");
 }
 
@@ -53,7 +48,7 @@ std::string describe_job_scope(const JobResult& result) {
 std::optional<sim::Severity> find_worst_severity(const JobResult& result) {
   std::optional<sim::Severity> worst;
   for (const PropertyFinding& each : result.search.properties) {
-    if (each.run) worst = std::max(worst, each.run->result.severity);
+    for (const FoundRun& run : each.runs) worst = std::max(worst, run.result.severity);
   }
   return worst;
 }

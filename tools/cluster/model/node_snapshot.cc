@@ -1,5 +1,6 @@
 // Converts the state of a model node to a snapshot.
 #include "models/node/serving/keyspace.h"
+#include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
@@ -84,6 +85,7 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
   result.view = make_local_view(is_down ? state.written : state.config, model.settings());
   if (is_down) return result;  // Only its nodes.conf (`state.written`) remains.
   result.view->state_ok = state.memory.state_ok;
+  result.sends_keys = properties::sends_keys(state);
   result.in_sync = is_in_sync(*world_, model);
   // In a timed run, only the monitor asks, which judges such a replica by the keys of its master.
   if (options_.timing && *result.in_sync) return result;

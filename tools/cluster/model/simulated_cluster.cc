@@ -194,8 +194,10 @@ std::unique_ptr<sim::World> make_world_without_start(sim::SystemSpec spec) {
                                       std::move(actors));
 }
 
-bool has_replica_role(const node::Node* model) {
-  return model->state().config.nodes.at(model->me()).replica;
+// Returns nullopt for a master.
+std::optional<protocol::NodeId> find_own_master(const node::Node* model) {
+  const node::NodeRecord& me = model->state().config.nodes.at(model->me());
+  return me.replica ? std::optional(me.master) : std::nullopt;
 }
 
 }  // namespace
@@ -209,8 +211,11 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   auto list = scenario::assumptions(scenario, dialect);
   // The following assumptions apply only to untimed runs.
   std::erase_if(list, [](const auto& each) {
-    return each.name == "links" || each.name == "no-migrate-timeout" || each.name == "busy-node" ||
-           each.name == "permanent-forget" || each.name.ends_with("-bound");
+    return contains(
+               std::array{"links", "no-false-suspicion", "dropped-packets", "instant-saves",
+                          "clean-abort", "no-migrate-timeout", "busy-node", "permanent-forget"},
+               each.name) ||
+           each.name.ends_with("-bound");
   });
   return list;
 }
@@ -334,18 +339,20 @@ std::vector<ClientEvent> SimulatedCluster::take_events() {
 
 void SimulatedCluster::set_listener(ClusterListener* listener) {
   listener_ = listener;
-  is_replica_ = map_to_vector(models_, has_replica_role);
+  masters_ = map_to_vector(models_, find_own_master);
 }
 
 void SimulatedCluster::report_role_changes(std::span<const sim::ActorId> actors) {
   for (const sim::ActorId actor : actors) {
     const std::size_t i = index(actor);
     if (listener_ == nullptr || i >= models_.size()) continue;
-    const bool is_replica = has_replica_role(models_[i]);
-    if (is_replica_[i] == is_replica) continue;
-    is_replica_[i] = is_replica;
-    listener_->on_event(
-        {is_replica ? NodeEvent::Kind::follow : NodeEvent::Kind::promotion, endpoints_[i].name});
+    const std::optional<protocol::NodeId> master = find_own_master(models_[i]);
+    if (std::exchange(masters_[i], master) == master) continue;
+    NodeEvent event{master ? NodeEvent::Kind::follow : NodeEvent::Kind::promotion,
+                    endpoints_[i].name};
+    if (master && master != protocol::kNoNode)
+      event.master = world_->system().name(roles_->directory[*master].actor);
+    listener_->on_event(event);
   }
 }
 

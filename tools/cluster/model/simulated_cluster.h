@@ -125,7 +125,8 @@ class SimulatedCluster final : public Cluster {
   const ClusterOptions options_;
   ClusterListener* listener_ = nullptr;
   std::vector<const node::Node*> models_;  // in `world_`, in the order of `endpoints_`
-  std::vector<bool> is_replica_;           // of each node, as last reported
+  // Of each node, as last reported. Unset for a master.
+  std::vector<std::optional<protocol::NodeId>> masters_;
   properties::ActorRolesPtr roles_;  // which actors are nodes and operators; the nodes' addresses
   sim::ActorId external_client_ = sim::kNoActor;
   // What the external client has received. take_events() removes it; poll() must leave it there,

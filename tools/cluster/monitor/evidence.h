@@ -16,7 +16,6 @@
 namespace slotlab::cluster {
 
 using properties::SnapshotResult;
-using protocol::SlotRanges;
 
 // A slot that was open on `node` when a tool (`redis-cli --cluster`) reported success.
 struct LeftOpenSlot {
@@ -30,15 +29,12 @@ struct LeftOpenSlot {
 // The operators and clients of a run, and their work, such as a migration. The monitor sees only
 // the servers, so its caller supplies this.
 struct Task {
-  SlotRanges slots = {};              // that should have an owner
-  SlotRanges interrupted_slots = {};  // may stay open, as their migration has reported no success
+  SlotRanges slots = {};  // that should have an owner
+  Procedure procedure = {};
   std::map<std::string, SnapshotResult> verdicts = {};  // by property; see list_task_properties()
   bool delays_messages = false;  // by a fault, so a running node may rightly be flagged as failed
 
   // The rest is needed only by judge_end_state().
-  LossFacts facts = {};                                     // may excuse a violation
-  std::map<std::string, LossFacts> facts_by_property = {};  // replace `facts`
-  std::map<std::string, Rating> ratings = {};               // by property; replace all excuses
   std::vector<ValueCheck> workloads = {};
   std::vector<LeftOpenSlot> left_open = {};
   std::set<Unchecked> unchecked = {};
@@ -53,12 +49,10 @@ struct ServerReplies {
   std::size_t key_count = 0;
 };
 
-using RepliesByKey = std::map<std::string, std::optional<protocol::Reply>>;  // unset: unreadable
-
 struct Evidence {
   const History& history;
-  ClusterSnapshot members = {};           // the nodes of the checked cluster; no other is judged
-  std::set<std::string> lost_nodes = {};  // that are down, and will not return
+  ClusterSnapshot members = {};         // the nodes of the checked cluster; no other is judged
+  std::set<NodeIndex> lost_nodes = {};  // that are down, and will not return
   Task task = {};
 
   // Set by Monitor::observe_end().
@@ -69,13 +63,11 @@ struct Evidence {
   std::set<std::string> foreign_nodes = {};  // that are no members, but own slots
 
   // Set by Monitor::read_keys().
-  RepliesByKey values = {}, ttls = {};         // to GET and PTTL
-  std::vector<Violation> unserved_slots = {};  // the violations of slots-served, without ratings
-  // Only with FinalReads::examples. Outcome::permanent covers only the loss of data.
-  properties::Outcome outcome = {};
-  std::vector<Violation> lost_shards = {};    // see list_lost_data()
-  std::vector<std::string> lost_writes = {};  // the keys that lack their last acknowledged write
-  std::uint64_t unreplicated_writes = 0;      // of the traffic, which `outcome` does not count
+  std::vector<UnservedSlots> unserved_slots = {};  // These three are as in EndSnapshot.
+  std::vector<properties::SlotKeys> keys = {};
+  std::vector<FailedRead> failed_reads = {};
+  std::map<std::string, std::optional<protocol::Reply>> ttls = {};  // to PTTL; unset: unreadable
+  std::set<Unchecked> unchecked = {};
 };
 
 }  // namespace slotlab::cluster

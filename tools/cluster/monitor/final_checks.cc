@@ -1,7 +1,9 @@
 // Checks the final state. There are the properties that a scenario can name, and built-in checks
 // that apply to every run. Each returns the violations that it has found, and what it was unable to
-// check.
+// check. The judge then finds the damage, and rates the violations of the properties.
 #include "models/properties/violation_kinds.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/node_versions.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/checks.h"
@@ -10,12 +12,14 @@
 namespace slotlab::cluster {
 namespace {
 
+constexpr const char* kUnservedKey = "no node serves a key";
+
 bool is_failed_query(const std::optional<protocol::Reply>& reply) {
   return !reply || reply->is_error();
 }
 
-Judgement check_topology_replies(const NodeSnapshot& node, const ServerReplies& replies) {
-  Judgement result;
+CheckResults check_topology_replies(const NodeSnapshot& node, const ServerReplies& replies) {
+  CheckResults result;
   result.add(check_own_address(node, replies.ip, replies.announced_ip));
   const bool predates_shards =  // as Redis 6 does
       replies.shards && to_lower(replies.shards->text).starts_with("err unknown subcommand");
@@ -29,8 +33,8 @@ Judgement check_topology_replies(const NodeSnapshot& node, const ServerReplies& 
 }
 
 // Checks what binaries tell their clients about addresses, slots and failed nodes.
-Judgement check_topology(const Evidence& evidence) {
-  Judgement result;
+CheckResults check_topology(const Evidence& evidence) {
+  CheckResults result;
   bool is_any_cut_off = false;
   for (const NodeSnapshot& node : evidence.members.nodes) {
     if (const ServerReplies* replies = find_or_null(evidence.servers, node.name))
@@ -45,8 +49,8 @@ Judgement check_topology(const Evidence& evidence) {
   return result;
 }
 
-Judgement check_replica(const Evidence& evidence, const NodeSnapshot& replica,
-                        const NodeSnapshot& master) {
+CheckResults check_replica(const Evidence& evidence, const NodeSnapshot& replica,
+                           const NodeSnapshot& master) {
   if (!replica.in_sync.value_or(false)) {
     // A replica that is cut off cannot reach its master's offset, so the check does not apply.
     if (evidence.partitioned_nodes.contains(replica.name)) return {};
@@ -65,8 +69,8 @@ Judgement check_replica(const Evidence& evidence, const NodeSnapshot& replica,
                                      format_count(original->key_count, "key")}}}};
 }
 
-Judgement check_replicas(const Evidence& evidence) {
-  Judgement result;
+CheckResults check_replicas(const Evidence& evidence) {
+  CheckResults result;
   for (const NodeSnapshot& replica : evidence.members.nodes) {
     if (!evidence.servers.contains(replica.name)) continue;
     for (const NodeSnapshot& master : evidence.members.nodes) {
@@ -78,10 +82,9 @@ Judgement check_replicas(const Evidence& evidence) {
   return result;
 }
 
-// Checks that no old master has undone a failover, and that each election had a single winner.
-Judgement check_failovers(const Evidence& evidence) {
-  Judgement result;
-  result.add(evidence.history.undone_failover());
+// Checks that each election had a single winner.
+CheckResults check_elections(const Evidence& evidence) {
+  CheckResults result;
   if (evidence.hides_votes) {
     for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover})
       result.unchecked.emplace(check, "the log level is too high");
@@ -135,67 +138,152 @@ std::optional<Violation> find_slot_left_open(const Evidence& evidence) {
   return std::nullopt;
 }
 
-bool is_check_of_values(const scenario::CheckSpec& check) {
-  return check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes;
-}
-
-Judgement check_property(const Evidence& evidence, const scenario::CheckSpec& check) {
-  if (is_check_of_values(check)) return check_final_values(evidence);
-  if (check.name() == properties::kSlotsServed && check.modality != sim::Modality::sometimes) {
-    Judgement result{evidence.unserved_slots};
-    for (Violation& each : result.violations) each.set_rating(rate_unserved_slot(evidence, each));
-    return result;
-  }
-  auto [verdict, violation, reason] = evaluate_check(evidence, check);
-  if (verdict == sim::Verdict::inconclusive)
-    return {.unchecked = {Unchecked{check.name(), reason}}};
-  if (verdict != sim::Verdict::violated) return {};
-  // Only its own history can excuse a lost key. For anything else, the cluster's state may do so.
-  if (violation.excuse.empty() && violation.detected_by() != properties::kNoKeyLoss)
-    violation.set_rating(rate_violation(evidence, violation.detected_by()));
-  return {.violations = {violation}};
-}
-
-// Suppose that a scenario checks only for open slots, and an open slot has an excuse. The run would
-// look harmless even if it had also lost a write. So the basic properties are then checked too,
-// unless a script may remove keys or slots on purpose, or `views` disagree from the start.
-bool needs_escalation(const Evidence& evidence, const Violation& violation) {
-  const scenario::Scenario& scenario = evidence.history.scenario;
-  return !violation.excuse.empty() && !scenario.script && scenario.views.empty();
-}
-
-// Returns a more severe violation of a basic property if there is one, and otherwise `excused`.
-Violation escalate(const Evidence& evidence, const Violation& excused) {
-  using properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree;
-  for (const char* name : {kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
-    if (evidence.history.is_checked(name)) continue;  // so it is reported anyway
-    const Judgement basic = check_property(evidence, {.property = {name}, .then = {}});
-    for (const Violation& other : basic.violations) {
-      if (other.severity > excused.severity) return other;
-    }
-  }
-  return excused;
+// The judge finds the violations of these two itself, from the probes.
+bool is_probed(const scenario::CheckSpec& check) {
+  return check.modality != sim::Modality::sometimes &&
+         (check.name() == properties::kNoLostWrites || check.name() == properties::kSlotsServed);
 }
 
 // The property no-key-loss has two parts: each initial key still exists, and none is about to
 // expire. `slotlab test` checks only the second, because its clients may delete keys.
-Judgement check_properties(const Evidence& evidence) {
-  Judgement result;
+CheckResults check_properties(const Evidence& evidence) {
+  CheckResults result;
   for (const scenario::CheckSpec& check : evidence.history.checks) {
+    if (is_probed(check)) continue;
     if (evidence.history.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
-    Judgement found = check_property(evidence, check);
-    for (Violation& violation : found.violations) {
-      if (needs_escalation(evidence, violation)) violation = escalate(evidence, violation);
-      violation.report_as(check.name());
-    }
-    result.merge(found);
+    auto [verdict, violation, reason] = evaluate_check(evidence, check);
+    if (verdict == sim::Verdict::inconclusive) result.unchecked.emplace(check.name(), reason);
+    if (verdict != sim::Verdict::violated) continue;
+    violation.report_as(check.name());
+    result.add(violation);
   }
-  result.merge(check_final_ttls(evidence));
   return result;
 }
 
+CheckResults check_final_ttls(const Evidence& evidence) {
+  CheckResults result;
+  for (const auto& [key, ttl] : evidence.ttls) {
+    result.add(check_ttl(evidence.history, key, ttl));
+    if (ttl) continue;
+    const bool is_denied = evidence.history.values.has_denied_access();
+    result.unchecked.emplace(properties::kNoKeyLoss, is_denied ? kDeniedAccess : kUnservedKey,
+                             /*is_due_to_outage=*/!is_denied);
+  }
+  return result;
+}
+
+// Each write of a workload adds an element to a key. Adds those that are missing to `reads`.
+CheckResults check_workload(const Evidence& evidence, const ValueCheck& workload,
+                            std::vector<FailedRead>& reads) {
+  const Values& values = evidence.history.values;
+  CheckResults result;
+  const auto add = [&](const Violation& violation, const std::optional<std::string>& element) {
+    const std::optional<KnownKey> key = values.keys.find(violation.key);
+    if (values.is_unchecked(violation.key)) {
+      result.unchecked.emplace(violation.property, "the script may have changed a key");
+    } else if (!key || !element) {
+      result.add(violation);
+    } else if (violation.kind == Violation::Kind::unreadable_key && values.has_denied_access()) {
+      result.unchecked.emplace(violation.property, kDeniedAccess);
+    } else {
+      reads.push_back({.keys = {*key},
+                       .origin = FailedRead::Origin::client,
+                       .valid = {element},
+                       .has_reply = violation.kind == Violation::Kind::lost_element,
+                       .violation = violation});
+    }
+  };
+  for (const auto& [key, acknowledged] : workload.unreadable_keys) {
+    for (const std::string& element : acknowledged)
+      add({properties::kWorkloadValues, Violation::Kind::unreadable_key, {}, key}, element);
+  }
+  for (const Violation& each : workload.anomalies) {
+    const bool is_loss = each.kind == Violation::Kind::lost_element;
+    add(each, is_loss ? std::optional(each.values[0]) : std::nullopt);
+  }
+  return result;
+}
+
+// Suppose that a scenario checks only for open slots, and an open slot has an excuse. The run would
+// look harmless even if it had also lost a write. So worse damage then counts too, unless a script
+// may remove keys or slots on purpose, or `views` disagree from the start.
+bool may_escalate(const Evidence& evidence) {
+  return !evidence.history.scenario.script && evidence.history.scenario.views.empty();
+}
+
+// Whether the violation of a property is the name under which `damage` is reported.
+bool stands_for(const Violation& violation, const Damage& damage) {
+  const std::string& name = violation.detected_by();
+  if (violation.severity != damage.violation.severity) return false;
+  if (damage.kind == Damage::Kind::unowned_slot) return name == properties::kSlotHasOwner;
+  return damage.kind == Damage::Kind::data && name == properties::kNoKeyLoss;
+}
+
+// Moves each violated property in front of the damage for which it stands.
+std::vector<Damage> put_properties_first(std::vector<Damage> all) {
+  for (auto next = all.begin(); next != all.end(); ++next) {
+    if (next->kind != Damage::Kind::property) continue;
+    const auto is_named = [&](const Damage& each) { return stands_for(next->violation, each); };
+    std::rotate(std::find_if(all.begin(), next, is_named), next, next + 1);
+  }
+  return all;
+}
+
+// Returns the damage that the checks ask about.
+std::vector<Damage> select_checked(const Evidence& evidence, const std::vector<Damage>& all) {
+  using enum Damage::Kind;
+  const History& history = evidence.history;
+  const bool asks_all = scenario::has_default_checks(history.scenario) && !history.scenario.script;
+  std::vector<Damage> checked = filter_to_vector(all, [&](const Damage& each) {
+    const std::string& name = each.violation.property;
+    if (each.kind == undone_failover || each.kind == property) return true;
+    if (name == properties::kWorkloadValues) return true;
+    if (each.kind == unowned_slot || each.kind == views) return false;
+    return history.is_checked(name) &&
+           (asks_all || !each.is_lost_with_node || (each.kind == data && history.scenario.script));
+  });
+  const Damage* const excused =
+      find_first_if(checked, [](const Damage& each) { return !each.violation.excuse.empty(); });
+  const Damage* const worse = find_first_if(all, [&](const Damage& each) {
+    return each.violation.excuse.empty() && !history.is_checked(each.violation.property) &&
+           (each.kind == data || each.kind == unowned_slot || each.kind == views);
+  });
+  if (!excused || !worse || !may_escalate(evidence)) return checked;
+  Damage escalated = *worse;
+  escalated.violation.report_as(excused->violation.property);
+  checked.insert(checked.begin(), escalated);
+  return checked;
+}
+
+// Passes the evidence to the judge, and adds what cannot be checked to `results`.
+Judgement judge_evidence(const Evidence& evidence, CheckResults& results) {
+  std::vector<FailedRead> reads = evidence.failed_reads;
+  for (const ValueCheck& workload : evidence.task.workloads)
+    results.merge(check_workload(evidence, workload, reads));
+  const CheckResults checked = check_properties(evidence);
+  results.merge({.unchecked = checked.unchecked});
+  const SlotRanges required = remove_foreign_slots(evidence, evidence.task.slots);
+  const auto is_cut_off = [&](const NodeSnapshot& node) {
+    return node.status == sim::Status::up && evidence.partitioned_nodes.contains(node.name);
+  };
+  Judgement judgement;
+  const auto visit = [&](properties::ActorRoles roles, const sim::SystemView& view) {
+    roles.has_atomic_migration = scenario::starts_atomic_migration(evidence.history.scenario);
+    judgement =
+        judge({roles, view, required, std::ranges::any_of(evidence.members.nodes, is_cut_off),
+               evidence.task.procedure, evidence.unserved_slots, evidence.keys, std::move(reads),
+               checked.violations},
+              evidence.history.recorder());
+  };
+  const std::string error = visit_snapshot(evidence.members, required, visit);
+  if (!error.empty()) results.unchecked.emplace("the final state", error);
+  if (judgement.has_unknown_key)
+    results.unchecked.emplace(properties::kNoLostWrites, kUnservedKey, /*is_due_to_outage=*/true);
+  return judgement;
+}
+
 // Removes the results of the checks in the scenario's `skip-checks`.
-Judgement remove_skipped(Judgement result, const scenario::Scenario& scenario) {
+CheckResults remove_skipped(CheckResults result, const scenario::Scenario& scenario) {
   for (const std::string& name : scenario.skipped_checks) {
     std::erase_if(result.violations, [&](const Violation& each) { return each.property == name; });
     std::erase_if(result.unchecked, [&](const Unchecked& each) { return each.check == name; });
@@ -212,7 +300,7 @@ bool is_healthy(const Evidence& evidence) {
     const SnapshotResult found = evaluate_check(evidence, check);
     if (is_violated(found) && found.violation.excuse.empty()) return false;
   }
-  Judgement built_in = check_topology(evidence);
+  CheckResults built_in = check_topology(evidence);
   built_in.add(find_needless_outage(evidence));
   built_in.merge(check_replicas(evidence));
   return !contains(remove_skipped(built_in, evidence.history.scenario).violations,
@@ -220,31 +308,39 @@ bool is_healthy(const Evidence& evidence) {
 }
 
 bool needs_final_values(const Evidence& evidence) {
-  const auto is_escalated = [&](const scenario::CheckSpec& check) {
-    return std::ranges::any_of(check_property(evidence, check).violations,
-                               [&](const auto& each) { return needs_escalation(evidence, each); });
-  };
-  return std::ranges::any_of(evidence.history.checks, is_check_of_values) ||
-         std::ranges::any_of(evidence.history.checks, is_escalated);
+  return evidence.history.is_checked(properties::kNoLostWrites) ||
+         (may_escalate(evidence) &&
+          !(check_properties(evidence).violations.empty() && evidence.unserved_slots.empty()));
 }
 
-// The properties come first, because they say most about the cause.
 FinalJudgement judge_end_state(const Evidence& evidence) {
   const History& history = evidence.history;
-  Judgement result = check_properties(evidence);
-  for (const ValueCheck& workload : evidence.task.workloads)
-    result.merge(check_workload(evidence, workload));
-  result.add(find_slot_left_open(evidence));
-  result.merge(check_failovers(evidence));
-  result.add(find_needless_outage(evidence));
-  result.merge(check_replicas(evidence));
-  if (history.is_checked(properties::kNoLostWrites)) result.merge(history.values.before_writes);
-  for (Violation& each : result.violations) each.key_outcome = find_key_outcome(evidence, each);
-  if (history.is_checked(properties::kSlotsServed)) result.merge({evidence.lost_shards});
-  const Judgement topology = remove_skipped(check_topology(evidence), history.scenario);
-  result.merge({.unchecked = topology.unchecked});
-  result.merge({.unchecked = evidence.task.unchecked});
-  return {remove_skipped(result, history.scenario), topology.violations};
+  CheckResults others{.unchecked = evidence.unchecked};  // They have their severities.
+  FinalJudgement result{judge_evidence(evidence, others)};
+  result.damage = select_checked(evidence, put_properties_first(result.damage));
+  others.merge(check_final_ttls(evidence));
+  others.merge(check_elections(evidence));
+  others.add(find_needless_outage(evidence));
+  others.merge(check_replicas(evidence));
+  if (history.is_checked(properties::kNoLostWrites)) others.merge(history.values.before_writes);
+  const CheckResults topology = remove_skipped(check_topology(evidence), history.scenario);
+  others.merge({.unchecked = topology.unchecked});
+  others.merge({.unchecked = evidence.task.unchecked});
+  others = remove_skipped(others, history.scenario);
+  for (const Violation& each : others.violations)
+    result.damage.push_back({Damage::Kind::property, each});
+  if (const auto open = find_slot_left_open(evidence))  // It is a likely cause of the rest.
+    result.damage.insert(result.damage.begin(), {Damage::Kind::property, *open});
+  std::erase_if(result.damage, [&](const Damage& each) {
+    return contains(history.scenario.skipped_checks, each.violation.property);
+  });
+  const bool has_damage = std::ranges::any_of(
+      result.damage, [](auto& each) { return each.violation.severity > sim::Severity::transient; });
+  result.outcome.is_unfinished |= has_damage;
+  result.defects = topology.violations;
+  result.unchecked = others.unchecked;
+  if (has_damage) std::erase_if(result.unchecked, [](auto& each) { return each.is_due_to_outage; });
+  return result;
 }
 
 }  // namespace slotlab::cluster

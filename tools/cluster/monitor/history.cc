@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "models/properties/violation_kinds.h"
 #include "models/scenario/key_writes.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -30,9 +32,10 @@ History::History(Cluster& cluster, const scenario::Scenario& run_scenario,
       checks(add_default_checks(std::move(named), run_subcommand)),
       values(run_scenario),
       cluster_(cluster),
-      observer_(cluster, run_scenario, values.keys) {
+      persistence_(scenario.nodes.size(), {.has_aof = scenario.servers.persist_keys}),
+      requests_(scenario.nodes.size()) {
+  if (!scenario.views.empty()) observe({});  // They can change the roles.
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    persistence_[node.name.value].has_aof = scenario.servers.persist_keys;
     for (const auto* options : {&scenario.servers.options, &node.options})
       may_be_full_ |=
           contains(*options, Sourced<std::string>{"maxmemory"}, &scenario::ServerOption::name);
@@ -44,114 +47,82 @@ bool History::is_checked(const std::string& name) const {
   return contains(checks, name, &scenario::CheckSpec::name);
 }
 
-// Reads `keys` on a node, and brings their risks up to date with what it holds.
-void History::update_from(const std::string& node, const KnownKeys& keys) {
-  const bool has_read_keys =
-      failovers_.is_stale(node) ? refresh_stale_master(node, keys) : observer_.refresh(node, keys);
-  if (has_read_keys) risks_.dismiss_survivors(node, keys);
-}
-
-// A stale master has been replaced, but does not know it yet. The writes and migrated keys that it
-// has accepted since it was last read are at risk.
-bool History::refresh_stale_master(const std::string& node, const KnownKeys& keys) {
-  const Keyspace& stored = observer_.node(node).keys;
-  const auto before = map_to_vector(keys, [&](KnownKey key) { return stored.find(key); });
-  const bool has_read_keys = observer_.refresh(node, keys);
-  failovers_.update_staleness(node);
-  risks_.add_stale_gains(node, keys, before);
-  return has_read_keys;
-}
-
-// Masters come first, because a replica's value is recognized by the digest of its master's.
-void History::observe_all() {
-  for (const bool masters : {true, false}) {
-    for (const auto& [name, node] : observer_.nodes()) {
-      if (node.is_master == masters) update_from(name, all_keys());
-    }
-  }
-}
-
 void History::observe_keys(const KnownKeys& keys) {
-  for (const auto& [name, node] : observer_.nodes()) observer_.refresh_keys(name, keys);
+  for (NodeIndex node = 0; node < scenario.nodes.size(); ++node)
+    recorder_.observe_keys(observer_, node, keys);
 }
 
 // Precedes each command and fault, so that a risk that has passed cannot excuse what they destroy.
 void History::recheck_risks(const KnownKeys& keys) {
-  if (!risks_.was_any_added()) return;
-  for (const auto& [name, node] : observer_.nodes()) {
-    const KnownKeys at_risk = risks_.list_keys_at_risk(node, keys);
-    if (!at_risk.empty() && !failovers_.is_stale(name)) update_from(name, at_risk);
+  for (NodeIndex node = 0; recorder_.has_risks() && node < scenario.nodes.size(); ++node) {
+    const KnownKeys at_risk = recorder_.list_keys_at_risk(node, keys);
+    if (!at_risk.empty() && !recorded(node).is_stale()) recorder_.observe(observer_, node, at_risk);
   }
 }
 
 void History::on_fault(const sim::Fault& fault) {
-  const std::string& node = fault.actor;
-  if (fault.recovery || !observer_.nodes().contains(node)) return;
+  if (fault.recovery || !scenario.node(fault.actor)) return;
+  const NodeIndex node = index(fault.actor);
   was_disrupted_ = true;
   recheck_risks(all_keys());
-  failovers_.record_fault(node);
-  if (!fault.peer.empty()) failovers_.record_fault(fault.peer);
-  for (const auto& [name, peer] : observer_.nodes())
-    if (!peer.is_master) observer_.refresh(name, all_keys());  // to know what has been replicated
+  for (const std::string& name : {fault.actor, fault.peer}) {
+    if (!scenario.node(name)) continue;
+    nodes_with_faults_.insert(name);
+    recorder_.record_fault(index(name), fault.kind == sim::FaultKind::crash);
+  }
+  for (NodeIndex peer = 0; peer < scenario.nodes.size(); ++peer) {  // to know what is replicated
+    if (!recorded(peer).is_master) recorder_.observe(observer_, peer, all_keys());
+  }
   if (!is_process_fault(fault.kind)) return;
-  if (fault.kind == sim::FaultKind::crash) reset_.insert(node);
+  if (fault.kind == sim::FaultKind::crash) recorder_.record_copies(node);
 
   // The node is about to crash or pause, so this is the last chance to read its keys and settings.
-  update_from(node, all_keys());
-  Persistence& disk = persistence_.at(node);
-  if (const auto appendonly = query_setting(cluster_, node, "appendonly")) {
+  recorder_.observe(observer_, node, all_keys());
+  Persistence& disk = persistence_[node];
+  if (const auto appendonly = query_setting(cluster_, fault.actor, "appendonly")) {
     disk.has_aof = *appendonly == "yes";
-    disk.syncs_aof = query_setting(cluster_, node, "appendfsync").value_or("always") == "always";
+    disk.syncs_aof =
+        query_setting(cluster_, fault.actor, "appendfsync").value_or("always") == "always";
   }
   const bool keeps_aof = disk.has_aof && (disk.syncs_aof || !fault.power_loss);
   if (fault.kind == sim::FaultKind::pause || keeps_aof || disk.saved_at_shutdown) return;
-  risks_.add_unsaved(node, disk.has_aof ? Keyspace() : disk.rdb);  // an AOF overrides the RDB file
+  // An AOF overrides the RDB file.
+  recorder_.record_memory_loss(node, disk.has_aof ? Keyspace() : disk.rdb);
 }
 
 void History::record_deletion(const std::string& node) {
-  persistence_.at(node).saved_at_shutdown = false;
-  persistence_.at(node).rdb = {};
-  risks_.add_unsaved(node, /*saved=*/{});
+  persistence_[index(node)].saved_at_shutdown = false;
+  persistence_[index(node)].rdb = {};
+  recorder_.record_memory_loss(index(node), /*saved=*/{});
 }
 
 void History::on_event(const NodeEvent& event) {
-  const std::string& node = event.node;
-  if (!observer_.nodes().contains(node)) return;
+  const NodeIndex node = index(event.node);
   switch (event.kind) {
     case NodeEvent::Kind::start:
-      shut_down_.erase(node);
-      failovers_.record_restart(node);
-      persistence_.at(node).saved_at_shutdown = false;
-      if (failovers_.is_stale(node))
-        observer_.refresh(node, all_keys());  // Loading is no new write.
-      return update_from(node, all_keys());
-    case NodeEvent::Kind::last_save:  // so all of its keys survive the shutdown
-      persistence_.at(node).saved_at_shutdown = true;
-      return risks_.dismiss_survivors(node, all_keys());
+      requests_[node].is_forced = persistence_[node].saved_at_shutdown = false;
+      return recorder_.record_restart(observer_, node);
+    case NodeEvent::Kind::last_save:
+      persistence_[node].saved_at_shutdown = true;
+      return recorder_.record_last_save(node);
     case NodeEvent::Kind::follow:
-      if (!observer_.node(node).is_master) return;  // a replica has merely reconnected
-      reset_.insert(node);
-      update_from(node, all_keys());
-      persistence_.at(node).rdb = {};  // a full sync replaces the file
-      return failovers_.record_demotion(node);
+      if (recorded(node).is_master) {
+        recorder_.observe(observer_, node, all_keys());
+        persistence_[node].rdb = {};  // A full sync replaces the file.
+      }
+      if (!event.master.empty() && !recorded(node).is_master)
+        recorder_.record_new_master(node, index(event.master));
+      return;
     case NodeEvent::Kind::promotion:
-      reset_.insert(node);
-      return on_promotion(node);
+      for (const auto& [master, successor] : recorder_.record_promotion(
+               observer_, node, std::exchange(requests_[node].is_forced, false))) {
+        const std::string& name = recorded(master).name;
+        failovers_.push_back({name, recorded(successor).name, nodes_with_faults_.contains(name)});
+      }
+      return;
     default:
       return elections_.record(event, cluster_);
   }
-}
-
-void History::on_promotion(const std::string& node) {
-  const Keyspace replica = observer_.node(node).keys;
-  failovers_.forget_replacement(node);  // it may itself have been replaced earlier
-  observer_.forget_view(node);          // which is that of a replica
-  observe_all();
-  if (!observer_.node(node).view) return;  // it does not reply
-  for (const LossFacts& loss : failovers_.record_promotion(node))
-    risks_.add_unreplicated(loss, replica);
-  risks_.dismiss_survivors(node,
-                           all_keys());  // what it has replicated has survived its master's crash
 }
 
 // Reading all keys before each command of a large migration would take quadratic time. So this
@@ -186,18 +157,17 @@ void History::record_command(const std::string& node, const protocol::Args& args
   may_be_full_ |= command == "CONFIG" && std::ranges::any_of(args, names_limit);
   if (is_call_of(args, "CLUSTER FAILOVER")) {
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
-    failovers_.record_request(node, is_forced);
+    // It is recorded now, since the promotion may precede the reply. A paused node may not have
+    // executed an earlier forced failover yet, so that one still counts.
+    Request& request = requests_[index(node)];
+    const bool is_pending = request.is_forced && cluster_.status(node) != sim::Status::up;
+    request = {.is_forced = is_forced || is_pending, .was_previous_forced = request.is_forced};
     if (is_forced) was_disrupted_ = true;
   }
-  for (const char* name :
-       {"CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"}) {
-    if (!is_call_of(args, name)) continue;
-    for (const Endpoint& peer : cluster_.endpoints()) {
-      if (cluster_.status(peer.name) >= sim::Status::down) down_at_repair_.insert(peer.name);
-    }
-  }
+  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE"))
+    recorder_.record_repair(observer_);
   // The command may remove keys, so the risks must be brought up to date before it executes.
-  const bool may_have_risks = failovers_.is_stale(node) || risks_.was_any_added();
+  const bool may_have_risks = recorded(index(node)).is_stale() || recorder_.has_risks();
   // MIGRATE blocks the server. If it crashes in that time, on_fault() cannot read its keys.
   // A model node, which answers no query, can be read at any time.
   const bool will_block = command == "MIGRATE" && cluster_.query(node, {"PING"});
@@ -207,7 +177,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
   KnownKeys recent = std::exchange(last_affected_, affected.value_or(KnownKeys()));
   append_range(recent, last_affected_);
   const KnownKeys& keys = affected ? recent : all_keys();
-  update_from(node, keys);
+  recorder_.observe(observer_, index(node), keys);
   recheck_risks(keys);
 }
 
@@ -215,19 +185,17 @@ void History::record_reply(const Exchange& exchange) {
   const auto& [node, args, reply] = exchange;
   if (reply) values.record_reply(*reply);
   if (reply && reply->is_error() && is_call_of(args, "CLUSTER FAILOVER"))
-    failovers_.record_refused_request(node);
+    requests_[index(node)].is_forced = requests_[index(node)].was_previous_forced;
   if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
   if (command == "SAVE") {
-    update_from(node, all_keys());  // it may have received keys by MIGRATE
-    persistence_.at(node).rdb = observer_.node(node).keys;
+    recorder_.observe(observer_, index(node), all_keys());  // It may have received keys by MIGRATE.
+    persistence_[index(node)].rdb = recorded(index(node)).keys;
   } else if (command == "GET" || command == "MGET") {
-    last_reads_.resize(all_keys().size());
-    const std::string& name = scenario.node(node)->name.value;
-    for (std::size_t i = 1; i < args.size(); ++i) {
-      const protocol::Reply& value = i <= reply->items.size() ? reply->items[i - 1] : *reply;
-      if (const std::optional<KnownKey> key = values.keys.find(args[i]))
-        last_reads_[key->index] = {&name, value.type == protocol::Reply::Type::nil};
+    last_readers_.resize(all_keys().size());
+    const NodeIndex reader = index(node);
+    for (const std::string& name : args | std::views::drop(1)) {
+      if (const auto key = values.keys.find(name)) last_readers_[key->index] = reader;
     }
   } else if (const auto write = scenario::classify_write(args);
              write.kind == scenario::KeyWrite::plain) {
@@ -239,119 +207,49 @@ void History::record_reply(const Exchange& exchange) {
   }
 }
 
-void History::record_write(const std::string& node, KnownKey key, const KeyContent& content) {
-  if (!was_disrupted_ && !risks_.was_any_added() && failovers().empty()) {
-    observer_.refresh_keys(node, {key});  // The view is costly, and no risk depends on it yet.
-    return;
-  }
-  update_from(node, {key});
-  risks_.add_stale_write(node, key, content);
+void History::record_write(const std::string& name, KnownKey key, const KeyContent& content) {
+  const NodeIndex node = index(name);
+  if (!was_disrupted_ && !recorder_.has_risks() && failovers_.empty())
+    return recorder_.observe_keys(observer_, node, {key});  // No risk depends on the costly view.
+  recorder_.observe(observer_, node, {key});
+  recorder_.record_write(node, key, content);
 }
 
-void History::record_read(const std::string& key, const protocol::Reply& reply) {
-  if (!values.accepts(key, reply))
-    record_wrong_read(key, values.find_register(key)->possible_values());
+FailedRead History::describe_read(KnownKey key, const protocol::Reply* reply) const {
+  using enum FailedRead::Origin;
+  const std::string& name = values.keys.name(key);
+  FailedRead read{.keys = {key},
+                  .origin = values.is_traffic_key(name)   ? traffic
+                            : values.keys.is_initial(key) ? initial
+                                                          : client,
+                  .weight = find_or_default(values.weights, name, std::uint64_t{1}),
+                  .valid = values.find_register(key)->possible_values(),
+                  .violation = {.property = properties::kNoLostWrites,
+                                .kind = Violation::Kind::unreadable_key,
+                                .key = name}};
+  if (reply == nullptr) return read;
+  read.has_reply = true;
+  read.is_nil = reply->type == protocol::Reply::Type::nil;
+  if (key.index < last_readers_.size()) read.node = last_readers_[key.index];
+  const auto quote = [](const KeyContent& value) { return value ? quote_input(*value) : "nil"; };
+  read.violation.kind = read.is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read;
+  read.violation.values = {quote_input(reply->text),
+                           join(map_to_vector(read.valid, quote), " or ")};
+  if (read.valid.size() == 1) read.violation.expected_value = *read.valid.begin();
+  return read;
 }
 
-void History::record_wrong_read(const std::string& key, const KeyContents& expected) {
-  const std::optional<KnownKey> known = values.keys.find(key);
-  if (!known || excuse_wrong_read(key, expected, /*lost_nodes=*/{})) return;
-  for (const auto& [name, node] : observer_.nodes()) update_from(name, {*known});
-}
-
-History::Read History::find_last_read(const std::string& key) const {
-  const std::optional<KnownKey> known = values.keys.find(key);
-  return known && known->index < last_reads_.size() ? last_reads_[known->index] : Read();
-}
-
-Rating History::rate_loss(const std::string& key_name, const KeyContent& content,
-                          const std::set<std::string>& lost_nodes) const {
-  const std::optional<KnownKey> known = values.keys.find(key_name);
-  if (!known) return {sim::Severity::permanent};
-  const KnownKey key = *known;
-  const std::optional<LossFacts> risk = risks_.find(key, content);
-  const Rating rating = risk ? properties::classify(*risk) : Rating{sim::Severity::permanent};
-  if (!rating.excuse.empty()) return rating;
-
-  // The only other excuse is that the content is on a crashed master that never returns.
-  const auto is_gone = [&](const auto& name) { return lost_nodes.contains(name); };
-  const bool has_live_copy = std::ranges::any_of(observer_.nodes(), [&](const auto& entry) {
-    return !is_gone(entry.first) && entry.second.holds(key, content);
-  });
-  for (const auto& [name, node] : observer_.nodes()) {
-    const bool has_crashed = is_gone(name) && !is_shut_down(name);
-    const bool is_current_master = node.is_master && !failovers_.is_stale(name);
-    if (has_crashed && is_current_master && node.list_losable_contents(key).contains(content)) {
-      return properties::classify({.key = key_name,
-                                   .holder = name,
-                                   .holder_was_master = true,
-                                   .holder_is_gone = true,
-                                   .is_only_copy = !has_live_copy});
-    }
-  }
-  return {sim::Severity::permanent};
-}
-
-bool History::is_write_destroyed(const std::string& key_name, const KeyContents& expected) const {
-  const std::optional<KnownKey> known = values.keys.find(key_name);
-  if (!known) return false;
-  const KnownKey key = *known;
-  bool has_copy = false;
-  for (const auto& [name, node] : observer_.nodes()) {
-    if (node.is_master && node.unreadable.contains(key)) return false;
-    for (const KeyContent& value : expected) {
-      // Most nodes lack the key. Only one that serves its slot can be said to hold its deletion.
-      const bool can_hold = value != kKeyAbsent || node.owns_or_imports(key);
-      if ((can_hold && node.holds(key, value)) || risks_.find(key, value)) return false;
-    }
-    has_copy = has_copy || node.holds(key, kKeyExists);
-  }
-  return has_copy;
-}
-
-// Returns the rating of a loss that explains the last read of the key, if the loss has an excuse.
-std::optional<Rating> History::excuse_wrong_read(const std::string& key,
-                                                 const KeyContents& expected,
-                                                 const std::set<std::string>& lost_nodes) const {
-  const Read read = find_last_read(key);
-  if (!read.node || is_write_destroyed(key, expected)) return std::nullopt;
-  for (const KeyContent& value : expected) {
-    // A nil reply is excused only if the key itself was at risk, and not just its latest value.
-    const Rating rating = rate_loss(key, read.is_nil ? KeyContent(kKeyExists) : value, lost_nodes);
-    if (!rating.excuse.empty()) return rating;
-  }
-  return std::nullopt;
-}
-
-Rating History::rate_wrong_read(const std::string& key, const KeyContents& expected,
-                                const std::set<std::string>& lost_nodes) const {
-  if (const auto rating = excuse_wrong_read(key, expected, lost_nodes)) return *rating;
-  const Read read = find_last_read(key);
-  if (!read.node) return {sim::Severity::permanent};  // never written
-  const KnownKey known = *values.keys.find(key);
-
-  // If another node owns the key and has an expected value, the read was only stale.
-  for (const auto& [name, node] : observer_.nodes()) {
-    const auto is_held = [&](const KeyContent& value) { return node.holds(known, value); };
-    if (name != *read.node && node.owns(known) && std::ranges::any_of(expected, is_held))
-      return rate_stale_read(known, *read.node, /*owner=*/node);
-  }
-  return {sim::Severity::permanent};
-}
-
-// A stale read can be excused if it went to a replaced master, or to a replica of the owner.
-Rating History::rate_stale_read(KnownKey key, const std::string& node,
-                                const ObservedNode& owner) const {
-  LossFacts facts{.key = values.keys.name(key), .holder = node, .is_stale_read = true};
-  if (const auto failover = failovers_.explain_lost_write(node, key)) {
-    facts.holder_was_master = true;
-    facts.successor = failover->successor;
-    facts.holder_failed = failover->holder_failed;
-    facts.failover_was_forced = failover->failover_was_forced;
-  } else if (const auto& view = observer_.node(node).view) {
-    facts.replica_is_behind = view->myself().master_id == owner.view->myself().id;
-  }
-  return properties::classify(facts);
+std::optional<Violation> History::check_read(const std::string& name,
+                                             const protocol::Reply& reply) {
+  if (values.accepts(name, reply)) return std::nullopt;
+  const KnownKey key = values.keys.find(name).value();
+  FailedRead read = describe_read(key, &reply);
+  const auto rate = [&] {
+    return recorder_.rate_wrong_read(key, read.valid, read.is_nil, read.node, /*gone=*/{});
+  };
+  if (rate().excuse.empty()) observe({key});
+  read.violation.set_rating(rate());
+  return read.violation;
 }
 
 }  // namespace slotlab::cluster

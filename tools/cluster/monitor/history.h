@@ -1,10 +1,6 @@
-// What the checkers know about the past of a run: its writes, crashes, failovers and samples.
-//
-// Most of it serves to decide whether a lost write is documented behaviour or a bug. For example, A
-// acknowledges SET k x and crashes, and its replica A1 is promoted without "x". History reads the
-// nodes' keys at each of these moments, and records a risk: this failover may have destroyed "x".
-// If "x" is missing in the end, the risk is its excuse, unless the owner was seen to have "x" in
-// between. No const member function touches the cluster.
+// The past of a run on a Cluster. History reads the nodes at the moments that matter, such as
+// before a crash and after a promotion, and passes that to the Recorder. No const member function
+// touches the cluster.
 #pragma once
 
 #include <map>
@@ -14,8 +10,9 @@
 #include <vector>
 
 #include "models/properties/registry.h"
+#include "tools/cluster/judge/judge.h"
 #include "tools/cluster/monitor/elections.h"
-#include "tools/cluster/monitor/risks.h"
+#include "tools/cluster/monitor/node_observer.h"
 #include "tools/cluster/monitor/values.h"
 #include "tools/cluster/workload/routing_client.h"
 
@@ -29,6 +26,11 @@ struct Samples {
   std::set<std::string> evaluated = {}, reached = {};  // the `sometimes` properties
   std::set<std::string> awaited = {};      // "P leads to Q", if P has held, and Q has not since
   std::vector<Violation> violations = {};  // the first of each invariant, rated as transient
+};
+
+struct Failover {
+  std::string master, successor;
+  bool follows_fault = false;  // a fault was injected at `master` before the failover
 };
 
 class History final : private ClusterListener {
@@ -49,41 +51,31 @@ class History final : private ClusterListener {
   // The same for an acknowledged write whose key is known.
   void record_write(const std::string& node, KnownKey key, const KeyContent& content);
   // Call when an operator has stopped a node. That is no fault, so its absence excuses nothing.
-  void record_shutdown(const std::string& node) { shut_down_.insert(node); }
-  bool is_shut_down(const std::string& node) const { return shut_down_.contains(node); }
+  void record_shutdown(const std::string& node) { recorder_.record_shutdown(index(node)); }
   // Call when the files of a node that is down are deleted.
   void record_deletion(const std::string& node);
-  // Reads the keys of all nodes. Call before sending commands that bypass record_command().
-  void observe_all();
-  void observe_keys(const KnownKeys& keys);  // Likewise, but it leaves the risks alone.
-  const ObservedNode& node(const std::string& name) const { return observer_.node(name); }
+  void record_wrong_reply(const properties::WrongReply& reply) {
+    recorder_.record_wrong_reply(observer_, reply);
+  }
+  // Reads all nodes. Call before sending commands that bypass record_command().
+  void observe_all() { observe(all_keys()); }
+  void observe(const KnownKeys& keys) { recorder_.observe_all(observer_, keys); }
+  void observe_keys(const KnownKeys& keys);  // It leaves the roles and the risks alone.
 
-  // Call after record_reply() for a successful GET that is to be checked. If the value is wrong,
-  // these read the key on all nodes, to learn whether it is lost or the read was only stale.
-  void record_read(const std::string& key, const protocol::Reply& reply);
-  void record_wrong_read(const std::string& key, const KeyContents& expected);
+  // Describes a successful GET whose reply the key's register does not accept, or with a null
+  // `reply` a key that no node serves. REQUIRES: record_reply() has had that GET.
+  FailedRead describe_read(KnownKey key, const protocol::Reply* reply) const;
+  // Returns the violation of a successful GET during the run, with its rating. If the value is
+  // wrong, this reads the key on all nodes, to learn whether it is lost or the read was only stale.
+  std::optional<Violation> check_read(const std::string& key, const protocol::Reply& reply);
 
-  // Finds the crash or failover, if any, that excuses the loss of `content`: a value, an element,
-  // kKeyExists (the key itself) or kKeyAbsent (its deletion). `lost_nodes` are down forever.
-  Rating rate_loss(const std::string& key, const KeyContent& content,
-                   const std::set<std::string>& lost_nodes) const;
-  // Whether even the crashed nodes have only other values of the key, and no fault explains that.
-  bool is_write_destroyed(const std::string& key, const KeyContents& expected) const;
-  // Rates the last read of `key`, which has returned a value other than those `expected`.
-  Rating rate_wrong_read(const std::string& key, const KeyContents& expected,
-                         const std::set<std::string>& lost_nodes) const;
-
+  const Recorder& recorder() const { return recorder_; }
+  NodeIndex index(const std::string& node) const { return cluster_.node_index(node); }
   bool is_checked(const std::string& name) const;
   // Nodes that are down at the end of a random run stay down. In `test`, they may still return.
   bool is_tool_test() const { return subcommand == properties::kToolTest; }
-  // Whether the node has crashed or changed its role.
-  bool was_reset(const std::string& node) const { return reset_.contains(node); }
-  bool was_down_at_repair(const std::string& node) const { return down_at_repair_.contains(node); }
-  const std::vector<std::string>& keys() const {
-    return values.keys.names();
-  }  // initial or written
-  const std::vector<Failover>& failovers() const { return failovers_.log(); }
-  const std::optional<Violation>& undone_failover() const { return failovers_.first_undone(); }
+  const std::vector<std::string>& keys() const { return values.keys.names(); }
+  const std::vector<Failover>& failovers() const { return failovers_; }
   const Elections& elections() const { return elections_; }
   bool may_be_full() const { return may_be_full_; }      // Some node has had a memory limit.
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
@@ -101,35 +93,28 @@ class History final : private ClusterListener {
     bool saved_at_shutdown = false;
     Keyspace rdb = {};  // the keys at the last SAVE
   };
-  struct Read {
-    const std::string* node = nullptr;  // null if the key has not been read
-    bool is_nil = false;
+  struct Request {                     // the latest CLUSTER FAILOVER of a replica
+    bool is_forced = false;            // by FORCE or TAKEOVER
+    bool was_previous_forced = false;  // applies again if the latest is refused
   };
 
   const KnownKeys& all_keys() const { return values.keys.all(); }
+  const RecordedNode& recorded(NodeIndex node) const { return recorder_.nodes()[node]; }
   std::optional<KnownKeys> list_affected_keys(const protocol::Args& args) const;
-  void update_from(const std::string& node, const KnownKeys& keys);
-  bool refresh_stale_master(const std::string& node, const KnownKeys& keys);
   void recheck_risks(const KnownKeys& keys);
-  Read find_last_read(const std::string& key) const;
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;
-  void on_promotion(const std::string& node);
-  std::optional<Rating> excuse_wrong_read(const std::string& key, const KeyContents& expected,
-                                          const std::set<std::string>& lost_nodes) const;
-  Rating rate_stale_read(KnownKey key, const std::string& node, const ObservedNode& owner) const;
 
   Cluster& cluster_;
-  NodeObserver observer_;  // the last known state of each node
-  Failovers failovers_{cluster_, observer_};
-  Risks risks_{cluster_, observer_, failovers_};
+  NodeObserver observer_{cluster_, values.keys};
+  Recorder recorder_{values.keys, observer_.list_initial_nodes(scenario)};
   Elections elections_;
-  std::map<std::string, Persistence> persistence_;  // by node
-  std::vector<Read> last_reads_;                    // by KnownKey::index
-  KnownKeys last_affected_;                         // by the last command
-  std::set<std::string> shut_down_;                 // and not started since
-  std::set<std::string> down_at_repair_;            // when ADDSLOTS or DELSLOTS was sent
-  std::set<std::string> reset_;
+  std::vector<Failover> failovers_;
+  std::vector<Persistence> persistence_;  // by node
+  std::vector<Request> requests_;         // likewise
+  std::set<std::string> nodes_with_faults_;
+  std::vector<std::optional<NodeIndex>> last_readers_;  // by key, the node of the last GET
+  KnownKeys last_affected_;                             // by the last command
   bool may_be_full_ = false;
   bool was_disrupted_ = false;
 };

@@ -33,8 +33,8 @@ bool is_unacknowledged_traffic(const Values& values, KnownKey key) {
 
 // Splits the checked keys of a slot into batches that are on the same nodes. A command for several
 // of them is therefore routed like one for each.
-std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys) {
-  constexpr std::size_t kMaxBatch = 200;
+std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys, FinalReads reads) {
+  const std::size_t max_batch = reads == FinalReads::batched ? 200 : 1;
   const Values& values = end.history.values;
   std::vector<KnownKeys> batches;
   std::map<std::vector<bool>, KnownKeys> by_holders;
@@ -55,7 +55,7 @@ std::vector<KnownKeys> list_batches(const Evidence& end, const KnownKeys& keys) 
       holders.push_back(!rest.empty() && rest.front() == name);
     }
     KnownKeys& batch = by_holders[holders];
-    if (batch.size() == kMaxBatch) batches.push_back(std::exchange(batch, {}));
+    if (batch.size() == max_batch) batches.push_back(std::exchange(batch, {}));
     batch.push_back(key);
   }
   for (auto& [nodes, batch] : by_holders) batches.push_back(std::move(batch));
@@ -81,33 +81,6 @@ std::vector<std::optional<protocol::Reply>> read_values(const KeyTable& table,
   return replies;
 }
 
-bool is_user_key(const Values& values, KnownKey key) {
-  return values.keys.is_initial(key) && !values.is_traffic_key(values.keys.name(key));
-}
-
-// Counts a key that reads wrongly or not at all. Returns whether it is lost without an excuse.
-bool count_damaged_key(KnownKey key, const KeyContents& valid, properties::SlotKeys& counts,
-                       Evidence& end) {
-  const Values& values = end.history.values;
-  const std::string& name = values.keys.name(key);
-  const std::uint64_t writes = find_or_default(values.weights, name, std::uint64_t{1});
-  if (const NodeSnapshot* const holder = find_holder(end, key, valid)) {
-    if (!is_user_key(values, key)) end.outcome.holder = holder->name;
-    (is_user_key(values, key) ? counts.unreadable : counts.unreadable_writes) += writes;
-    return false;
-  }
-  const properties::Excuse excuse = excuse_loss(end, key, valid);
-  if (is_user_key(values, key) && !find_holder(end, key, {kKeyExists})) {
-    ++counts.lost;
-  } else {
-    end.lost_writes.push_back(name);
-    const bool is_lag =
-        values.is_traffic_key(name) && excuse.kind == properties::Excuse::Kind::unreplicated_write;
-    (is_lag ? end.unreplicated_writes : counts.lost_writes) += writes;
-  }
-  return excuse.empty();
-}
-
 std::string name_absent_key(protocol::Slot slot) {
   return "slotlab-absent{" + protocol::find_hash_tag({slot, slot}) + "}";
 }
@@ -119,10 +92,12 @@ void probe_memory(const NodeSnapshot& owner, RoutingClient& reader, Evidence& en
     const Exchange write = reader.call(owner.name, {"SET", name_absent_key(slot), "1", "XX"});
     if (!write.reply || !write.reply->is_error() || !write.reply->text.starts_with("OOM"))
       return false;
-    append_range(end.outcome.full_slots, affected);
-    append_if_absent(end.outcome.full_masters, write.node);
-    end.unserved_slots.push_back(
-        {properties::kSlotsServed, Violation::Kind::full_node, affected.front(), {}, {write.node}});
+    end.unserved_slots.push_back({affected,
+                                  {properties::kSlotsServed,
+                                   Violation::Kind::full_node,
+                                   affected.front(),
+                                   {},
+                                   {write.node}}});
     return true;
   };
   const protocol::NodeLine& own = owner.view->myself();
@@ -138,27 +113,20 @@ void probe_memory(const NodeSnapshot& owner, RoutingClient& reader, Evidence& en
 // Finds the slots in which a client cannot create a key. A GET is routed like that SET.
 void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
   using enum Violation::Kind;
-  properties::Outcome& outcome = end.outcome;
-  SlotRanges claimed, accepted;
+  SlotRanges accepted;
   for (const NodeSnapshot& node : end.members.nodes) {
-    if (!node.view || is_down(node)) continue;
-    outcome.has_open_slot |= !node.view->myself().open_slots().empty();
-    append_range(claimed, node.view->myself().slots);
-    if (node.view->state_ok) append_range(accepted, node.view->myself().slots);
+    if (node.view && !is_down(node) && node.view->state_ok)
+      append_range(accepted, node.view->myself().slots);
   }
-  const SlotRanges required = intersect_ranges(protocol::kEverySlot, end.task.slots);
-  if (is_violated(check_views(end, properties::kSlotHasOwner, required)))
-    outcome.unowned_slots = subtract_ranges(required, claimed);
   for (const NodeSnapshot& node : end.members.nodes) {
     if (!node.view || is_down(node)) continue;
     const protocol::NodeLine& owner = node.view->myself();
     if (const SlotRanges refused = subtract_ranges(owner.slots, accepted); !refused.empty()) {
-      append_range(outcome.refused_slots, refused);
-      outcome.refusing_masters.push_back(node.name);
       // The cause is a slot that lacks a running owner in its view.
-      const SnapshotResult views = check_views(end, properties::kViewsAgree, required);
+      const SnapshotResult views = check_views(end, properties::kViewsAgree, end.task.slots);
       end.unserved_slots.push_back(
-          {properties::kSlotsServed, refusing_owner, views.violation.slots, {}, {node.name}});
+          {refused,
+           {properties::kSlotsServed, refusing_owner, views.violation.slots, {}, {node.name}}});
     }
     if (!node.view->state_ok) continue;
     if (end.history.may_be_full()) probe_memory(node, reader, end);
@@ -167,13 +135,10 @@ void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
       if (reader.read({"GET", name_absent_key(slot)}) || end.history.values.has_denied_access())
         continue;
       const protocol::NodeLine* const peer = node.view->find_node(id);
-      outcome.unwritable_slots.push_back({slot, slot});
+      const std::string target = peer && !peer->no_addr ? cluster.find_name(peer->address()) : id;
+      const protocol::SlotRange range{slot, slot};
       end.unserved_slots.push_back(
-          {properties::kSlotsServed,
-           unwritable_slot,
-           {{slot, slot}},
-           {},
-           {node.name, peer && !peer->no_addr ? cluster.find_name(peer->address()) : id}});
+          {{range}, {properties::kSlotsServed, unwritable_slot, range, {}, {node.name, target}}});
     }
   }
 }
@@ -247,11 +212,11 @@ ClusterSnapshot Monitor::take_members(const std::vector<protocol::Slot>& key_slo
   return membership_.select_members(take_snapshot(key_slots));
 }
 
-std::set<std::string> Monitor::list_lost_nodes() const {
-  std::set<std::string> nodes;
+std::set<NodeIndex> Monitor::list_lost_nodes() const {
+  std::set<NodeIndex> nodes;
   for (const Endpoint& node : cluster_.endpoints()) {
     if (!history_.is_tool_test() && cluster_.status(node.name) >= sim::Status::down)
-      nodes.insert(node.name);
+      nodes.insert(history_.index(node.name));
   }
   return nodes;
 }
@@ -264,9 +229,8 @@ Evidence Monitor::observe_end() {
   Evidence end{.history = history_, .lost_nodes = list_lost_nodes()};
   const auto slots = std::views::keys(history_.values.keys.by_slot());
   ClusterSnapshot snapshot = take_snapshot({slots.begin(), slots.end()});
-  for (NodeSnapshot& node : snapshot.nodes) {
-    if (end.lost_nodes.contains(node.name)) node.status = sim::Status::permanently_down;
-  }
+  for (const NodeIndex node : end.lost_nodes)
+    snapshot.nodes[node].status = sim::Status::permanently_down;
   end.members = membership_.select_members(std::move(snapshot));
   end.foreign_nodes = membership_.find_foreign_nodes(cluster_, end.members);
   for (const Endpoint& node : cluster_.endpoints()) {
@@ -286,67 +250,52 @@ Evidence Monitor::observe_end() {
   return end;
 }
 
-// Rating a wrong value takes queries, so the first permanent violation ends that for the batch.
-void Monitor::read_examples(const KnownKeys& batch, RoutingClient& reader,
-                            properties::SlotKeys& counts, Evidence& end) {
+// Keys that fail alike share one entry.
+void Monitor::read_batch(const KnownKeys& batch, RoutingClient& reader, FinalReads reads,
+                         Evidence& end) {
   const Values& values = history_.values;
-  const bool is_refused =
-      !end.unserved_slots.empty() && !reader.read({"GET", values.keys.name(batch.front())});
+  const bool is_refused = reads == FinalReads::batched && !end.unserved_slots.empty() &&
+                          !reader.read({"GET", values.keys.name(batch.front())});
   const auto replies = read_values(values.keys, batch, reader, is_refused);
-  std::set<std::pair<std::optional<properties::Excuse::Kind>, bool>> kinds;  // that have examples
-  bool has_permanent_violation = false, is_observed = false;
+  properties::SlotKeys& counts = end.keys.back();
+  const std::size_t first_failure = end.failed_reads.size();
   for (std::size_t i = 0; i < batch.size(); ++i) {
-    const std::string& key = values.keys.name(batch[i]);
     const std::optional<protocol::Reply>& reply = replies[i];
-    if (is_user_key(values, batch[i])) ++counts.total;
-    if (values.wrong_reads.contains(key) || !values.find_register(batch[i])->is_exact())
-      end.values[key] = reply;
+    const bool is_initial =
+        values.keys.is_initial(batch[i]) && !values.is_traffic_key(values.keys.name(batch[i]));
+    if (is_initial) ++counts.total;
+    if (!values.find_register(batch[i])->is_exact())  // It may have missed a wrong read.
+      end.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
     if (reply && values.accepts(batch[i], *reply)) {
-      if (is_refused && is_user_key(values, batch[i])) ++counts.refused;
-      continue;
+      if (is_refused && is_initial) ++counts.refused;
+    } else if (!reply && values.has_denied_access()) {
+      end.unchecked.emplace(properties::kNoLostWrites, kDeniedAccess);
+    } else {
+      FailedRead read = history_.describe_read(batch[i], reply ? &*reply : nullptr);
+      const auto describe = [](const FailedRead& each) {
+        return std::tie(each.origin, each.weight, each.valid, each.has_reply, each.node,
+                        each.violation.values);
+      };
+      if (end.failed_reads.size() > first_failure &&
+          describe(end.failed_reads.back()) == describe(read)) {
+        end.failed_reads.back().keys.push_back(batch[i]);
+      } else {
+        end.failed_reads.push_back(std::move(read));
+      }
     }
-    if (!std::exchange(is_observed, true)) history_.observe_keys(batch);
-    const KeyContents valid = values.find_register(batch[i])->possible_values();
-    if ((reply || !valid.contains(kKeyAbsent)) && count_damaged_key(batch[i], valid, counts, end) &&
-        std::exchange(end.outcome.permanent, properties::OutcomeKind::data_loss) ==
-            properties::OutcomeKind::done)
-      end.values[key] = reply;
-    if (has_permanent_violation) continue;
-    if (reply) history_.record_read(key, *reply);
-    const auto loss =
-        reply ? check_read(history_, key, *reply, end.lost_nodes) : check_stored(end, key);
-    const auto excuse = loss ? std::optional(loss->excuse.kind) : std::nullopt;
-    if (kinds.emplace(excuse, values.is_traffic_key(key)).second) end.values[key] = reply;
-    has_permanent_violation = loss && loss->excuse.empty();
   }
+  if (end.failed_reads.size() > first_failure) history_.observe_keys(batch);
 }
 
 Evidence Monitor::read_keys(Evidence end, RoutingClient& reader, FinalReads reads) {
   const Values& values = history_.values;
   probe_slots(cluster_, reader, end);
-  const bool needs_values = needs_final_values(end);
-  if (reads == FinalReads::all) history_.observe_keys(values.keys.all());
-  if (reads == FinalReads::examples) {
-    for (const auto& [slot, keys] : values.keys.by_slot()) {
-      properties::SlotKeys counts{.slot = slot};
-      for (const KnownKeys& batch : list_batches(end, keys))
-        read_examples(batch, reader, counts, end);
-      end.outcome.add_keys(counts);
-    }
-    for (const LostData& loss : list_lost_data(end)) {
-      append_range(end.outcome.lost_slots, loss.slots);
-      end.outcome.lost_masters.push_back(loss.violation.nodes.front());
-      if (loss.violation.excuse.empty()) end.outcome.permanent = properties::OutcomeKind::data_loss;
-      end.lost_shards.push_back(loss.violation);
-    }
-    SIM_ASSERT(end.outcome.permanent <= end.outcome.kind());
-  } else if (needs_values) {
-    for (const KnownKey known : values.list_keys()) {
-      const std::string key = values.keys.name(known);
-      if (values.is_unchecked(key)) continue;
-      const auto& reply = end.values[key] = reader.read_even_if_down({"GET", key});
-      if (reply) history_.record_read(key, *reply);
-    }
+  const bool needs_values = reads == FinalReads::batched || needs_final_values(end);
+  history_.observe(reads == FinalReads::batched ? KnownKeys() : values.keys.all());
+  for (const auto& [slot, keys] : needs_values ? values.keys.by_slot() : KeysBySlot()) {
+    end.keys.push_back({.slot = slot});
+    for (const KnownKeys& batch : list_batches(end, keys, reads))
+      read_batch(batch, reader, reads, end);
   }
   for (const std::string& key : values.ttl_suspects) {
     if (history_.is_checked(properties::kNoKeyLoss) && !values.is_unchecked(key))

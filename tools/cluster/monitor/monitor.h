@@ -17,8 +17,8 @@ namespace slotlab::cluster {
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
 enum class FinalReads : std::uint8_t {
-  all,       // Evidence::values has each key.
-  examples,  // It has one for each kind of damage in a slot, and Evidence::outcome counts them.
+  single,   // Each damaged key has a violation. Keys are read only if a check needs them.
+  batched,  // Keys that are damaged alike share one.
 };
 
 class Monitor {
@@ -54,12 +54,11 @@ class Monitor {
   Evidence observe();
   Evidence observe_end();
   // Returns `end` with the final values and TTLs that its checks need. This advances time.
-  Evidence read_keys(Evidence end, RoutingClient& reader, FinalReads reads = FinalReads::all);
+  Evidence read_keys(Evidence end, RoutingClient& reader, FinalReads reads = FinalReads::single);
 
  private:
-  std::set<std::string> list_lost_nodes() const;
-  void read_examples(const KnownKeys& keys, RoutingClient& reader, properties::SlotKeys& counts,
-                     Evidence& end);
+  std::set<NodeIndex> list_lost_nodes() const;
+  void read_batch(const KnownKeys& batch, RoutingClient& reader, FinalReads reads, Evidence& end);
 
   Cluster& cluster_;
   Membership membership_;

@@ -1,6 +1,8 @@
 // Evaluates the properties that a scenario can name, on the members of the cluster.
 #include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "tools/cluster/monitor/checks.h"
 
 namespace slotlab::cluster {
@@ -21,7 +23,7 @@ SnapshotResult find_open_slot(const Evidence& evidence) {
   const SlotRanges slots = protocol::kEverySlot;  // Even a slot without an owner can be importing.
   SnapshotResult any = check_views(evidence, kNoOpenSlots, slots);
   if (!is_violated(any)) return any;
-  const SlotRanges finished = subtract_ranges(slots, evidence.task.interrupted_slots);
+  const SlotRanges finished = subtract_ranges(slots, evidence.task.procedure.interrupted_slots);
   const SnapshotResult unexcused = check_views(evidence, kNoOpenSlots, finished);
   if (is_violated(unexcused)) return unexcused;
   any.violation.set_rating(properties::classify({.is_unfinished = true, .was_interrupted = true}));
@@ -46,10 +48,8 @@ SnapshotResult find_lost_key(const Evidence& evidence) {
         unknown = "the key " + printable(key) + " is gone, but the script may have removed it";
         continue;
       }
-      Violation lost{.property = properties::kNoKeyLoss,
-                     .kind = Violation::Kind::unlisted_key,  // "no node lists the key k"
-                     .key = key};
-      lost.set_rating(history.rate_loss(key, kKeyExists, evidence.lost_nodes));
+      Violation lost = find_missing_key(evidence, key).value();
+      lost.property = properties::kNoKeyLoss;
       if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
       if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
     }
@@ -99,15 +99,19 @@ SnapshotResult evaluate_check(const Evidence& evidence, const scenario::CheckSpe
   return {.unknown = "the premise may have held between two steps"};
 }
 
-SnapshotResult check_views(const Evidence& evidence, const std::string& property,
-                           const SlotRanges& slots) {
-  // The slots of nodes that have never joined belong to another cluster, and are not checked.
+// The slots of nodes that have never joined belong to another cluster, and are not checked.
+SlotRanges remove_foreign_slots(const Evidence& evidence, const SlotRanges& slots) {
   SlotRanges foreign;
   for (const scenario::NodeSpec& node : evidence.history.scenario.nodes) {
     if (node.joined || is_member(node.name.value, evidence.members)) continue;
     for (const auto& range : node.slots) foreign.push_back(range.value);
   }
-  const SlotRanges checked = subtract_ranges(slots, foreign);
+  return subtract_ranges(slots, foreign);
+}
+
+SnapshotResult check_views(const Evidence& evidence, const std::string& property,
+                           const SlotRanges& slots) {
+  const SlotRanges checked = remove_foreign_slots(evidence, slots);
   // With no slot to check, a property of each slot holds, even if some views are unknown.
   const bool is_per_slot =
       property == kNoOpenSlots || property == kSlotHasOwner || property == kViewsAgree;
@@ -115,24 +119,41 @@ SnapshotResult check_views(const Evidence& evidence, const std::string& property
   return properties::evaluate_property(property, evidence.members, checked);
 }
 
-SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRanges& ignored) {
-  SnapshotResult result{sim::Verdict::holds};
+SnapshotResult find_orphaned_key(const ClusterSnapshot& members) {
+  const SnapshotResult result = evaluate_property(properties::kNoOrphanedKeys, members);
+  const auto is_unknown = [](auto& node) { return !is_down(node) && !node.error.empty(); };
+  if (is_violated(result) || std::ranges::none_of(members.nodes, is_unknown)) return result;
+  return {.unknown = kUnknownKeys};
+}
+
+std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members) {
+  bool is_known = true;
   for (const NodeSnapshot& node : members.nodes) {
-    if (is_down(node)) continue;
-    if (!node.view || !node.error.empty()) result = {.unknown = kUnknownKeys};
-    if (!node.view || !node.view->myself().master) continue;
-    for (const auto& [slot, keys] : node.keys) {
-      if (keys.empty() || node.view->claims(slot)) continue;
-      if (contains_slot(ignored, slot)) continue;
-      return {sim::Verdict::violated,
-              {.property = properties::kNoOrphanedKeys,
-               .kind = Violation::Kind::listed_orphan,  // "A stores k but does not own slot 7"
-               .slots = protocol::SlotRange{slot, slot},
-               .key = keys.front(),
-               .nodes = {node.name}}};
-    }
+    // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
+    if (node.status == sim::Status::permanently_down || node.in_sync.value_or(false)) continue;
+    const auto* const keys = find_or_null(node.keys, protocol::key_slot(key));
+    if (keys && std::ranges::binary_search(*keys, key, ShortTextLess())) return true;
+    is_known = is_known && keys && node.error.empty();
   }
-  return result;
+  return is_known ? std::optional(false) : std::nullopt;
+}
+
+std::optional<Violation> find_missing_key(const Evidence& evidence, const std::string& key) {
+  if (has_copy(key, evidence.members).value_or(true)) return std::nullopt;
+  const Recorder& recorder = evidence.history.recorder();
+  Violation lost{
+      .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
+  lost.set_rating(
+      recorder.rate_loss(recorder.keys().find(key).value(), kKeyExists, evidence.lost_nodes));
+  return lost;
+}
+
+std::optional<Violation> check_ttl(const History& history, const std::string& key,
+                                   const std::optional<protocol::Reply>& ttl) {
+  if (history.values.is_unchecked(key)) return std::nullopt;
+  if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;  // no TTL, or no key
+  return Violation{
+      .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
 }
 
 Samples add_sample(const Evidence& evidence, const std::vector<scenario::CheckSpec>& checks) {

@@ -14,7 +14,7 @@
 #include "models/scenario/key_writes.h"
 #include "models/scenario/scenario.h"
 #include "sim/base/ranges.h"
-#include "tools/cluster/monitor/key_table.h"
+#include "tools/cluster/judge/key_table.h"
 
 namespace slotlab::cluster {
 
@@ -23,18 +23,18 @@ using properties::Violation;
 // A check that could not be completed, and so has not passed.
 struct Unchecked {
   std::string check, reason;
-  std::string unserved_key = {};  // cannot be read, and the state of its slot explains why
+  bool is_due_to_outage = false;  // It does not count if that outage is reported.
   auto operator<=>(const Unchecked&) const = default;
 };
 
-struct Judgement {
+struct CheckResults {
   std::vector<Violation> violations = {};  // with severities, in the checks' order
   std::set<Unchecked> unchecked = {};
 
   void add(const std::optional<Violation>& violation) {
     if (violation) violations.push_back(*violation);
   }
-  void merge(const Judgement& other) {
+  void merge(const CheckResults& other) {
     append_range(violations, other.violations);
     unchecked.insert(other.unchecked.begin(), other.unchecked.end());
   }
@@ -79,10 +79,8 @@ class Values {
   KeyTable keys;               // also those of a Workload, which have no register
   std::string traffic_prefix;  // of the keys that the traffic of a timed run writes, or ""
   std::map<std::string, std::uint64_t> weights;  // of its new keys that count for several writes
-  // By key, the first wrong value that was seen during the run, and that a later write may hide.
-  std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
-  Judgement before_writes;             // of the values that scripts and operators have replaced
+  CheckResults before_writes;          // of the values that a later write has replaced
 
  private:
   std::set<std::string> client_keys_;

@@ -17,7 +17,7 @@ protocol::Epoch read_logged_epoch(std::string_view text) {
 
 // SOURCE: Redis 6.2.6 to 8.8.0 and Valkey 9.1.0, clusterHandleSlaveFailover,
 // clusterSendFailoverAuthIfNeeded, clusterCommand, replicationSetMaster and finishShutdown.
-void append_log_events(const std::string& node, std::string_view text,
+void append_log_events(const Cluster& cluster, const std::string& node, std::string_view text,
                        std::vector<NodeEvent>& out) {
   using Kind = NodeEvent::Kind;
   constexpr std::size_t kIdLength = 40;
@@ -26,7 +26,8 @@ void append_log_events(const std::string& node, std::string_view text,
     out.push_back({Kind::start, node});
   } else if (text.starts_with("Connecting to MASTER") ||
              text.starts_with("Connecting to PRIMARY")) {
-    out.push_back({Kind::follow, node});
+    const std::string address(text.substr(text.rfind(' ') + 1));
+    out.push_back({.kind = Kind::follow, .node = node, .master = cluster.find_name(address)});
   } else if (text.starts_with("Starting a failover election")) {
     out.push_back({Kind::candidacy, node, read_logged_epoch(text)});
   } else if (text.starts_with(kVote)) {
@@ -59,7 +60,7 @@ void ProcessCluster::report_log_events() {
   std::vector<NodeEvent> events;
   for (std::size_t i = 0; i < listener_logs_.size(); ++i) {
     for (const std::string& message : listener_logs_[i].take_messages())
-      append_log_events(endpoints()[i].name, message, events);
+      append_log_events(*this, endpoints()[i].name, message, events);
   }
   for (const NodeEvent& event : events) listener_->on_event(event);
 }

@@ -19,6 +19,12 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
   return processes;
 }
 
+bool waits_for_reply(const ActorGroup::Member& member) {
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  return op && op->is_running() &&
+         op->plan()[op->phase()].error_policy.on_no_reply == oper::OnNoReply::wait;
+}
+
 // Returns the keys of a MIGRATE, and none for any other command.
 std::vector<std::string> list_migrated_keys(const oper::Command& command) {
   std::vector<std::string> keys;
@@ -170,8 +176,14 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
   const bool is_client = id == context_.compiled.roles->clients && handlers_.on_client_reply;
   auto on_result = [this, &member, name, on_reply = std::move(on_reply),
+                    sent_at = context_.cluster.now(),
                     sent = describe_poll(member, /*has_reply=*/true),
                     args = is_client ? command.args : protocol::Args()](const auto& reply) {
+    // A search has a timeout only where a fault explains it, and not for a step that waits.
+    const bool is_late = reply ? reply->is_error() && reply->text.starts_with("IOERR")
+                               : context_.cluster.now() - sent_at >= cluster::kCommandTimeout;
+    if (is_late && (!context_.last_fault() || (!reply && waits_for_reply(member))))
+      context_.record_departure(Departure::timeout);
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
     if (is_lost) {
@@ -179,10 +191,11 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
                      member.name + " does not receive this reply");
     }
     member.last_poll = describe_poll(member, !is_lost && reply && !reply->is_error());
-    // The reply can predate a change during the round trip. The query itself is one event.
+    // The reply can predate a change during the round trip, or belong to an earlier step that the
+    // operator has given up on. The query itself is one event.
     if (std::optional<Poll>& poll = member.last_poll;
         poll && poll->changes &&
-        poll->changes > sent.value().changes.value() + (poll->is_of_view ? 0 : 1))
+        (!sent || !sent->changes || poll->changes > *sent->changes + (poll->is_of_view ? 0 : 1)))
       poll->changes.reset();
     is_lost ? on_reply(std::nullopt) : on_reply(reply);
     if (!args.empty()) handlers_.on_client_reply({name, args, is_lost ? std::nullopt : reply});

@@ -35,15 +35,6 @@ ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& ro
 using cluster::Evidence;
 using properties::Violation;
 
-// The violation with the greatest rank is reported. Of equally bad ones, that is a likely cause of
-// the others: an undone failover, or a tool that has left a slot open and reported success.
-auto rank_violation(const Violation& violation, sim::Severity fail_on) {
-  const bool is_cause = violation.detected_by() == properties::kNoUndoneFailover ||
-                        violation.kind == Violation::Kind::left_open_by_tool;
-  return std::tuple(violation.severity >= fail_on, violation.rank(), is_cause,
-                    violation.detected_by() != properties::kSlotsServed);
-}
-
 // These keys show whether the binary from before a patch does the same damage. A violation names
 // only one lost key, so all absent keys are added. That includes keys that were deleted on purpose,
 // which is harmless, because they are absent with both binaries.
@@ -62,14 +53,16 @@ std::vector<std::string> list_damaged_keys(const Evidence& end,
 }
 
 // Returns the worst of the sampled violations and `at_end`, if any, and names the equally severe.
+// `at_end` is in the order of the judge.
 std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& request,
                                        const std::vector<Violation>& at_end) {
   std::vector<Violation> violations = end.history.samples.violations;
   append_range(violations, at_end);
   if (violations.empty()) return {};
   std::ranges::stable_sort(violations, std::greater(), [&](const Violation& each) {
-    return rank_violation(each,
-                          select_fail_on(end.history.scenario, each.property, request.fail_on));
+    const sim::Severity fail_on =
+        select_fail_on(end.history.scenario, each.property, request.fail_on);
+    return std::pair(each.severity >= fail_on, each.severity);
   });
   if (request.ordinary) return map_to_vector(violations, [](auto& v) { return RunViolation{v}; });
   RunViolation worst{violations.front()};
@@ -79,31 +72,6 @@ std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& re
   }
   worst.damaged_keys = list_damaged_keys(end, violations);
   return {worst};
-}
-
-// A key in a slot that no node serves cannot be read. That is a violation of its own only if no
-// other lasting damage is reported, of which it would be a consequence.
-cluster::FinalJudgement judge_unserved_keys(const Evidence& end, cluster::FinalJudgement result) {
-  const auto is_lasting = [](const Violation& each) {
-    return each.severity > sim::Severity::transient;
-  };
-  for (const auto& [check, reason, key] : result.unchecked) {
-    if (key.empty() || std::ranges::any_of(result.violations, is_lasting)) continue;
-    result.violations.push_back(
-        {.property = check, .kind = Violation::Kind::unreadable_key, .key = key});
-    result.violations.back().set_rating(rate_violation(end, properties::kStateOk));
-    result.violations.back().key_outcome = properties::OutcomeKind::outage;
-  }
-  std::erase_if(result.unchecked, [](const auto& each) { return !each.unserved_key.empty(); });
-  return result;
-}
-
-// Any failover can lose the latest writes of the traffic. That says nothing about the operation.
-bool is_replication_lag(const Violation& violation, const cluster::Values& values) {
-  using enum properties::Excuse::Kind;
-  return values.is_traffic_key(violation.key) &&
-         violation.outcome() != properties::OutcomeKind::outage &&
-         (violation.excuse.kind == unreplicated_write || violation.excuse.kind == stale_master);
 }
 
 }  // namespace
@@ -190,7 +158,7 @@ void Execution::sample(const std::vector<scenario::CheckSpec>& checks) {
 cluster::Evidence Execution::observe(const cluster::SlotRanges& interrupted_slots) {
   cluster::Evidence end = context_.monitor.observe_end();
   end.task = participants_.describe_task(end.members, history_.checks);
-  end.task.interrupted_slots = interrupted_slots;
+  end.task.procedure.interrupted_slots = interrupted_slots;
   return end;
 }
 
@@ -240,6 +208,7 @@ RunOutcome Execution::summarize() const {
   for (const std::string& goal : history_.samples.reached)
     outcome.achieved.insert({Goal::state_reached, goal});
   outcome.fault_count = faults_.count();
+  outcome.departure = context_.departure();
   for (const auto& [rule, fault] : faults_.injected()) {
     outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
     outcome.operations.emplace_back(scenario::fault_keyword(fault));
@@ -258,10 +227,9 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
   }
   const EndVerdict verdict =
       end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
-  for (const RunViolation& violation : verdict.violations) {
-    if (!is_replication_lag(violation, history_.values)) context_.record_violation(violation);
-  }
+  for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
   RunOutcome outcome = summarize();
+  outcome.end = verdict.end;
   outcome.unchecked = verdict.unchecked;
   outcome.is_complete = verdict.is_complete;
   if (traffic_ && traffic_->has_exceeded_limit()) {
@@ -334,9 +302,11 @@ std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History&
 }
 
 EndVerdict judge_run(const Evidence& end, const RunRequest& request) {
-  const cluster::FinalJudgement result = judge_unserved_keys(end, judge_end_state(end));
-  EndVerdict verdict{.violations = select_worst(end, request, result.violations),
-                     .is_complete = result.unchecked.empty()};
+  const cluster::FinalJudgement result = judge_end_state(end);
+  EndVerdict verdict{.violations = select_worst(
+                         end, request, map_to_vector(result.damage, &cluster::Damage::violation)),
+                     .is_complete = result.unchecked.empty(),
+                     .end = result};
   for (const Violation& defect : result.defects) verdict.violations.push_back({defect});
   for (const cluster::Unchecked& each : result.unchecked)
     verdict.unchecked.insert(each.check + ": " + each.reason);

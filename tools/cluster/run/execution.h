@@ -78,6 +78,7 @@ struct EndVerdict {
   std::vector<RunViolation> violations = {};
   std::set<std::string> unchecked = {};  // see RunOutcome
   bool is_complete = false;
+  std::optional<cluster::Judgement> end = {};
 };
 
 // Of the sampled and the final violations, these report only the first of the highest severity,

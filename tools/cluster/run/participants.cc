@@ -56,7 +56,6 @@ Participants::Participants(RunContext& context, const ActorGroup& actors)
   for (const std::string& key : scenario::list_client_keys(context.scenario)) {
     history_.values.edit_register(key);  // Only a key with a register is checked.
   }
-  if (roles_.clients != sim::kNoActor) remember_valid_values();
 }
 
 // A master's anchor is a slot that only gives it a vote. It needs no owner once the master is lost.
@@ -125,27 +124,12 @@ cluster::Task Participants::describe_task(const ClusterSnapshot& members,
   return task;
 }
 
-void Participants::remember_valid_values() {
-  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
-    if (!key_register.has_invalid_read()) valid_values_[key] = key_register.possible_values();
-  }
-}
-
-// A client writes 2 to a key, and later reads the old value 1. The history knows whether a crash or
-// failover excuses that, but needs to know which values the read should have returned.
 void Participants::record_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
-  std::map<std::string, Violation>& wrong_reads = history_.values.wrong_reads;
-  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
-    if (!key_register.has_invalid_read() || wrong_reads.contains(key)) continue;
-    // The clients can describe only the first wrong reply of the run. If several keys have wrong
-    // reads, they therefore share that description, but each gets its own severity.
-    wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
-    history_.record_wrong_read(key, valid_values_[key]);
-    wrong_reads[key].set_rating(
-        history_.rate_wrong_read(key, valid_values_[key], /*lost_nodes=*/{}));
+  for (const properties::WrongReply& reply :
+       list_wrong_replies(roles_, ActorView(context_, actors_))) {
+    if (!history_.values.is_unchecked(reply.violation.key)) history_.record_wrong_reply(reply);
   }
-  remember_valid_values();
 }
 
 // Whether a new client still gives up on one of the keys after too many redirections.
@@ -159,31 +143,6 @@ bool Participants::has_redirection_loop() const {
     if (!reader.read(get) && last && last->redirection()) return true;
   }
   return false;
-}
-
-// An operator aborts the migration of slot 7, which stays open. Such unfinished work has an excuse
-// if the operator was interrupted. A slot that has not moved is unfinished work too.
-cluster::Task Participants::add_excuses(cluster::Task task) const {
-  const bool has_aborted = holds(properties::kOperatorAborted);
-  // After an abort, the operator's recovery steps may still have finished the procedure.
-  task.facts.was_interrupted = has_aborted && !holds(properties::kProcedureDone);
-  // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
-  const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
-  task.facts_by_property[properties::kSlotsMoved] = {
-      .is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
-
-  // A violation of linearizability is as severe as the worst wrong read. If no read was wrong,
-  // nothing can excuse it.
-  const std::map<std::string, Violation>& reads = history_.values.wrong_reads;
-  const auto worst =
-      std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
-  task.ratings[properties::kLinearizable] =
-      worst == reads.end() ? properties::Rating{sim::Severity::permanent}
-                           : properties::Rating{worst->second.severity, worst->second.excuse};
-  const auto* const redirects = find_or_null(task.verdicts, properties::kBoundedRedirects);
-  if (redirects && cluster::is_violated(*redirects) && !has_redirection_loop())
-    task.ratings[properties::kBoundedRedirects] = properties::classify({.has_recovered = true});
-  return task;
 }
 
 // The final values are compared with the registers of the history, so it gets those of the clients.
@@ -200,19 +159,23 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
   // Clients avoid the nodes that have been outside the cluster at some time. One that is a member
   // now may have the only copy of a key, so the final reads must be able to use it.
   for (const NodeSnapshot& node : end.members.nodes) context_.loop.foreign_nodes.erase(node.name);
-  end.task = add_excuses(std::move(end.task));
+  cluster::Procedure& procedure = end.task.procedure;
+  const cluster::SlotRanges interrupted_slots = procedure.interrupted_slots;
+  procedure = cluster::describe_procedure(roles_, ActorView(context_, actors_));
+  procedure.interrupted_slots = interrupted_slots;
+  // Too many redirections are a lasting violation only if they have not ended.
+  auto* const redirects = find_or_null(end.task.verdicts, properties::kBoundedRedirects);
+  if (redirects && cluster::is_violated(*redirects) && !has_redirection_loop())
+    redirects->violation.set_rating(properties::classify({.has_recovered = true}));
   for (const std::string& node : context_.list_members_with_untracked_keys()) {
     end.task.unchecked.emplace(properties::kNoLostWrites,
                                "the keys that " + node + " stored before it joined the cluster");
   }
-  for (const char* name : {properties::kNoOpenSlots, properties::kViewsAgree,
-                           properties::kReplicasHaveMaster, properties::kOneMasterPerShard})
-    end.outcome.is_unfinished |= cluster::is_violated(check_views(end, name, end.task.slots));
-  end.outcome.is_unfinished |= cluster::is_violated(
+  procedure.has_remaining_work = cluster::is_violated(
       evaluate(*properties::find_property(properties::kSlotsMoved), end.members));
   for (std::size_t i = 0; i < roles_.operators.size(); ++i) {
     const auto& op = dynamic_cast<const oper::Operator&>(actors_.actor(roles_.operators[i]));
-    end.outcome.is_unfinished |=
+    procedure.has_remaining_work |=
         has_remaining_work(context_, context_.scenario.operators[i], op, end.members);
   }
   record_client_writes();
@@ -220,7 +183,7 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
                                 [this](const auto& each) { context_.observe_reply(each); });
   using enum cluster::FinalReads;
   return context_.monitor.read_keys(std::move(end), reader,
-                                    context_.request.ordinary ? examples : all);
+                                    context_.request.ordinary ? batched : single);
 }
 
 }  // namespace slotlab::run

@@ -29,20 +29,15 @@ class Participants {
                                 const properties::ClusterSnapshot& members) const;
   cluster::SlotRanges list_slots(const properties::ClusterSnapshot& members) const;
   std::optional<properties::Violation> find_actor_violation(std::string_view property) const;
-  bool holds(std::string_view property) const { return !find_actor_violation(property); }
   properties::SnapshotResult evaluate(const properties::PropertyInfo& property,
                                       const properties::ClusterSnapshot& members) const;
-  void remember_valid_values();
   void record_client_writes();
   bool has_redirection_loop() const;
-  cluster::Task add_excuses(cluster::Task task) const;
 
   RunContext& context_;
   cluster::History& history_;
   const ActorGroup& actors_;
   const properties::ActorRoles& roles_;  // the scenario's slots, and the IDs of its actors
-  // By key, the values that a client could correctly read. Frozen at the first wrong read.
-  std::map<std::string, cluster::KeyContents> valid_values_;
 };
 
 }  // namespace slotlab::run

@@ -72,16 +72,15 @@ DirectWrites::DirectWrites(cluster::Cluster& cluster, cluster::History& history)
 
 // Checks the value that a write on `node` is about to replace. Of several nodes that serve the key,
 // it therefore prefers that one.
-cluster::Judgement DirectWrites::check_value(const std::string& node, const std::string& key) {
-  const cluster::Judgement unknown{
+cluster::CheckResults DirectWrites::check_value(const std::string& node, const std::string& key) {
+  const cluster::CheckResults unknown{
       .unchecked = {{kNoLostWrites, "the value of " + printable(key) + " before a write"}}};
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, key);
   if (reads.empty()) return unknown;
   const cluster::Exchange* on_node = find_by(reads, &cluster::Exchange::node, node);
   const cluster::Exchange& get = on_node ? *on_node : reads.front();
   history_.record_reply(get);  // The severity of a wrong value depends on which node returned it.
-  history_.record_read(key, *get.reply);
-  const auto violation = check_read(history_, key, *get.reply);
+  const auto violation = history_.check_read(key, *get.reply);
   if (!violation) return {};
   if (pending_writes_[key] > 0) return unknown;  // Another command may have just changed it.
   return {.violations = {*violation}};
@@ -118,7 +117,7 @@ std::vector<std::string> DirectWrites::record_reply(const Request& request,
   for (const auto& [key, value] : request.write.keys) {
     --pending_writes_[key];
     if ((reply && reply->is_error()) || (!value && !has_deleted(key, reply))) continue;
-    const cluster::Judgement early_check = find_or_default(request.early_checks, key);
+    const cluster::CheckResults early_check = find_or_default(request.early_checks, key);
     // Without a reply, the final read may still see the old value, and so replace the early check.
     if (reply || !early_check.violations.empty()) values_.before_writes.merge(early_check);
     if (reply) {
@@ -298,12 +297,29 @@ void RunContext::record_fault(const sim::Fault& fault) {
   if (persists) active_faults_.push_back(fault);
 }
 
+sim::Duration RunContext::longest_fault() const {
+  const auto silences_node = [&](const sim::Fault& each) {
+    return each.kind != sim::FaultKind::out_of_memory && is_node(each.actor) &&
+           (each.peer.empty() || is_node(each.peer));
+  };
+  return std::ranges::any_of(active_faults_, silences_node) ? elapsed() : longest_fault_;
+}
+
 bool RunContext::apply(const std::vector<sim::Fault>& faults) {
   const sim::Fault& fault = faults.front();
   // Operators are not hosts of the simulation. Their partitions exist only in active_faults_.
   const bool is_peer_operator = !fault.peer.empty() && !is_node(fault.peer);
   const bool involves_operator = !is_node(fault.actor) || is_peer_operator;
   if (involves_operator && fault.kind != sim::FaultKind::partition) return false;
+  for (const sim::Fault& each : faults) {
+    if (request.ordinary && each.kind == sim::FaultKind::crash && !each.recovery &&
+        is_up(each.actor) && cluster.is_busy(each.actor))
+      record_departure(Departure::interrupted_save);
+    if (each.recovery && !involves_operator) {
+      const sim::Instant start = find_or_default(last_fault_by_node_, each.actor, cluster.now());
+      longest_fault_ = std::max(longest_fault_, cluster.now() - start);
+    }
+  }
   try {
     if (!involves_operator) cluster.inject_together(faults);
   } catch (const cluster::FaultError&) {

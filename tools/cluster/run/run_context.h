@@ -30,7 +30,7 @@ class DirectWrites {
   struct Request {
     scenario::KeyWrite write;
     // A write would hide an earlier loss, so its keys are checked when it is sent.
-    std::map<std::string, cluster::Judgement> early_checks = {};
+    std::map<std::string, cluster::CheckResults> early_checks = {};
   };
 
   // Records the expected values in `history`. Both arguments must outlive this object.
@@ -43,7 +43,7 @@ class DirectWrites {
                                         const std::optional<protocol::Reply>& reply);
 
  private:
-  cluster::Judgement check_value(const std::string& node, const std::string& key);
+  cluster::CheckResults check_value(const std::string& node, const std::string& key);
   bool has_deleted(const std::string& key, const std::optional<protocol::Reply>& reply);
 
   cluster::Cluster& cluster_;
@@ -117,6 +117,13 @@ class RunContext {
   const std::vector<sim::TraceEvent>& events() const { return events_; }
   void record_violation(RunViolation violation);  // unless it is skipped or like an earlier one
   const std::vector<RunViolation>& violations() const { return violations_; }
+  void record_departure(Departure kind) {
+    if (departure_ == Departure::none) departure_ = kind;
+  }
+  Departure departure() const { return departure_; }
+  // Returns the length of the longest fault of a node. One that has not ended counts as the whole
+  // run.
+  sim::Duration longest_fault() const;
   // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
   // keys in that way, and have joined the cluster since.
   std::vector<std::string> list_members_with_untracked_keys();
@@ -166,6 +173,8 @@ class RunContext {
   std::set<std::string> written_keys_;  // by the operators
   std::vector<sim::TraceEvent> events_;
   std::vector<RunViolation> violations_;
+  Departure departure_ = Departure::none;
+  sim::Duration longest_fault_;
   std::map<protocol::Slot, sim::Instant> last_setslots_;
   sim::Instant start_;
   sim::Duration node_timeout_;

@@ -17,6 +17,7 @@
 #include "models/scenario/script.h"
 #include "sim/base/ranges.h"
 #include "sim/trace/trace.h"
+#include "tools/cluster/judge/judge.h"
 
 namespace slotlab::cluster {
 struct DebugTarget;
@@ -129,14 +130,19 @@ struct Goal {
 inline constexpr const char *kManualMigration = "migration", *kAtomicMigration = "atomic-migration";
 inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
 
+// What a run has done that a search assumes not to happen. See scenario::assumptions().
+enum class Departure : std::uint8_t { none, more_data, stall, timeout, interrupted_save };
+
 struct RunOutcome {
   std::vector<RunViolation> violations;     // no two are alike
   std::set<std::string> unchecked;          // the checks without a result, each with the reason
   std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
   std::set<Goal> achieved;
-  std::vector<std::string> operations;  // the kind of each one that has started
-  std::uint64_t fault_count = 0;        // see RandomFaults::count()
-  sim::Duration duration;               // virtual time
+  std::vector<std::string> operations;    // the kind of each one that has started
+  Departure departure = Departure::none;  // the first
+  std::uint64_t fault_count = 0;          // see RandomFaults::count()
+  std::optional<cluster::Judgement> end;  // unset if the run has not become stable
+  sim::Duration duration;                 // virtual time
   // When each operator has reached each phase, since the start of the run. The last element is the
   // end of its last completed step.
   std::map<std::string, std::vector<sim::Duration>> step_times;

@@ -1,4 +1,5 @@
-// Numbers the keys of a run, so that what the monitor knows about a million of them fits in arrays.
+// Numbers the keys of a run, so that what the recorder knows about a million of them fits in
+// arrays.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -21,6 +22,7 @@ using KeysBySlot = boost::container::flat_map<protocol::Slot, KnownKeys>;
 
 class KeyTable {
  public:
+  KeyTable() = default;
   explicit KeyTable(const scenario::Scenario& scenario);  // starts with the initial keys
 
   KnownKey add(const std::string& name);  // unless it is known

@@ -1,4 +1,4 @@
-#include "tools/cluster/monitor/key_table.h"
+#include "tools/cluster/judge/key_table.h"
 
 #include <algorithm>
 

@@ -49,10 +49,18 @@ class ChainSearch {
     }
   }
 
+  // The successor can be promoted again with the same votes, which only repeats the damage. So this
+  // tells the first loss that no failover back to `old_master` explains, or else the last one.
   void explain_undone_failover(const std::string& old_master, const std::string& successor) {
-    const Entry loss = find_last_if(history_, [&](const RecordedReason& each) {
-      return each.effect == give_up_slot && each.node == successor && each.peer == old_master;
-    });
+    Entry loss = nullptr;
+    for (const RecordedReason& each : history_) {
+      if (each.effect != give_up_slot || each.node != successor || each.peer != old_master)
+        continue;
+      loss = &each;
+      if (index_.find_last(old_master, {promote}, each.event) <
+          index_.find_last(successor, {promote}, each.event))
+        break;
+    }
     add(loss, Weight::essential);
     add(index_.find_beside(loss, {follow}), Weight::essential);
     if (loss)

@@ -66,7 +66,7 @@ struct State final : sim::SystemView {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment faults;
   const sim::System* definition = nullptr;
-  bool precedes_repair = false;  // The test now sends CLUSTER ADDSLOTS, in place of an operator.
+  cluster::SlotRanges added_slots = {};  // by the next command of the test, which is no operator
 };
 
 // Unlike a timed run, a search knows at a crash whether it is permanent.
@@ -84,7 +84,7 @@ std::pair<Outcome, std::vector<Violation>> judge_states(const scenario::Scenario
   cluster::ModelRun run(roles, states.front());
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (i > 0) run.observe(states[i - 1], states[i]);
-    if (states[i].precedes_repair) run.record_repair(states[i]);
+    run.record_repair(states[i], states[i].added_slots);
   }
   const State& end = states.back();
   std::vector<Violation> violated;
@@ -195,7 +195,7 @@ class Runner {
         args.push_back(peer.id);
       }
     }
-    if (words.size() > 1 && words[1].starts_with("ADDSLOTS")) states_.back().precedes_repair = true;
+    append_range(states_.back().added_slots, cluster::list_added_slots(words));
     if (context_.is_up(node))
       context_.call("test", node, args, context_.loop.allocate_connection(), [](const auto&) {});
     context_.advance(sim::milliseconds(10));

@@ -306,6 +306,7 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   result.milestones = observer.milestones();
   locate_violations(truth, allows_recovery, has_cycle, result);
   if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
+    result.is_violation |= is_end_property(checked);
     result.shown_at = result.first_violation;
     result.violation = {.property = checked.name,
                         .kind = Violation::Kind::not_quiescent,

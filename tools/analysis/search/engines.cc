@@ -80,7 +80,7 @@ CheckTarget replace_end_property(CheckTarget target, std::size_t index) {
   const auto has_no_damage = [roles = target.roles,
                               checked = target.properties](const sim::SystemView& view) {
     cluster::ModelRun run(*roles, view);
-    run.record_repair(view);
+    run.record_repair(view, protocol::kEverySlot);
     return run.judge(view, list_lasting_violations(checked, *roles, view)).damage.empty();
   };
   const auto keeps_roles = [roles = target.roles, can_promote = uses_replication(*target.scenario)](

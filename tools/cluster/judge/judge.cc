@@ -49,7 +49,11 @@ class Judge {
       const auto has_moved = [&](SlotClass slot) {
         return claims(node.config(), slot) && is_reassigned(slot, node);
       };
-      if (node.is_gone() && find_slot(roles_, has_moved)) partly_reassigned_.insert(node.id());
+      const auto was_added = [&](SlotClass slot) {
+        return is_added(slot, node) && has_moved(slot);
+      };
+      if (node.is_gone() && find_slot(roles_, has_moved))
+        partly_reassigned_[node.id()] = find_slot(roles_, was_added).has_value();
     }
   }
 
@@ -257,13 +261,20 @@ class Judge {
     return has_owner;
   }
 
+  bool is_added(SlotClass slot, const FinalNode& former_owner) const {
+    const protocol::SlotRange range = roles_.slots.range(slot);
+    return std::ranges::any_of(former_owner.past.added_slots, [&](protocol::SlotRange added) {
+      return added.first <= range.last && range.first <= added.last;
+    });
+  }
+
   // Whether a recovery by hand has reassigned other slots of `former_owner`, but not `slot`.
   bool is_left_out(SlotClass slot, const FinalNode& former_owner) const {
     const auto lacks_owner = [&](const FinalNode& node) {
       return node.is_live() && node.is_member && node.config().owner[slot] == kNoNode;
     };
-    return partly_reassigned_.contains(former_owner.id()) &&
-           (former_owner.past.was_down_at_repair || any_node(lacks_owner));
+    const bool* const has_added_slot = find_or_null(partly_reassigned_, former_owner.id());
+    return has_added_slot && (*has_added_slot || any_node(lacks_owner));
   }
 
   // Rates a slot that only permanently down nodes claim, if any.
@@ -288,9 +299,8 @@ class Judge {
     for (const FinalNode& master : nodes_) {
       const node::DurableState& last = master.config();
       if (!master.is_gone() || master.past.is_stale() || !claims(last, slot)) continue;
-      const bool may_have_moved =
-          !master.past.was_down_at_repair &&
-          (roles_.has_atomic_migration || last.migrating_to[slot] != kNoNode);
+      const bool may_have_moved = !is_added(slot, master) && (roles_.has_atomic_migration ||
+                                                              last.migrating_to[slot] != kNoNode);
       const bool has_new_owner =
           any_node([&](auto& node) { return !node.is_gone() && claims(node.config(), slot); });
       const bool has_known_keys =
@@ -447,8 +457,9 @@ class Judge {
   const Recorder& recorder_;
   std::vector<FinalNode> nodes_;
   std::set<NodeIndex> gone_;
-  std::set<protocol::NodeId> partly_reassigned_;  // the gone masters that have lost some slot
-  std::optional<Rating> cluster_down_;            // that of state-ok, once it has been needed
+  // The gone masters that have lost some slot, and whether ADDSLOTS has taken one.
+  std::map<protocol::NodeId, bool> partly_reassigned_;
+  std::optional<Rating> cluster_down_;  // that of state-ok, once it has been needed
   Judgement result_;
   properties::Outcome& outcome_ = result_.outcome;
 };

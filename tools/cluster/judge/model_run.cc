@@ -5,7 +5,6 @@
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "sim/base/text.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -21,22 +20,20 @@ bool is_partitioned_in(const ActorRoles& roles, const sim::SystemView& view, sim
   });
 }
 
-// Returns the number of an operator's finished steps if its next is CLUSTER ADDSLOTS or
-// ADDSLOTSRANGE.
-std::optional<std::uint32_t> find_pending_repair(const sim::Actor& actor) {
+// Returns the slots that the current step of an operator adds.
+SlotRanges list_pending_repairs(const sim::Actor& actor) {
   const auto* const op = dynamic_cast<const oper::Operator*>(&actor);
-  if (op == nullptr || !op->is_running()) return std::nullopt;
-  const std::optional<oper::Command>& next = op->plan()[op->phase()].send;
-  const bool is_repair =
-      next && next->args.size() > 1 && to_upper(next->args[1].text).starts_with("ADDSLOTS");
-  return is_repair ? std::optional(op->phase()) : std::nullopt;
+  if (op == nullptr || !op->is_running() || !op->plan()[op->phase()].send) return {};
+  return list_added_slots(
+      map_to_vector(op->plan()[op->phase()].send->args, &oper::CommandArg::text));
 }
 
 // These two must cover all that ModelRun::observe() reads; see sim::HistoryModel.
 void encode_history_summary(const sim::Actor& actor, sim::Encoder& out) {
   const auto* const node = dynamic_cast<const node::Node*>(&actor);
   if (node == nullptr) {
-    sim::encode(out, find_pending_repair(actor));
+    for (const auto [first, last] : list_pending_repairs(actor))
+      sim::encode(out, std::pair(first, last));
     const auto* const clients = dynamic_cast<const client::Clients*>(&actor);
     if (clients == nullptr) return;
     for (const auto& [key, history] : clients->state().registers) {
@@ -164,8 +161,8 @@ ModelRun::ModelRun(const ActorRoles& roles, const sim::SystemView& initial)
       tables_(std::make_shared<Tables>(roles, initial)),
       recorder_(tables_->keys, StateObserver(roles, *tables_, initial).read_nodes()) {}
 
-void ModelRun::record_repair(const sim::SystemView& state) {
-  recorder_.record_repair(StateObserver(*roles_, *tables_, state));
+void ModelRun::record_repair(const sim::SystemView& state, const SlotRanges& slots) {
+  recorder_.record_repair(StateObserver(*roles_, *tables_, state), slots);
 }
 
 void ModelRun::observe_fault(const sim::SystemView& before, const sim::SystemView& after,
@@ -203,11 +200,9 @@ void ModelRun::observe(const sim::SystemView& before, const sim::SystemView& aft
   }
   if (has_changed) recorder_.observe_all(observer, tables_->keys.all());
   for (const sim::ActorId id : roles_->operators) {
-    if (&before.actor(id) == &after.actor(id)) continue;
-    const auto pending = find_pending_repair(before.actor(id));
-    if (pending && pending != find_pending_repair(after.actor(id)) &&
-        !properties::get_operator(after, id).is_aborted())
-      record_repair(after);
+    const SlotRanges pending = list_pending_repairs(before.actor(id));
+    if (!pending.empty() && (has_changed || pending != list_pending_repairs(after.actor(id))))
+      record_repair(after, pending);
   }
   const sim::ActorId clients = roles_->clients;
   if (clients == sim::kNoActor || &before.actor(clients) == &after.actor(clients)) return;

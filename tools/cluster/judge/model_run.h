@@ -19,7 +19,8 @@ class ModelRun final : public sim::History {
   // Records the event that leads from `before`, the last observed state, to `after`.
   // REQUIRES: an actor that the event has not changed is the same object in both.
   void observe(const sim::SystemView& before, const sim::SystemView& after);
-  void record_repair(const sim::SystemView& state);  // See Recorder. observe() calls this too.
+  // See Recorder. observe() calls this too.
+  void record_repair(const sim::SystemView& state, const SlotRanges& slots);
   // `end` is the last observed state, and `violations` are as in EndSnapshot.
   Judgement judge(const sim::SystemView& end, std::vector<Violation> violations = {}) const;
   const Recorder& recorder() const { return recorder_; }

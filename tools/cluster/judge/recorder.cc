@@ -1,6 +1,7 @@
 #include "tools/cluster/judge/recorder.h"
 
 #include "sim/base/ranges.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::cluster {
 
@@ -32,6 +33,19 @@ const KeyContents& RecordedNode::list_losable_contents(KnownKey key) const {
   const KeyContents* const contents = keys.find(key);
   if (owns_or_imports(key)) return contents ? *contents : kAbsence;
   return contents ? kExistence : kNothing;
+}
+
+SlotRanges list_added_slots(const protocol::Args& command) {
+  const bool has_ranges = is_call_of(command, "CLUSTER ADDSLOTSRANGE");
+  if (!has_ranges && !is_call_of(command, "CLUSTER ADDSLOTS")) return {};
+  SlotRanges slots;
+  const std::size_t width = has_ranges ? 2 : 1;
+  for (std::size_t i = 2; i + width <= command.size(); i += width) {
+    const auto first = protocol::parse_slot(command[i]);
+    const auto last = protocol::parse_slot(command[i + width - 1]);
+    if (first && last && *first <= *last) slots.push_back({*first, *last});
+  }
+  return slots;
 }
 
 Recorder::Recorder(const KeyTable& keys, std::vector<RecordedNode> nodes)
@@ -145,9 +159,11 @@ void Recorder::record_last_save(NodeIndex node) {
   dismiss_survivors(node, keys_->all(), /*is_partitioned=*/false);
 }
 
-void Recorder::record_repair(const Observer& observer) {
-  for (NodeIndex i = 0; i < nodes_.size(); ++i)
-    nodes_[i].was_down_at_repair |= observer.status(i) >= sim::Status::down;
+void Recorder::record_repair(const Observer& observer, const SlotRanges& slots) {
+  for (NodeIndex i = 0; i < nodes_.size(); ++i) {
+    SlotRanges& added = nodes_[i].added_slots;
+    if (observer.status(i) >= sim::Status::down) append_range(added, subtract_ranges(slots, added));
+  }
 }
 
 void Recorder::record_restart(Observer& observer, NodeIndex node) {
@@ -382,7 +398,8 @@ void Recorder::encode(sim::Encoder& out) const {
     encode_slots(node.slots);
     encode_slots(node.importing);
     sim::encode(out, std::tie(node.is_master, node.master, node.shard, node.election));
-    sim::encode(out, std::tie(node.was_reset, node.is_shut_down, node.was_down_at_repair));
+    sim::encode(out, std::tie(node.was_reset, node.is_shut_down));
+    encode_slots(node.added_slots);
     sim::encode(out, map_to_vector(node.copies, [](const auto& copy) { return copy.first; }));
     sim::encode(out, node.replacement.has_value());
     if (const std::optional<Replacement>& own = node.replacement) {

@@ -14,6 +14,7 @@
 
 #include "models/properties/clients.h"
 #include "models/properties/violation.h"
+#include "models/protocol/resp.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/system/environment.h"
 #include "tools/cluster/judge/key_table.h"
@@ -79,10 +80,11 @@ struct RecordedNode {
   // backend that sees every state knows any.
   std::set<KnownKey> never_held = {};
 
-  NodeIndex shard = 0;              // equal for a master, its replicas and their successors
-  bool was_reset = false;           // it has crashed or changed its role
-  bool is_shut_down = false;        // by an operator, which is no fault and so excuses nothing
-  bool was_down_at_repair = false;  // when an operator sent CLUSTER ADDSLOTS
+  NodeIndex shard = 0;        // equal for a master, its replicas and their successors
+  bool was_reset = false;     // it has crashed or changed its role
+  bool is_shut_down = false;  // by an operator, which is no fault and so excuses nothing
+  // The slots that CLUSTER ADDSLOTS has named while this node was down, perhaps without effect.
+  SlotRanges added_slots = {};
   // While it is down, the keys that each of its replicas had at the crash. If a procedure discards
   // such a copy, the crash is no excuse.
   std::map<NodeIndex, Keyspace> copies = {};
@@ -98,6 +100,9 @@ struct RecordedNode {
   // read the value, so only the existence of the key counts.
   const KeyContents& list_losable_contents(KnownKey key) const;
 };
+
+// Returns the slots of a CLUSTER ADDSLOTS or ADDSLOTSRANGE, and none for any other command.
+SlotRanges list_added_slots(const protocol::Args& command);
 
 // Reads the nodes of one backend, in no virtual time.
 class Observer {
@@ -133,7 +138,7 @@ class Recorder {
   void record_memory_loss(NodeIndex node, const Keyspace& saved);
   void record_last_save(NodeIndex node);  // It has saved all its keys after all.
   void record_shutdown(NodeIndex node) { nodes_[node].is_shut_down = true; }
-  void record_repair(const Observer& observer);  // An operator sends CLUSTER ADDSLOTS.
+  void record_repair(const Observer& observer, const SlotRanges& slots);  // of list_added_slots()
   void record_new_master(NodeIndex replica, NodeIndex master);
   void record_restart(Observer& observer, NodeIndex node);
   // Returns each master that has been replaced, with its successor.

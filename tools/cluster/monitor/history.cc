@@ -163,9 +163,10 @@ void History::record_command(const std::string& node, const protocol::Args& args
     const bool is_pending = request.is_forced && cluster_.status(node) != sim::Status::up;
     request = {.is_forced = is_forced || is_pending, .was_previous_forced = request.is_forced};
     if (is_forced) was_disrupted_ = true;
+    if (is_forced) recorder_.observe(observer_, index(node), all_keys());  // as in on_fault()
   }
-  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE"))
-    recorder_.record_repair(observer_);
+  if (const SlotRanges added = list_added_slots(args); !added.empty())
+    recorder_.record_repair(observer_, added);
   // The command may remove keys, so the risks must be brought up to date before it executes.
   const bool may_have_risks = recorded(index(node)).is_stale() || recorder_.has_risks();
   // MIGRATE blocks the server. If it crashes in that time, on_fault() cannot read its keys.

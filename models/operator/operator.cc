@@ -115,25 +115,32 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
     out.push_back(next);
     return;
   }
-  if (!state_.waiting) out.push_back(next);
-  const bool waits_indefinitely = step.error_policy.on_no_reply == OnNoReply::wait;
+  if (state_.late_reply) {
+    out.push_back({.code = kReceiveReply});
+  } else if (!state_.waiting) {
+    out.push_back(next);
+    if (contains(config_->partitioned_nodes, next.peer) && has_effect())
+      out.push_back({.code = kDelayReply, .guard = next.guard, .peer = next.peer, .fair = false});
+  }
+  const bool waits_indefinitely =
+      step.error_policy.on_no_reply == OnNoReply::wait && !state_.late_reply;
   if (waits_indefinitely && !state_.waiting) return;
   sim::EnabledStep give_up = next;
   give_up.code = kGiveUpWaiting;
   // With OnNoReply::wait, the command is resent only if it was certainly lost.
   give_up.guard = waits_indefinitely ? sim::Guard::dead : sim::Guard::unreachable;
   out.push_back(give_up);
-  if (!can_abandon()) return;
+  // A step abandons at most one command, so that unlimited retries do not fill the link.
+  if (state_.waiting || state_.has_abandoned || !contains(config_->linked_nodes, next.peer) ||
+      !has_effect())
+    return;
   give_up.code = kAbandonCommand;
   give_up.guard = sim::Guard::unresponsive;
   give_up.fair = false;  // The command may never leave the sender's host.
   out.push_back(give_up);
 }
 
-// A step abandons at most one command, so that unlimited retries do not fill the link.
-bool Operator::can_abandon() const {
-  if (state_.waiting || state_.has_abandoned || !contains(config_->linked_nodes, current_target()))
-    return false;
+bool Operator::has_effect() const {
   const Step& step = current_step();
   if (step.move) return !state_.keys.empty();  // MIGRATE, as opposed to GETKEYSINSLOT
   return !config_->is_query || !config_->is_query(*step.send);
@@ -145,10 +152,13 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
     auto query = std::make_shared<protocol::Command>();
     query->args = {"FINISHED", std::to_string(current_dependency().finished)};
     effects.call(current_dependency().actor, std::move(query));
-  } else if (code == kNextCommand) {
+  } else if (code == kNextCommand || code == kDelayReply) {
     SIM_ASSERT(!state_.waiting);
     state_.waiting = true;
+    state_.delays_reply = code == kDelayReply;
     effects.call(current_target(), make_command());
+  } else if (code == kReceiveReply) {
+    on_reply(std::exchange(state_.late_reply, std::nullopt).value(), effects);
   } else if (code == kAbandonCommand) {
     effects.send(current_target(), protocol::kAbandoned, make_command());
     ++state_.connection;
@@ -162,7 +172,8 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
     const bool waits_indefinitely = current_step().error_policy.on_no_reply == OnNoReply::wait;
-    if (state_.waiting && !waits_indefinitely) ++state_.connection;  // the reply may still arrive
+    const bool may_get_reply = state_.waiting && !waits_indefinitely && !state_.late_reply;
+    if (may_get_reply) ++state_.connection;
     on_missing_reply(effects);
   }
 }
@@ -199,18 +210,25 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     effects.note("unexpected reply ignored");
     return;
   }
-  state_.waiting = false;
-  if (response->reply.is_error()) {
-    on_reply_error(response->reply.text, effects);
-    state_.is_error_unmodelled = is_refused() && response->reply.is_unmodelled;
-  } else if (current_step().move) {
-    on_move_reply(response->reply, effects);
+  // The state does not encode `is_unmodelled`, so such a reply is never kept.
+  if (std::exchange(state_.delays_reply, false) && !response->reply.is_unmodelled) {
+    state_.late_reply = response->reply;
   } else {
-    if (tool_ && !state_.planned) {
-      record_probe_reply(*tool_, state_.finished, response->reply.text, response->reply.number,
-                         state_.snapshots);
-    }
-    on_command_reply(response->reply, effects);
+    on_reply(response->reply, effects);
+  }
+}
+
+void Operator::on_reply(const Reply& reply, sim::Effects& effects) {
+  state_.waiting = false;
+  if (reply.is_error()) {
+    on_reply_error(reply.text, effects);
+    state_.is_error_unmodelled = is_refused() && reply.is_unmodelled;
+  } else if (current_step().move) {
+    on_move_reply(reply, effects);
+  } else {
+    if (tool_ && !state_.planned)
+      record_probe_reply(*tool_, state_.finished, reply.text, reply.number, state_.snapshots);
+    on_command_reply(reply, effects);
   }
 }
 
@@ -325,7 +343,8 @@ void Operator::on_call_failed(sim::ActorId, const sim::Message& request, sim::Ef
 
 void Operator::on_missing_reply(sim::Effects& effects) {
   SIM_ASSERT(is_running());
-  state_.waiting = false;
+  state_.waiting = state_.delays_reply = false;
+  state_.late_reply.reset();
   state_.keys.clear();
   switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
@@ -399,7 +418,8 @@ void Operator::finish_step(const StepResult& result) {
 // Clears transient state, so that all executions that end at the same step share one state.
 void Operator::end(Progress outcome) {
   state_.progress = outcome;
-  state_.waiting = state_.dependency_met = state_.has_abandoned = false;
+  state_.waiting = state_.dependency_met = state_.has_abandoned = state_.delays_reply = false;
+  state_.late_reply.reset();
   state_.failed_attempts = state_.connection = 0;
   state_.keys.clear();
   state_.epochs.clear();
@@ -425,6 +445,10 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
     return {.description = fmt::format("gives up waiting for {}", step.to.value),
             .id = {.args = {"give-up", step.to.value}}};
   }
+  if (code == kReceiveReply) {
+    return {.description = fmt::format("receives the reply of {}", step.to.value),
+            .id = {.args = {"receive", step.to.value}}};
+  }
   if (code >= kPreferNode) {
     const std::string& node = tool_->nodes[code - kPreferNode].name;
     return {.description = fmt::format("prefers {0} in a tie, as if started on {0}", node),
@@ -441,6 +465,10 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
                         .description = text,
                         .step = state_.keys.empty() ? step.label.value : std::string()};
   for (const CommandArg& arg : args) label.id.args.push_back(arg.text);
+  if (code == kDelayReply) {
+    label.description += " (the reply is slow)";
+    label.id.variant = 1;
+  }
   return label;
 }
 

@@ -1,7 +1,8 @@
 // A simulated operator: a person or tool that executes a Plan one command at a time and may abort
 // between any two commands. It observes nodes only through their replies. A command and its reply
-// form one event; other clients and the cluster bus interleave between commands. The exception
-// is a command that the operator gives up on: it can wait on a link, and execute much later.
+// form one event; other clients and the cluster bus interleave between commands. There are two
+// exceptions. A command that the operator gives up on can wait on a link, and execute much later.
+// And a partition can begin after a command has executed, and lose its reply.
 //
 // The local state is kept small because exhaustive search stores every distinct value. It consists
 // mainly of the number of finished steps, the outcome, and the current batch of keys to migrate.
@@ -48,19 +49,21 @@ struct OperatorState {
   bool dependency_met = false;  // the dependency of the current step is satisfied
   // The last executed step, if it has OnError::proceed and has succeeded.
   std::optional<std::uint32_t> succeeded_step;
-  std::vector<protocol::Slot> found_slots;  // see ToolPlan
-  std::uint32_t begun_slots = 0;            // of those; the tool is working on the last
-  bool is_error_unmodelled = false;         // see protocol::Reply
-  bool has_missed_master = false;           // A fix has found a master unreachable.
-  bool has_abandoned = false;               // The current step has left a command on a link.
-  std::vector<std::uint8_t> tied_nodes;     // While a tie is undecided: see ToolPlan.
-  Precedence precedence;                    // from the ties that are decided
+  std::vector<protocol::Slot> found_slots;    // see ToolPlan
+  std::uint32_t begun_slots = 0;              // of those; the tool is working on the last
+  bool is_error_unmodelled = false;           // see protocol::Reply
+  bool has_missed_master = false;             // A fix has found a master unreachable.
+  bool has_abandoned = false;                 // The current step has left a command on a link.
+  bool delays_reply = false;                  // The awaited reply will be kept in `late_reply`.
+  std::optional<protocol::Reply> late_reply;  // It is on its way.
+  std::vector<std::uint8_t> tied_nodes;       // While a tie is undecided: see ToolPlan.
+  Precedence precedence;                      // from the ties that are decided
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
                     keys, epochs, error, snapshots, planned, dependency_met, succeeded_step,
                     found_slots, begun_slots, is_error_unmodelled, has_missed_master, has_abandoned,
-                    tied_nodes, precedence);
+                    delays_reply, late_reply, tied_nodes, precedence);
   }
   bool operator==(const OperatorState&) const = default;
 };
@@ -79,7 +82,8 @@ struct OperatorConfig {
   std::vector<std::string> migrate_options = {};
   // The nodes to which the operator has a link on protocol::kAbandoned.
   std::vector<sim::ActorId> linked_nodes = {};
-  // If set, returns true for commands that change nothing, and so need not be abandoned.
+  std::vector<sim::ActorId> partitioned_nodes = {};  // A fault can cut the operator off from them.
+  // If set, returns true for commands that change nothing, so that it does not matter if they run.
   std::function<bool(const Command&)> is_query = {};
   // If true, each node in a tie of the tool has a step that lets it win. Otherwise the first wins.
   bool varies_ties = false;
@@ -92,7 +96,10 @@ class Operator final : public sim::Actor {
   static constexpr sim::StepCode kPollDependency = 2;  // query another operator's progress
   // Sends the command to an unresponsive node, and gives up on it in the same event.
   static constexpr sim::StepCode kAbandonCommand = 3;
-  static constexpr sim::StepCode kPreferNode = 4;  // plus the index of the node that wins a tie
+  // Like kNextCommand, but the reply arrives only with kReceiveReply, unless it is lost before.
+  static constexpr sim::StepCode kDelayReply = 4;
+  static constexpr sim::StepCode kReceiveReply = 5;
+  static constexpr sim::StepCode kPreferNode = 6;  // plus the index of the node that wins a tie
 
   // A plan without steps is done immediately.
   // ERRORS: throws std::invalid_argument if a label occurs twice, a step does not have exactly one
@@ -141,8 +148,9 @@ class Operator final : public sim::Actor {
   // Returns the command that kNextCommand sends. `migrate_options` are added to a MIGRATE.
   std::vector<CommandArg> next_args(const std::vector<std::string>& migrate_options = {}) const;
   const Dependency& current_dependency() const;
-  bool can_abandon() const;
+  bool has_effect() const;  // Whether the command that kNextCommand sends can change its node.
   sim::MessagePtr make_command() const;
+  void on_reply(const protocol::Reply& reply, sim::Effects& effects);
   void on_missing_reply(sim::Effects& effects);
   bool consume_retry();  // returns false if the retry limit is reached
   void record_result(const StepResult& result);

@@ -6,8 +6,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "models/properties/names.h"
+#include "models/protocol/key_slot.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
@@ -29,6 +32,18 @@ bool sends_migrate(const Scenario& scenario) {
          std::ranges::any_of(scenario.operators, moves_keys);
 }
 
+// Returns the fewest keys that a MIGRATE of the operators may take at once, if they move any.
+std::optional<std::size_t> find_least_batch(const Scenario& scenario) {
+  std::vector<std::size_t> batches;
+  for (const OperatorSpec& op : scenario.operators) {
+    if (op.tool && !oper::is_atomic(op.tool->version)) batches.push_back(op.tool->batch);
+    for (const oper::Step& step : op.steps) {
+      if (step.move) batches.push_back(step.move->batch);
+    }
+  }
+  return batches.empty() ? std::nullopt : std::optional(std::ranges::min(batches));
+}
+
 // Whether the operators move keys, but never need a second MIGRATE for the initial ones of a slot.
 bool moves_slots_in_one_batch(const Scenario& scenario) {
   std::map<protocol::Slot, std::size_t> counts;
@@ -38,14 +53,58 @@ bool moves_slots_in_one_batch(const Scenario& scenario) {
       if (!node.replica_of) most = std::max(most, counts[keys.slot.value] += keys.names.size());
     }
   }
-  std::vector<std::size_t> batches;
-  for (const OperatorSpec& op : scenario.operators) {
-    if (op.tool && !oper::is_atomic(op.tool->version)) batches.push_back(op.tool->batch);
-    for (const oper::Step& step : op.steps) {
-      if (step.move) batches.push_back(step.move->batch);
+  const std::optional<std::size_t> batch = find_least_batch(scenario);
+  return batch && most <= *batch;
+}
+
+// Whether it can matter which keys of a slot move first: only some of them may have moved, and they
+// differ in more than their names.
+bool depends_on_key_order(const Scenario& scenario) {
+  const std::optional<std::size_t> batch = find_least_batch(scenario);
+  if (!batch) return false;
+  std::map<protocol::Slot, std::set<std::string>> slots;
+  bool keys_differ = !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
+                     sends_command(scenario, {"MIGRATE"});
+  const auto add = [&](const std::string& key) {
+    return slots[protocol::key_slot(key)].insert(key).second;
+  };
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& key : node.keys | std::views::transform(&KeysInSlot::names) | std::views::join)
+      keys_differ |= !add(key.value) && !node.replica_of;  // Two masters have it.
+  }
+  for (const SessionSpec& session : scenario.clients.sessions) {
+    for (const client::ProgramItem& item : session.program) {
+      for (const client::Args& command : item.commands)
+        std::ranges::for_each(client::extract_keys(command), add);
     }
   }
-  return !batches.empty() && most <= std::ranges::min(batches);
+  const bool can_interrupt = !scenario.faults.empty() || scenario.servers.max_migrate_timeouts > 0;
+  const auto is_split = [&](const auto& slot) {
+    return slot.second.size() > (can_interrupt ? 1 : *batch);
+  };
+  return (keys_differ && std::ranges::any_of(slots, is_split)) ||
+         (sends_data_commands(scenario) && *batch == 1);
+}
+
+// Whether a master can start or leave a minority, and something could notice that it then replies
+// CLUSTERDOWN for some seconds. SOURCE: Redis 7.0.15, clusterUpdateState.
+bool can_meet_rejoin_delay(const Scenario& scenario, const node::NodeSettings& settings) {
+  const auto restarts = [](const FaultSpec& each) {
+    return each.kind == sim::FaultKind::crash && each.recovers;
+  };
+  const auto flags_nodes = [](const ViewSpec& view) {
+    return !view.suspects.empty() || !view.failed.empty() || !view.unknown.empty();
+  };
+  const bool can_suspect = settings.failure_detection &&
+                           (!scenario.faults.empty() || scenario.servers.max_false_suspicions > 0);
+  const bool can_rejoin = can_suspect || std::ranges::any_of(scenario.faults, restarts) ||
+                          std::ranges::any_of(scenario.views, flags_nodes) ||
+                          !std::ranges::all_of(scenario.nodes, &NodeSpec::joined) ||
+                          sends_command(scenario, {"CLUSTER", "RESET"});
+  const bool sends_keys = uses_keys(scenario) && sends_migrate(scenario);
+  return can_rejoin &&
+         (sends_keys || !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
+          sends_command(scenario, {"CLUSTER", "INFO"}) || scenario.has_check(properties::kStateOk));
 }
 
 // "initial epochs A < B = C".
@@ -217,7 +276,7 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
     return contains(scenario.faults, kind, &FaultSpec::kind);
   };
   if (settings.streams == 1)
-    list.push_back({"one-connection", "messages between two nodes arrive in order (streams: 1)"});
+    list.push_back({kOneConnection, "messages between two nodes arrive in order (streams: 1)"});
   list.push_back({"links", format_count(scenario.network.max_heartbeats_in_flight, "heartbeat") +
                                " in flight"});
   if (settings.failure_detection && scenario.servers.max_false_suspicions == 0)
@@ -230,6 +289,26 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
   const auto may_abort = std::ranges::any_of(scenario.operators, &OperatorSpec::may_abort);
   if ((has_fault(pause) || has_fault(partition)) && (may_abort || has_fault(abort)))
     list.push_back({"clean-abort", "no command is on its way when an operator aborts"});
+  if ((has_fault(pause) || has_fault(partition)) && !scenario.operators.empty()) {
+    list.push_back({"no-command-timeout",
+                    "no timeout of a step that waits, or whose node is reachable but blocked"});
+  }
+  const auto retries = [](const OperatorSpec& op) {
+    return std::ranges::any_of(op.steps, [](const oper::Step& step) {
+      return step.error_policy.on_no_reply == oper::OnNoReply::retry;
+    });
+  };
+  const bool has_clients = !scenario.clients.sessions.empty();
+  if ((has_fault(pause) || has_fault(partition)) &&
+      (has_clients || std::ranges::any_of(scenario.operators, retries)))
+    list.push_back({"one-late-copy", "at most 1 attempt of a command executes late"});
+  if (has_clients && has_fault(partition))
+    list.push_back(
+        {"client-replies", "no partition begins between a client's write and its reply"});
+  if (can_meet_rejoin_delay(scenario, settings))
+    list.push_back({kNoRejoinDelay, "a master serves keys at once when it starts or rejoins"});
+  if (depends_on_key_order(scenario))
+    list.push_back({kKeyOrder, "the keys of a slot move in the order of their names"});
 }
 
 // Adds what the scenario's properties cannot see.

@@ -9,6 +9,11 @@
 
 namespace slotlab::scenario {
 
+// The assumptions that are false in ordinary runs of servers, even without a stall.
+inline constexpr const char* kOneConnection = "one-connection";
+inline constexpr const char* kNoRejoinDelay = "no-rejoin-delay";
+inline constexpr const char* kKeyOrder = "key-order";
+
 struct Assumption {
   std::string name;  // stable identifier for JSON, such as "no-failure-detection"
   std::string text;  // short clause without final punctuation

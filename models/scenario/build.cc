@@ -149,16 +149,17 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   return faults;
 }
 
-// Returns the nodes that a fault can pause, or cut off from `caller`. Only these can execute a
-// command that it has given up on. A live cluster gets none, since its callers have connections.
+// Returns the nodes that a fault can cut off from `caller`, or else pause if `includes_paused`. A
+// live cluster gets none, since its callers have connections.
 std::vector<sim::ActorId> list_unresponsive_nodes(const SystemLayout& layout,
                                                   const std::vector<sim::FaultRule>& faults,
-                                                  sim::ActorId caller) {
+                                                  sim::ActorId caller, bool includes_paused) {
   std::vector<sim::ActorId> nodes;
   for (const NodeSpec& spec : layout.scenario->nodes) {
     const sim::ActorId node = layout.actors.at(spec.name.value);
     const auto affects = [&](const sim::FaultRule& rule) {
-      return (rule.kind == sim::FaultKind::pause && contains(rule.actors, node)) ||
+      return (includes_paused && rule.kind == sim::FaultKind::pause &&
+              contains(rule.actors, node)) ||
              contains(rule.pairs, std::pair(caller, node)) ||
              contains(rule.pairs, std::pair(node, caller));
     };
@@ -455,9 +456,7 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
 std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,
                                                     const OperatorSpec& spec,
                                                     const BuildOptions& options,
-                                                    const std::vector<sim::ActorId>& linked_nodes) {
-  oper::OperatorConfig config;
-  config.linked_nodes = linked_nodes;
+                                                    oper::OperatorConfig config) {
   config.is_query = is_query;
   config.varies_ties = !layout.is_live;
   config.binding.nodes = layout.directory;
@@ -556,15 +555,18 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   spec.faults = make_faults(layout);
   const auto link_caller = [&](const std::string& name) {
     const sim::ActorId caller = layout.actors.at(name);
-    const std::vector<sim::ActorId> nodes = list_unresponsive_nodes(layout, spec.faults, caller);
+    const std::vector<sim::ActorId> nodes =
+        list_unresponsive_nodes(layout, spec.faults, caller, /*includes_paused=*/true);
     add_abandoned_links(scenario.network, caller, nodes, spec);
     return nodes;
   };
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);
-    spec.actors.push_back(
-        make_operator(layout, op, options,
-                      can_give_up(op) ? link_caller(op.name.value) : std::vector<sim::ActorId>()));
+    oper::OperatorConfig config;
+    if (can_give_up(op)) config.linked_nodes = link_caller(op.name.value);
+    config.partitioned_nodes = list_unresponsive_nodes(
+        layout, spec.faults, layout.actors.at(op.name.value), /*includes_paused=*/false);
+    spec.actors.push_back(make_operator(layout, op, options, std::move(config)));
   }
   if (!scenario.clients.sessions.empty()) {
     spec.names.emplace_back("clients");

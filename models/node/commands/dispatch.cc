@@ -1,5 +1,4 @@
 #include "models/node/commands/dispatch.h"
-#include "models/protocol/node_names.h"
 
 #include <fmt/format.h>
 
@@ -13,6 +12,7 @@
 #include "models/node/failover/manual.h"
 #include "models/node/modules.h"
 #include "models/node/served_settings.h"
+#include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
 #include "sim/base/text.h"

@@ -54,22 +54,30 @@ TEST(InitialOrders, AddsOnlyNewClassesOfRuns) {
 TEST(UnvariedInputs, NamesTheCurrentEpochIfItDecidesABump) {
   EXPECT_EQ(list_inputs({"1", "2"}, kMove), Lines{"current-epoch"});
   EXPECT_EQ(list_inputs({"2", "1"}, kMove), Lines{});
-  EXPECT_EQ(list_inputs({"", ""}, kMove), Lines{});
+  EXPECT_EQ(list_inputs({"", ""}, kMove), Lines{"distinct-epochs"});
   EXPECT_EQ(list_inputs({"1", "2"}, std::string(kMove) + "current-epoch: 2\n"), Lines{});
 }
 
 TEST(UnvariedInputs, NamesTheOrderOfAToolIfItHasAChoice) {
-  const std::string reshard = "operator: {tool: reshard 7.0, slot: 7, from: A, to: B}\n";
-  EXPECT_EQ(list_inputs({"", "", ""}, reshard), Lines{});
-  EXPECT_EQ(list_inputs({"", "", "", ""}, reshard), Lines{"tool-order"});
+  const std::string reshard =
+      "operator: {tool: reshard 7.0, slot: 7, from: A, to: B}\ncurrent-epoch: 4\n";
+  EXPECT_EQ(list_inputs({"3", "2", "1"}, reshard), Lines{});
+  EXPECT_EQ(list_inputs({"4", "3", "2", "1"}, reshard), Lines{"tool-order"});
+}
+
+TEST(UnvariedInputs, NamesTheFirstNodeOfAToolIfSomeNodeLacksAnother) {
+  const std::string fix = "operator: {tool: fix 7.0}\ncurrent-epoch: 2\n";
+  EXPECT_EQ(list_inputs({"2", "1"}, fix), Lines{});
+  EXPECT_EQ(list_inputs({"2", "1"}, fix + "views: {A: {unknown: [B]}}\n"), Lines{"tool-node"});
 }
 
 TEST(UnvariedInputs, NamesTheMapOfAClientAndPersistence) {
   const std::string client = "clients: {sessions: {c: {program: [\"SET {41432} 1\"]";
   const std::string with_map = client + ", map: {7: A}}}}\n";
-  EXPECT_EQ(list_inputs({"", ""}, client + "}}}\n"), Lines{"client-maps"});
-  EXPECT_EQ(list_inputs({"", ""}, with_map + "faults: [{crash: A}]\n"), Lines{"durable-keys"});
-  EXPECT_EQ(list_inputs({"", ""}, with_map + "faults: [{crash: A, restart: never}]\n"), Lines{});
+  const Lines epochs = {"2", "1"};
+  EXPECT_EQ(list_inputs(epochs, client + "}}}\n"), Lines{"client-maps"});
+  EXPECT_EQ(list_inputs(epochs, with_map + "faults: [{crash: A}]\n"), Lines{"durable-keys"});
+  EXPECT_EQ(list_inputs(epochs, with_map + "faults: [{crash: A, restart: never}]\n"), Lines{});
 }
 
 }  // namespace initial_orders_test

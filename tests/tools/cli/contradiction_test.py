@@ -42,6 +42,24 @@ def test_the_search_and_the_timed_runs_rate_a_dead_master_alike(slotlab):
     assert report["timed_runs"]["outcomes"]["data loss"]["runs"] == 10
 
 
+@pytest.mark.parametrize("name, answer", (("lost-reply-of-a-repair", "FAIL"),
+                                          ("refused-repair", "DOCUMENTED LOSS")))
+def test_only_a_repair_that_takes_a_slot_can_leave_out_others(slotlab, name, answer):
+    assert check(slotlab, CASES / f"{name}.yaml", "--no-frequency")["answer"] == answer
+    failed = check(slotlab, CASES / f"{name}.yaml", "--runs", 10)["timed_runs"]["failed"]["runs"]
+    assert bool(failed) == (answer == "FAIL")
+
+
+@pytest.mark.parametrize("name, condition, departure", (
+    ("rejoin-delay", "serves keys at once", "replies CLUSTERDOWN"),
+    ("key-order", "in the order of their names", "another order of the keys")))
+def test_a_proof_says_first_what_ordinary_runs_do_otherwise(slotlab, name, condition, departure):
+    first_lines = " ".join(slotlab.output("check", CASES / f"{name}.yaml").split("\n\n")[0].split())
+    assert first_lines.startswith("PASS") and condition in first_lines
+    contradiction = check(slotlab, CASES / f"{name}.yaml", "--runs", 30)["contradiction"]
+    assert not contradiction["within_assumptions"] and departure in contradiction["text"]
+
+
 def test_a_proof_with_one_connection_says_so_first(slotlab, write_file):
     path = CASES / "two-connections.yaml"
     assert check(slotlab, path)["answer"] == "FAIL"
@@ -112,6 +130,21 @@ check: {always: [no-lost-writes, no-open-slots]}
 timed-runs: {traffic: 20000}
 """), "--runs", 10)
     assert report["contradiction"] and report["extent"]["writes_lost"]
+    assert "holds" not in [each["verdict"] for each in report["properties"]]
+
+
+def test_a_worse_failure_in_the_same_run_does_not_hide_a_contradiction(slotlab, write_file):
+    text = NEVER_HEALS.replace("check: {", "check: {always: [no-key-loss], ").replace(
+        "operator: {migrate: 7, from: A, to: B, fair: true}", """operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER NODES, until: owner 7 B, retries: unlimited}""")
+    searched = check(slotlab, write_file(text), "--no-frequency")["properties"]
+    assert [each["verdict"] for each in searched] == ["violated", "holds"]
+    report = check(slotlab, write_file(text), "--runs", 3, "--traffic", 0)
+    assert report["contradiction"] and report["findings"][0]["property"] == "slots-served"
     assert "holds" not in [each["verdict"] for each in report["properties"]]
 
 

@@ -55,9 +55,21 @@ operator:
 faults: [{partition: [operator, B]}]
 check: {eventually-always: [no-open-slots]}
 """
+EXECUTED_TWICE = """title: A command is sent again, because a partition has lost its reply
+cluster: {masters: 2}
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: A, send: CLUSTER DELSLOTS 7}
+    - {step: 2, to: A, send: CLUSTER ADDSLOTS 7}
+faults: [{partition: [operator, A]}]
+"""
 CASES = {
     "pause": (LATE_COMMAND, "pause: A", "crash: A"),
-    "partition": (LATE_AFTER_PARTITION, "[1, 2]}", "[1, 2], heals: never}"),
+    "partition": (LATE_AFTER_PARTITION, "between-steps: [1, 2]", "after-step: 2"),
+    "lost reply": (LATE_AFTER_PARTITION.replace("[1, 2]}", "[1, 2], heals: never}"),
+                   "between-steps: [1, 2]", "after-step: 2"),
+    "twice": (EXECUTED_TWICE, "DELSLOTS 7}", "DELSLOTS 7, on-error: continue}"),
     "retry": (LATE_AFTER_RETRY, "on-no-reply: retry", "on-no-reply: wait"),
     "epoch": (OPEN_EPOCH, "D: {}", "D: {epoch: 3}"),
     "tie": (FIX_TIE, '["k1{41432}"]', '["k1{41432}", "k3{41432}"]'),

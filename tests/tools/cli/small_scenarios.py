@@ -59,7 +59,8 @@ def migrate_or_roll_back(rng, cluster):
     undo = [send(node, "SETSLOT 7 STABLE") | {"if": "s1 failed"}
             for node in rng.choice(("B", "B", "AB"))]
     steps = [first, second, *undo, *(step | {"if": "s1 succeeded"} for step in rest)]
-    fault = rng.choice(({"pause": "A"}, {"pause": "A"}, {"crash": "A"}, {"drop-reply": "operator"}))
+    fault = rng.choice(({"pause": "A"}, {"pause": "A"}, {"crash": "A"}, {"drop-reply": "operator"},
+                        {"partition": ["operator", "A"], "heals": "never"}))
     return {"operator": make_operator(steps), "faults": [fault | {"between-steps": ["s0", "s1"]}]}
 
 
@@ -157,7 +158,7 @@ def add_fault(rng, scenario):
               | pick_some(rng, {"heals": ["never"], "symmetric": [False]}, 0.3)]
     if "operator" in scenario:
         faults += [{"abort": "operator"}, {"drop-reply": "operator"},
-                   {"partition": ["operator", node]}]
+                   {"partition": ["operator", node]} | pick_some(rng, {"heals": ["never"]}, 0.3)]
     fault = rng.choice(faults) | pick_some(rng, {"max": [2]}, 0.05)
     labels = [step["step"] for step in scenario.get("operator", {}).get("steps", ())]
     if len(labels) > 1:

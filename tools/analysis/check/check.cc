@@ -56,7 +56,7 @@ CheckResult answer_question(Question given, const AnalysisContext& plain_context
   const WantedEvidence& wants = question.wants;
   if (wants.comparison && result.search)
     result.comparison = compare_with_documented(result.target(), *result.search, question.search);
-  const frequency::OrdinaryRun* const run = result.timed_run;
+  const std::optional<frequency::OrdinaryRun>& run = result.timed_run;
   if (run && (wants.any_example || (wants.example && result.verdict.seed)))
     result.example = record_timed_run(result, *run);
   if (!run || question.servers) return result;

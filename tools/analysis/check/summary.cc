@@ -80,10 +80,11 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
 // Returns the assumptions without which the same question could fail on real servers, although the
 // user may not know of them.
 std::vector<std::string> list_conditions_of_proof(const CheckTarget& target) {
-  std::vector<scenario::Assumption> list = list_unvaried_inputs(target);
-  if (const auto* links =
-          find_by(target.assumptions, &scenario::Assumption::name, "one-connection"))
-    list.insert(list.begin(), *links);
+  auto list = filter_to_vector(target.assumptions, [](const scenario::Assumption& each) {
+    using namespace scenario;
+    return contains(std::array{kOneConnection, kNoRejoinDelay, kKeyOrder}, each.name);
+  });
+  append_range(list, list_unvaried_inputs(target));
   return map_to_vector(list, &scenario::Assumption::text);
 }
 

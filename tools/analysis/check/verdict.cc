@@ -134,15 +134,31 @@ bool is_proof(const sim::PropertyResult& property) {
   return property.verdict == sim::Verdict::holds && !is_goal(property);
 }
 
-// Whether the run fails where the search has claimed a proof. The default properties ask a single
-// question, so one of them alone is no such claim.
-bool contradicts_proof(const frequency::OrdinaryRun& run, const CheckVerdict& result) {
-  if (run.failure == OutcomeKind::done) return false;
+// Returns the violation of a failing run that the search has ruled out, or null. The default
+// properties ask a single question, so one of them alone is no such claim.
+const properties::Violation* find_refutation(const frequency::OrdinaryRun& run,
+                                             const CheckVerdict& result) {
+  if (run.failure == OutcomeKind::done) return nullptr;
   const SearchResult& search = *result.search;
-  const auto* const own =
-      find_by(search.search.properties, &sim::PropertyResult::name, run.violation->property);
-  return search.answer == Answer::pass ||
-         (!has_default_checks(result.target()) && own && is_proof(*own));
+  if (search.answer == Answer::pass) return &*run.violation;
+  return find_first_if(run.named_violations, [&](const properties::Violation& each) {
+    const auto* own = find_by(search.search.properties, &sim::PropertyResult::name, each.property);
+    return own && is_proof(*own);
+  });
+}
+
+// Returns the timed run that contradicts a proof with the least departure from its assumptions.
+// Its `violation` is the one that does so. REQUIRES: there are timed runs.
+std::optional<frequency::OrdinaryRun> find_contradiction(const CheckVerdict& result) {
+  std::optional<frequency::OrdinaryRun> least;
+  for (const auto* runs : {&result.estimate->runs, &result.estimate->other_runs}) {
+    for (const frequency::OrdinaryRun& run : *runs) {
+      const properties::Violation* const refutation = find_refutation(run, result);
+      if (refutation && (!least || run.departure < least->departure))
+        least.emplace(run).violation = *refutation;
+    }
+  }
+  return least;
 }
 
 // REQUIRES: there are timed runs.
@@ -157,11 +173,6 @@ const frequency::OrdinaryRun* select_timed_run(const CheckVerdict& result) {
     if (search.verdict != sim::Verdict::violated || search.status == Status::failed) break;
     if (const auto* run = find_first_if(*runs, is_unexpected)) return run;
   }
-  // A run that contradicts a proof says most.
-  const auto* const within_proof = find_first_if(estimate.runs, [&](const auto& run) {
-    return contradicts_proof(run, result) && run.departure == run::Departure::none;
-  });
-  if (within_proof) return within_proof;
   const OutcomeCounts failures = count_failures(&estimate);
   return failures.empty() ? estimate.find_worst()
                           : estimate.find_worst(find_most_frequent(failures));
@@ -172,7 +183,7 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
   BriefAnswer verdict = result.untimed_verdict;
   if (!result.estimate) return verdict;
   const frequency::Estimate& estimate = *result.estimate;
-  const frequency::OrdinaryRun* const run = result.timed_run;
+  const std::optional<frequency::OrdinaryRun>& run = result.timed_run;
   // A violation that the scenario expects is no failure, except on a binary.
   const bool is_expected = !result.server && run && run->failure != OutcomeKind::done &&
                            has_counterexample(result, *run);
@@ -187,7 +198,7 @@ BriefAnswer merge_verdicts(const CheckVerdict& result) {
                            estimate.max(frequency::Measure::down_slots) == 0;
   if (run && run->failure != OutcomeKind::done &&
       (!has_failed || (can_yield && run->failure != verdict.kind()) ||
-       (!result.server && contradicts_proof(*run, result)))) {
+       (!result.server && result.contradiction))) {
     verdict = make_timed_answer(*run, /*has_failed=*/true);
   } else if (run && run->violation && verdict.answer != Answer::fail &&
              (run->outcome.kind() > verdict.outcome.kind() || is_atypical) &&
@@ -217,18 +228,6 @@ void withdraw_proofs(const std::string& reason, SearchResult& search) {
     each = withdraw_verdict(each, reason);
     search.verdict = sim::Verdict::violated;
   }
-}
-
-// Returns the least departure of the timed runs that contradict a proof.
-std::optional<run::Departure> find_contradiction(const CheckVerdict& result) {
-  std::optional<run::Departure> least;
-  for (const auto* runs : {&result.estimate->runs, &result.estimate->other_runs}) {
-    for (const frequency::OrdinaryRun& run : *runs) {
-      if (contradicts_proof(run, result))
-        least = std::min(least.value_or(run.departure), run.departure);
-    }
-  }
-  return least;
 }
 
 }  // namespace
@@ -266,10 +265,14 @@ CheckVerdict make_verdict(const Question& question, JobResults results,
     result.unowned_slot = select_unowned_slot(question, results, result, context);
     result.unsearched = describe_unsearched(question, results, result);
   }
-  if (result.estimate) result.timed_run = select_timed_run(result);
+  if (result.estimate) result.timed_run = find_contradiction(result);
+  if (result.timed_run) {
+    result.contradiction = result.timed_run->departure;
+  } else if (const auto* run = result.estimate ? select_timed_run(result) : nullptr) {
+    result.timed_run = *run;
+  }
   result.verdict = merge_verdicts(result);
   if (!result.search || result.verdict.answer != Answer::fail) return result;
-  if (result.estimate) result.contradiction = find_contradiction(result);
   const bool has_failed_run = !count_failures(result.estimate.get()).empty();
   if (result.contradiction || (has_failed_run && has_default_checks(result.target()))) {
     withdraw_proofs("a timed run fails", *result.search);

@@ -22,8 +22,8 @@ struct CheckVerdict {
   std::optional<run::Departure> contradiction = {};
   std::optional<ServerResult> server = {};
   std::shared_ptr<const frequency::Estimate> estimate = {};  // may be null
-  // The worst of them, if possible of those with the most frequent failure, or null.
-  const frequency::OrdinaryRun* timed_run = nullptr;
+  // One that contradicts a proof, or else the worst, if possible with the most frequent failure.
+  std::optional<frequency::OrdinaryRun> timed_run = {};
 
   const CheckTarget& target() const {
     SIM_ASSERT(searched != nullptr);

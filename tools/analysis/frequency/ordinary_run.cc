@@ -280,9 +280,13 @@ run::Departure find_departure(const TimedScenario& timed, const StartedRun& run,
                                   ? sim::Duration()
                                   : run.context.longest_fault();
   if (4 * stall.us + fault.us >= run.context.node_timeout().us) return run::Departure::stall;
-  const bool has_more_data = timed.size().traffic > 0 || timing.batch;
-  return outcome.departure == run::Departure::none && has_more_data ? run::Departure::more_data
-                                                                    : outcome.departure;
+  if (outcome.departure != run::Departure::none) return outcome.departure;
+  if (timed.search_assumes(scenario::kNoRejoinDelay) &&
+      run.execution.actors().has_met_cluster_down())
+    return run::Departure::rejoin_delay;
+  if (timed.search_assumes(scenario::kKeyOrder)) return run::Departure::key_order;
+  return timed.size().traffic > 0 || timing.batch ? run::Departure::more_data
+                                                  : run::Departure::none;
 }
 
 // Operators that wait for each other are one procedure. Others may well stop each other.
@@ -518,8 +522,11 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
         scenario::has_default_checks(context.scenario) || each.is_server_failure() ||
         contains(context.scenario.checks, each.property, &scenario::CheckSpec::name);
     const bool matters = each.severity == sim::Severity::permanent || each.is_documented_damage();
-    if (is_asked && matters && (!run.violation || rank(each) > rank(*run.violation)))
-      run.violation = each;
+    if (!is_asked || !matters) continue;
+    if (!run.violation || rank(each) > rank(*run.violation)) run.violation = each;
+    if (!scenario::has_default_checks(context.scenario) &&
+        !contains(run.named_violations, each.property, &properties::Violation::property))
+      run.named_violations.push_back(each);
   }
   run.outcome = cluster::report_outcome(run.outcome, run.violation);
   if (run.outcome.permanent != OutcomeKind::done) return run;
@@ -585,9 +592,13 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   constexpr std::size_t kMaxChangesOfOtherKeys = 10'000;
   const std::uint64_t seed = known.seed;
   RecordedRun run;
+  const auto repeat = [&] {
+    run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot);
+    if (known.violation && contains(run.named_violations, *known.violation))
+      run.violation = known.violation;
+  };
   if (!backend.server.empty()) {
-    sim::run_pinned(
-        [&] { run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot); });
+    sim::run_pinned(repeat);
     return run;
   }
   // These belong to the last start of the nodes, which is the run with the faults.
@@ -616,7 +627,7 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
       return *nodes;
     };
   };
-  run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot);
+  repeat();
   if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
   std::vector<sim::TraceEvent> shown;
   for (const cause::RecordedReason& each : changes) {

@@ -61,8 +61,10 @@ struct OrdinaryRun {
   std::optional<properties::Violation> violation =
       {};                                   // the worst that is permanent or does damage
   OutcomeKind failure = OutcomeKind::done;  // in an Estimate: the outcome of its failing damage
-  std::vector<std::string> faults = {};     // such as "crash of B, 3200us after step 3"
-  std::uint64_t fault_count = 0;            // how many of them have had an effect
+  // One such violation for each property that the scenario names, if it has one.
+  std::vector<properties::Violation> named_violations = {};
+  std::vector<std::string> faults = {};  // such as "crash of B, 3200us after step 3"
+  std::uint64_t fault_count = 0;         // how many of them have had an effect
   run::Departure departure = {};
   bool lacks_fault = false;                      // one of them could not occur
   std::string unchecked = {};                    // why the run has no verdict, if so
@@ -78,9 +80,9 @@ struct OrdinaryRun {
   std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
 
   auto members() {  // for serialization
-    return std::tie(seed, outcome, violation, faults, fault_count, departure, lacks_fault,
-                    unchecked, window, step_lengths, stop, stop_without_faults, has_awaited_fault,
-                    extent, work);
+    return std::tie(seed, outcome, violation, named_violations, faults, fault_count, departure,
+                    lacks_fault, unchecked, window, step_lengths, stop, stop_without_faults,
+                    has_awaited_fault, extent, work);
   }
 };
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "models/protocol/slot_ranges.h"
 #include "sim/random/random.h"
@@ -30,6 +31,7 @@ class TimedScenario {
   // leaves open.
   scenario::Scenario shuffle(sim::Random random) const;
   const OperationSize& size() const { return size_; }
+  bool search_assumes(std::string_view name) const;  // see scenario::assumptions()
 
   // Returns the phases in which a window of scenario() is open, for each slot that moves in turn.
   std::vector<sim::Window> resolve(const scenario::WindowSpec& spec) const;
@@ -44,6 +46,7 @@ class TimedScenario {
   scenario::Scenario with_ranges_, scenario_;
   OperationSize size_;
   std::vector<std::string> traffic_keys_;
+  std::vector<scenario::Assumption> assumptions_;
   NodeIdChooser id_chooser_;
   bool varies_epochs_ = false;
 };

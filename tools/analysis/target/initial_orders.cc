@@ -201,6 +201,16 @@ bool depends_on_tool_order(const scenario::Scenario& scenario) {
   });
 }
 
+// A real tool finds the nodes in the view of the one on its command line. The model's has them all.
+bool depends_on_first_node(const scenario::Scenario& scenario) {
+  const auto has_tool = [](const scenario::OperatorSpec& op) { return op.tool.has_value(); };
+  const auto lacks_node = [](const scenario::ViewSpec& view) { return !view.unknown.empty(); };
+  return std::ranges::any_of(scenario.operators, has_tool) &&
+         (std::ranges::any_of(scenario.views, lacks_node) ||
+          !std::ranges::all_of(scenario.nodes, &scenario::NodeSpec::joined) ||
+          sends_action(scenario, "FORGET") || sends_action(scenario, "RESET"));
+}
+
 bool has_unmapped_key(const scenario::SessionSpec& session) {
   for (const client::ProgramItem& item : session.program) {
     for (const auto& command : item.commands) {
@@ -275,6 +285,8 @@ std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target
     list.push_back({"last-votes", "no vote was cast that the views do not state"});
   if (depends_on_tool_order(scenario))
     list.push_back({"tool-order", "a tool visits the nodes in the order of the scenario"});
+  if (depends_on_first_node(scenario))
+    list.push_back({"tool-node", "the node on a tool's command line knows all other nodes"});
   if (std::ranges::any_of(scenario.clients.sessions, has_unmapped_key))
     list.push_back({"client-maps", "a client has cached only the slots in its 'map'"});
   if (depends_on_persistence(scenario)) list.push_back({"durable-keys", "keys survive a restart"});

@@ -211,10 +211,11 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   auto list = scenario::assumptions(scenario, dialect);
   // The following assumptions apply only to untimed runs.
   std::erase_if(list, [](const auto& each) {
-    return contains(
-               std::array{"links", "no-false-suspicion", "dropped-packets", "instant-saves",
-                          "clean-abort", "no-migrate-timeout", "busy-node", "permanent-forget"},
-               each.name) ||
+    return contains(std::array{"links", "no-false-suspicion", "dropped-packets", "instant-saves",
+                               "clean-abort", "no-command-timeout", "one-late-copy",
+                               "client-replies", scenario::kNoRejoinDelay, scenario::kKeyOrder,
+                               "no-migrate-timeout", "busy-node", "permanent-forget"},
+                    each.name) ||
            each.name.ends_with("-bound");
   });
   return list;

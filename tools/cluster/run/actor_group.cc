@@ -19,10 +19,10 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
   return processes;
 }
 
-bool waits_for_reply(const ActorGroup::Member& member) {
+// Whether it is an operator that has not given up on its command on this connection.
+bool waits_for_reply(const ActorGroup::Member& member, std::uint32_t connection) {
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
-  return op && op->is_running() &&
-         op->plan()[op->phase()].error_policy.on_no_reply == oper::OnNoReply::wait;
+  return op && op->state().waiting && op->state().connection == connection;
 }
 
 // Returns the keys of a MIGRATE, and none for any other command.
@@ -176,14 +176,16 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
   const bool is_client = id == context_.compiled.roles->clients && handlers_.on_client_reply;
   auto on_result = [this, &member, name, on_reply = std::move(on_reply),
-                    sent_at = context_.cluster.now(),
+                    sent_at = context_.cluster.now(), number = command.connection,
                     sent = describe_poll(member, /*has_reply=*/true),
                     args = is_client ? command.args : protocol::Args()](const auto& reply) {
-    // A search has a timeout only where a fault explains it, and not for a step that waits.
+    // In a search, only a fault explains a timeout, and an operator then gives up at once or never.
     const bool is_late = reply ? reply->is_error() && reply->text.starts_with("IOERR")
                                : context_.cluster.now() - sent_at >= cluster::kCommandTimeout;
-    if (is_late && (!context_.last_fault() || (!reply && waits_for_reply(member))))
+    if (is_late && (!context_.last_fault() || (!reply && waits_for_reply(member, number))))
       context_.record_departure(Departure::timeout);
+    if (reply && reply->is_error() && reply->text.find("CLUSTERDOWN") != std::string::npos)
+      has_met_cluster_down_ = true;
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
     if (is_lost) {

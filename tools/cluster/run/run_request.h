@@ -131,7 +131,15 @@ inline constexpr const char *kManualMigration = "migration", *kAtomicMigration =
 inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
 
 // What a run has done that a search assumes not to happen. See scenario::assumptions().
-enum class Departure : std::uint8_t { none, more_data, stall, timeout, interrupted_save };
+enum class Departure : std::uint8_t {
+  none,
+  more_data,
+  key_order,
+  stall,
+  timeout,
+  interrupted_save,
+  rejoin_delay
+};
 
 struct RunOutcome {
   std::vector<RunViolation> violations;     // no two are alike

@@ -117,13 +117,18 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   }
   if (state_.late_reply) {
     out.push_back({.code = kReceiveReply});
-  } else if (!state_.waiting) {
+    out.push_back({.code = kGiveUpWaiting,
+                   .guard = sim::Guard::partitioned,
+                   .peer = next.peer,
+                   .fair = false});
+    return;
+  }
+  if (!state_.waiting) {
     out.push_back(next);
     if (contains(config_->partitioned_nodes, next.peer) && has_effect())
       out.push_back({.code = kDelayReply, .guard = next.guard, .peer = next.peer, .fair = false});
   }
-  const bool waits_indefinitely =
-      step.error_policy.on_no_reply == OnNoReply::wait && !state_.late_reply;
+  const bool waits_indefinitely = step.error_policy.on_no_reply == OnNoReply::wait;
   if (waits_indefinitely && !state_.waiting) return;
   sim::EnabledStep give_up = next;
   give_up.code = kGiveUpWaiting;
@@ -172,8 +177,8 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
     const bool waits_indefinitely = current_step().error_policy.on_no_reply == OnNoReply::wait;
-    const bool may_get_reply = state_.waiting && !waits_indefinitely && !state_.late_reply;
-    if (may_get_reply) ++state_.connection;
+    // The connection is broken, or its reply may still arrive.
+    if (state_.late_reply || (state_.waiting && !waits_indefinitely)) ++state_.connection;
     on_missing_reply(effects);
   }
 }

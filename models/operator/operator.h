@@ -109,6 +109,10 @@ class Operator final : public sim::Actor {
   const Plan& plan() const { return plan_->steps; }
   const OperatorConfig& config() const { return *config_; }
   const OperatorState& state() const { return state_; }
+  // Whether the current step still waits for another operator. REQUIRES: is_running()
+  bool is_blocked_on_dependency() const {
+    return current_step().wait_for && !state_.dependency_met;
+  }
   bool is_running() const { return state_.progress == Progress::running; }
   bool is_done() const { return state_.progress == Progress::done; }
   bool is_aborted() const { return state_.progress == Progress::aborted; }
@@ -130,7 +134,8 @@ class Operator final : public sim::Actor {
   void abort() override;  // REQUIRES: can_abort()
   // An operator that waits for its turn cannot abort, or those that wait for it would start early.
   bool can_abort() const override {
-    return is_running() && (state_.finished > 0 || !is_blocked_on_dependency());
+    return is_running() && !state_.late_reply &&
+           (state_.finished > 0 || !is_blocked_on_dependency());
   }
   // Returns the number of finished or skipped steps, from 0 to plan().size(). An operator
   // that ends early keeps its last value.
@@ -140,9 +145,6 @@ class Operator final : public sim::Actor {
   std::vector<sim::Fact> local_view() const override;
 
  private:
-  bool is_blocked_on_dependency() const {
-    return current_step().wait_for && !state_.dependency_met;
-  }
   const Step& current_step() const { return plan_->steps[state_.finished]; }
   sim::ActorId current_target() const { return plan_->targets[state_.finished]; }
   // Returns the command that kNextCommand sends. `migrate_options` are added to a MIGRATE.

@@ -67,6 +67,7 @@ enum class Guard : std::uint8_t {
   unreachable,   // the negation of `reachable`: `dead` or `unresponsive`
   dead,          // `peer` has crashed, so connections to it are reset
   unresponsive,  // `peer` has not crashed but is not `reachable`
+  partitioned,   // a partition has cut at least one direction
   // `peer` is `unresponsive`, blocked or busy. This is for timed runs: a search cannot tell a brief
   // block from a long one, and takes it for `unresponsive`.
   silent,

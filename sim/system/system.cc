@@ -121,6 +121,8 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
       return !is_reachable(env, actor, enabled.peer);
     case Guard::dead:
       return !is_alive(env, enabled.peer);
+    case Guard::partitioned:
+      return !is_open(env, actor, enabled.peer) || !is_open(env, enabled.peer, actor);
     case Guard::unresponsive:
     case Guard::silent:  // See World::permits_step().
       return is_alive(env, enabled.peer) && !is_reachable(env, actor, enabled.peer);

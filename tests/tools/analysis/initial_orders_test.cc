@@ -69,6 +69,7 @@ TEST(UnvariedInputs, NamesTheFirstNodeOfAToolIfSomeNodeLacksAnother) {
   const std::string fix = "operator: {tool: fix 7.0}\ncurrent-epoch: 2\n";
   EXPECT_EQ(list_inputs({"2", "1"}, fix), Lines{});
   EXPECT_EQ(list_inputs({"2", "1"}, fix + "views: {A: {unknown: [B]}}\n"), Lines{"tool-node"});
+  EXPECT_EQ(list_inputs({"2", "1"}, fix + "views: {A: {failed: [B]}}\n"), Lines{"tool-node"});
 }
 
 TEST(UnvariedInputs, NamesTheMapOfAClientAndPersistence) {

@@ -64,12 +64,22 @@ operator:
     - {step: 2, to: A, send: CLUSTER ADDSLOTS 7}
 faults: [{partition: [operator, A]}]
 """
+BROKEN_TRANSACTION = """title: A command that is sent again is no longer within its transaction
+cluster: {masters: 2}
+operator:
+  steps:
+    - {step: 1, to: A, send: MULTI, ignore-errors: ERR MULTI calls}
+    - {step: 2, to: A, send: CLUSTER DELSLOTS 7}
+    - {step: 3, to: A, send: DISCARD, on-error: continue}
+faults: [{partition: [operator, A]}]
+"""
 CASES = {
     "pause": (LATE_COMMAND, "pause: A", "crash: A"),
     "partition": (LATE_AFTER_PARTITION, "between-steps: [1, 2]", "after-step: 2"),
     "lost reply": (LATE_AFTER_PARTITION.replace("[1, 2]}", "[1, 2], heals: never}"),
                    "between-steps: [1, 2]", "after-step: 2"),
     "twice": (EXECUTED_TWICE, "DELSLOTS 7}", "DELSLOTS 7, on-error: continue}"),
+    "new connection": (BROKEN_TRANSACTION, "[operator, A]", "[operator, B]"),
     "retry": (LATE_AFTER_RETRY, "on-no-reply: retry", "on-no-reply: wait"),
     "epoch": (OPEN_EPOCH, "D: {}", "D: {epoch: 3}"),
     "tie": (FIX_TIE, '["k1{41432}"]', '["k1{41432}", "k3{41432}"]'),
@@ -90,6 +100,12 @@ def test_trace_replays(slotlab, write_file, tmp_path, case):
     args = ("--no-frequency", "--threads", 1, "--trace", trace)
     report = slotlab.json("check", write_file(CASES[case][0]), *args, status=1)
     slotlab.expect(1, find_violation(report)["name"] + " VIOLATED", "show", trace)
+
+
+@pytest.mark.parametrize("fault", ("pause: A", "abort: operator, before-step: 1"))
+def test_only_a_partition_loses_a_reply(slotlab, write_file, fault):
+    text = EXECUTED_TWICE.replace("A]}]", f"A], after-step: 2}}, {{{fault}}}]")
+    assert slotlab.json("check", write_file(text), "--no-frequency")["answer"] == "PASS"
 
 
 def test_cause_names_the_abandoned_step(slotlab, write_file):

@@ -201,12 +201,19 @@ bool depends_on_tool_order(const scenario::Scenario& scenario) {
   });
 }
 
-// A real tool finds the nodes in the view of the one on its command line. The model's has them all.
+// A real tool finds the nodes in the view of the one on its command line, and skips those that are
+// flagged as failed there. The model's tries them all.
+// SOURCE: Redis 7.0.15, clusterManagerLoadInfoFromNode in src/redis-cli.c.
 bool depends_on_first_node(const scenario::Scenario& scenario) {
   const auto has_tool = [](const scenario::OperatorSpec& op) { return op.tool.has_value(); };
-  const auto lacks_node = [](const scenario::ViewSpec& view) { return !view.unknown.empty(); };
+  const auto lacks_node = [](const scenario::ViewSpec& view) {
+    return !view.unknown.empty() || !view.failed.empty();
+  };
+  const bool can_flag_node =
+      scenario::has_failure_detection(scenario) &&
+      (!scenario.faults.empty() || scenario.servers.max_false_suspicions > 0);
   return std::ranges::any_of(scenario.operators, has_tool) &&
-         (std::ranges::any_of(scenario.views, lacks_node) ||
+         (can_flag_node || std::ranges::any_of(scenario.views, lacks_node) ||
           !std::ranges::all_of(scenario.nodes, &scenario::NodeSpec::joined) ||
           sends_action(scenario, "FORGET") || sends_action(scenario, "RESET"));
 }
@@ -286,7 +293,8 @@ std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target
   if (depends_on_tool_order(scenario))
     list.push_back({"tool-order", "a tool visits the nodes in the order of the scenario"});
   if (depends_on_first_node(scenario))
-    list.push_back({"tool-node", "the node on a tool's command line knows all other nodes"});
+    list.push_back(
+        {"tool-node", "the node on a tool's command line lists all running nodes as healthy"});
   if (std::ranges::any_of(scenario.clients.sessions, has_unmapped_key))
     list.push_back({"client-maps", "a client has cached only the slots in its 'map'"});
   if (depends_on_persistence(scenario)) list.push_back({"durable-keys", "keys survive a restart"});

@@ -20,12 +20,12 @@ bool is_partitioned_in(const ActorRoles& roles, const sim::SystemView& view, sim
   });
 }
 
-// Returns the slots that the current step of an operator adds.
+// Returns the slots that an operator is adding, or is about to add.
 SlotRanges list_pending_repairs(const sim::Actor& actor) {
   const auto* const op = dynamic_cast<const oper::Operator*>(&actor);
-  if (op == nullptr || !op->is_running() || !op->plan()[op->phase()].send) return {};
-  return list_added_slots(
-      map_to_vector(op->plan()[op->phase()].send->args, &oper::CommandArg::text));
+  if (op == nullptr || !op->is_running() || op->is_blocked_on_dependency()) return {};
+  const std::optional<oper::Command>& next = op->plan()[op->phase()].send;
+  return next ? list_added_slots(map_to_vector(next->args, &oper::CommandArg::text)) : SlotRanges();
 }
 
 // These two must cover all that ModelRun::observe() reads; see sim::HistoryModel.

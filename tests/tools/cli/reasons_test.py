@@ -23,7 +23,10 @@ NOT_NOTES = r"(fault|crash|restart|partition|refuse)\b.*|.*/start"
 
 def assert_chain_is_in_run(slotlab, path, trace):
     """Returns whether a reason is known."""
+    trace.unlink(missing_ok=True)
     report = slotlab.run("check", path, "--threads", 1, "--trace", trace)
+    if not trace.exists():  # `fuzz` can find a run with more delays than `check` tries.
+        return False
     name = re.search(r"(?m)^property:? +(.*)$", trace.read_text())[1].strip('"')
     results = slotlab.json("check", path, "--threads", 1, status=report.returncode)["properties"]
     (result,) = [each for each in results if each["name"] == name]

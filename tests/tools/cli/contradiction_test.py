@@ -107,6 +107,16 @@ def test_a_failure_on_a_binary_takes_back_a_proof(slotlab, live_options, write_f
     assert "holds" not in [each["verdict"] for each in report["properties"]]
 
 
+def test_replicas_start_in_sync_on_a_binary(slotlab, live_options, write_file):
+    """The node that has not joined makes the views differ, so gossip is held during the set-up."""
+    path = write_file("""title: t
+cluster: {A: {slots: [0-16383]}, A1: {replica-of: A}, X: {joined: false}}
+operator: {steps: [{step: 1, to: A1, send: INFO replication, expect: "contains link_status:up"}]}
+""")
+    timed = check(slotlab, path, "--server", live_options.server, "--runs", 2)["timed_runs"]
+    assert (timed["runs"], timed["stopped_runs"]) == (2, 0)
+
+
 def test_failing_timed_runs_are_not_attributed_to_an_added_refusal(slotlab, write_file):
     """The stall makes MIGRATE fail, and so would a destination that is out of memory."""
     path = write_file("""title: t

@@ -7,6 +7,7 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/random/random.h"
 #include "tools/cluster/process/cluster_state.h"
@@ -132,8 +133,15 @@ void ProcessCluster::finish_setup(bool blocks_gossip) {
     }
   }
   advance(kWritableDelay);
-  const bool in_sync =
-      await_initial_sync(*this, blocks_gossip ? kWritableDelay : kInitialSyncTimeout);
+  sim::Duration sync_delay;  // A master waits this long for further replicas.
+  for (const Endpoint& node : endpoints()) {
+    const std::string seconds =
+        find_or_default(find_setup(node.name).config, scenario::kSyncDelayOption);
+    sync_delay =
+        std::max(sync_delay, sim::seconds(read_number<std::uint32_t>(seconds).value_or(0)));
+  }
+  const sim::Duration least_wait = std::min(sync_delay + kWritableDelay, kInitialSyncTimeout);
+  const bool in_sync = await_initial_sync(*this, blocks_gossip ? least_wait : kInitialSyncTimeout);
   if (!in_sync && !blocks_gossip) {  // differing views can make a sync impossible
     throw InputError(
         "the replicas did not synchronize within 30 s; check the server options, and that no "

@@ -28,7 +28,7 @@ def check(slotlab, *args):
     return json.loads(result.stdout)
 
 
-@pytest.mark.parametrize("options", ((), ("--no-frequency",)))
+@pytest.mark.parametrize("options", ((), ("--no-frequency",), ("--no-frequency", "--delays", 0)))
 def test_damage_that_violates_no_invariant_is_a_failure(slotlab, options):
     report = check(slotlab, CASES / "undone-failover.yaml", *options)
     assert (report["answer"], report["verdict"]) == ("FAIL", "violated")

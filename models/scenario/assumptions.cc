@@ -65,12 +65,12 @@ bool depends_on_key_order(const Scenario& scenario) {
   std::map<protocol::Slot, std::set<std::string>> slots;
   bool keys_differ = !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
                      sends_command(scenario, {"MIGRATE"});
-  const auto add = [&](const std::string& key) {
-    return slots[protocol::key_slot(key)].insert(key).second;
-  };
+  const auto add = [&](const std::string& key) { slots[protocol::key_slot(key)].insert(key); };
   for (const NodeSpec& node : scenario.nodes) {
-    for (const auto& key : node.keys | std::views::transform(&KeysInSlot::names) | std::views::join)
-      keys_differ |= !add(key.value) && !node.replica_of;  // Two masters have it.
+    for (const KeysInSlot& keys : node.keys) {
+      keys_differ |= slots.contains(keys.slot.value) && !node.replica_of;  // Two masters have some.
+      for (const auto& key : keys.names | std::views::take(*batch + 1)) add(key.value);
+    }
   }
   for (const SessionSpec& session : scenario.clients.sessions) {
     for (const client::ProgramItem& item : session.program) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "models/properties/registry.h"
+#include "models/properties/violation_kinds.h"
 #include "sim/base/text.h"
 #include "tests/properties/judged_run.h"
 #include "tools/cluster/monitor/server_checks.h"

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "models/protocol/server_text.h"
+#include "models/scenario/server_options.h"
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"

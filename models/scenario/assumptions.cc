@@ -88,16 +88,11 @@ bool depends_on_key_order(const Scenario& scenario) {
 
 // Whether a master can start or leave a minority, and something could notice that it then replies
 // CLUSTERDOWN for some seconds. SOURCE: Redis 7.0.15, clusterUpdateState.
-bool can_meet_rejoin_delay(const Scenario& scenario, const node::NodeSettings& settings) {
-  const auto restarts = [](const FaultSpec& each) {
-    return each.kind == sim::FaultKind::crash && each.recovers;
-  };
+bool can_meet_rejoin_delay(const Scenario& scenario) {
   const auto flags_nodes = [](const ViewSpec& view) {
     return !view.suspects.empty() || !view.failed.empty() || !view.unknown.empty();
   };
-  const bool can_suspect = settings.failure_detection &&
-                           (!scenario.faults.empty() || scenario.servers.max_false_suspicions > 0);
-  const bool can_rejoin = can_suspect || std::ranges::any_of(scenario.faults, restarts) ||
+  const bool can_rejoin = can_suspect_node(scenario) || can_restart_node(scenario) ||
                           std::ranges::any_of(scenario.views, flags_nodes) ||
                           !std::ranges::all_of(scenario.nodes, &NodeSpec::joined) ||
                           sends_command(scenario, {"CLUSTER", "RESET"});
@@ -283,8 +278,7 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
     list.push_back({"no-false-suspicion", "no suspicion of a reachable node"});
   if (has_fault(crash) || has_fault(partition))
     list.push_back({"dropped-packets", "a crash or partition drops the bus messages in flight"});
-  const auto restarts = [](const FaultSpec& each) { return each.kind == crash && each.recovers; };
-  if (std::ranges::any_of(scenario.faults, restarts))
+  if (can_restart_node(scenario))
     list.push_back({"instant-saves", "no crash during a save of nodes.conf"});
   const auto may_abort = std::ranges::any_of(scenario.operators, &OperatorSpec::may_abort);
   if ((has_fault(pause) || has_fault(partition)) && (may_abort || has_fault(abort)))
@@ -305,7 +299,7 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
   if (has_clients && has_fault(partition))
     list.push_back(
         {"client-replies", "no partition begins between a client's write and its reply"});
-  if (can_meet_rejoin_delay(scenario, settings))
+  if (can_meet_rejoin_delay(scenario))
     list.push_back({kNoRejoinDelay, "a master serves keys at once when it starts or rejoins"});
   if (depends_on_key_order(scenario))
     list.push_back({kKeyOrder, "the keys of a slot move in the order of their names"});

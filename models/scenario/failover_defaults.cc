@@ -61,6 +61,17 @@ bool has_failure_detection(const Scenario& scenario) {
          sends_command(scenario, {"CLUSTER", "REPLICATE"});
 }
 
+bool can_suspect_node(const Scenario& scenario) {
+  return has_failure_detection(scenario) &&
+         (!scenario.faults.empty() || scenario.servers.max_false_suspicions > 0);
+}
+
+bool can_restart_node(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.faults, [](const FaultSpec& fault) {
+    return fault.kind == sim::FaultKind::crash && fault.recovers;
+  });
+}
+
 bool can_reconnect_replica(const Scenario& scenario) {
   return uses_replication(scenario) && (count_failures(scenario) > 0 || !scenario.views.empty() ||
                                         sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||

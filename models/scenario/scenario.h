@@ -299,6 +299,10 @@ std::string name_master(std::size_t number);
 // Returns whether nodes detect failures and hold elections. By default they do if a node can
 // crash, pause or be cut off from another, or if the cluster has or gets a replica.
 bool has_failure_detection(const Scenario& scenario);
+// Whether a node can come to flag another as failing (PFAIL).
+bool can_suspect_node(const Scenario& scenario);
+// Whether a fault can crash a node that then restarts.
+bool can_restart_node(const Scenario& scenario);
 
 // Returns the number of elections that a search allows per run, 0..254. The default lets every
 // replica of every master that can fail hold an election, and allows one retry per failure.

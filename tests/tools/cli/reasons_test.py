@@ -26,6 +26,7 @@ def assert_chain_is_in_run(slotlab, path, trace):
     trace.unlink(missing_ok=True)
     report = slotlab.run("check", path, "--threads", 1, "--trace", trace)
     if not trace.exists():  # `fuzz` can find a run with more delays than `check` tries.
+        assert report.returncode in (0, 3), report.stderr
         return False
     name = re.search(r"(?m)^property:? +(.*)$", trace.read_text())[1].strip('"')
     results = slotlab.json("check", path, "--threads", 1, status=report.returncode)["properties"]

@@ -209,11 +209,8 @@ bool depends_on_first_node(const scenario::Scenario& scenario) {
   const auto lacks_node = [](const scenario::ViewSpec& view) {
     return !view.unknown.empty() || !view.failed.empty();
   };
-  const bool can_flag_node =
-      scenario::has_failure_detection(scenario) &&
-      (!scenario.faults.empty() || scenario.servers.max_false_suspicions > 0);
   return std::ranges::any_of(scenario.operators, has_tool) &&
-         (can_flag_node || std::ranges::any_of(scenario.views, lacks_node) ||
+         (scenario::can_suspect_node(scenario) || std::ranges::any_of(scenario.views, lacks_node) ||
           !std::ranges::all_of(scenario.nodes, &scenario::NodeSpec::joined) ||
           sends_action(scenario, "FORGET") || sends_action(scenario, "RESET"));
 }
@@ -229,14 +226,10 @@ bool has_unmapped_key(const scenario::SessionSpec& session) {
 }
 
 bool depends_on_persistence(const scenario::Scenario& scenario) {
-  const auto restarts = [](const scenario::FaultSpec& fault) {
-    return fault.kind == sim::FaultKind::crash && fault.recovers;
-  };
   const auto has_keys = [](const auto& node) { return !node.keys.empty(); };
   const bool uses_keys = std::ranges::any_of(scenario.nodes, has_keys) ||
                          !scenario.clients.sessions.empty() || sends_action(scenario, "SET");
-  return scenario.servers.persist_keys && uses_keys &&
-         std::ranges::any_of(scenario.faults, restarts);
+  return scenario.servers.persist_keys && uses_keys && scenario::can_restart_node(scenario);
 }
 
 bool has_goal_on_epochs(const CheckTarget& target) {

@@ -131,6 +131,7 @@ inline constexpr const char *kManualMigration = "migration", *kAtomicMigration =
 inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
 
 // What a run has done that a search assumes not to happen. See scenario::assumptions().
+// Of several runs that contradict a proof, a report shows the one with the least value.
 enum class Departure : std::uint8_t {
   none,
   more_data,

@@ -130,6 +130,10 @@ FINDINGS = [
         "is 3', but A replied 0", "slot-has-owner",
         f"{DIRECTORY}/workarounds/reshard-then-atomic.scenario", VALKEY,
     ),
+    Finding(
+        "drained-master-loses-last-slot", "Emptying a master leaves its last slot without an owner",
+        "slot 3300 has no owner", "slot-has-owner", None,
+    ),
 ]
 
 

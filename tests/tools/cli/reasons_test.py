@@ -71,6 +71,17 @@ def test_scenario_of_a_finding_names_it(slotlab, finding):
         assert result["finding"] == catalog.FINDINGS.index(finding) + 1, result["mechanism"]
 
 
+@pytest.mark.parametrize("allowed, severity", [("true", "permanent"), ("false", "transient")])
+def test_workaround_of_a_drained_master(slotlab, write_file, allowed, severity):
+    """Finding 19. The slot has no owner only until the source's next heartbeat."""
+    text = (ROOT / "scenarios/findings/drained-master-loses-last-slot.yaml").read_text("utf-8")
+    setting = f"servers: {{allow-replica-migration: {allowed}}}\n"  # A search has no CONFIG SET.
+    path = write_file(text[: text.index("expect:")] + setting)
+    results = {each["name"]: each for each in slotlab.json("check", path, status=1)["properties"]}
+    assert results["slot-has-owner"]["severity"] == severity
+    assert results["views-agree"]["verdict"] == ("violated" if allowed == "true" else "bounded")
+
+
 def test_releases_of_the_findings_are_those_of_the_page():
     source = (ROOT / "tools/analysis/cause/findings.cc").read_text(encoding="utf-8")
     table = {int(number): marks for number, marks in re.findall(r'\{(\d+),\s+"([+-]+)"', source)}

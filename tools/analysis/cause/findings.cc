@@ -36,6 +36,8 @@ constexpr FindingChain kFindingChains[] = {
     {3, "-----+-", "reject-key take-slot/atomic new-epoch/import|" OUTRANKED},
     {4, "+++++++", "follow/command|follow/orphaned-master promote/manual lack-sync"},
     {5, "+++++++", "end-migration/command|end-migration store-key/start|store-key/command"},
+    // Before 6, which has the same kinds, except that the new owner has taken the slot.
+    {19, "------+", "other-slot new-epoch/import lack-claim list-owner/replication|" OUTRANKED},
     {6, "+++++++", "other-slot new-epoch/import" OUTRANKED},
     {7, "+++++++", "new-epoch/import other-slot|" PROMOTED OUTRANKED DEMOTED},
     {8, "------+", "take-slot/dropped new-epoch/import same-source|" PROMOTED OUTRANKED DEMOTED},
@@ -98,7 +100,7 @@ std::string describe_workaround(int finding) {
       {{4}, "Before CLUSTER FAILOVER, wait for master_link_status:up on the replica"},
       {{6, 12, 13, 15, 18}, "Run one migration at a time"},
       {{7, 8, 11, 16}, "Disable failover during the move"},
-      {{9}, "Set cluster-allow-replica-migration no"},
+      {{9, 19}, "Set cluster-allow-replica-migration no"},
       {{10}, "Wait for four node timeouts before you promote the same node again"},
       {{17}, "After a failover, migrate only when every node lists the old master as a replica"}};
   const auto* row = find_first_if(kWorkarounds, [&](auto& r) { return r.first.contains(finding); });

@@ -1,6 +1,7 @@
 #include "models/scenario/builtin.h"
 
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 
@@ -23,8 +24,9 @@ std::string suggest_builtin(std::string_view path) {
     if (path.starts_with(prefix)) path.remove_prefix(prefix.size());
   }
   if (path.ends_with(".yaml")) path = path.substr(0, path.rfind('.'));
-  if (find_builtin(path) == nullptr && list_builtins(path).empty()) return {};
-  return "; the built-in name is '" + std::string(path) + "'";
+  const std::string name = to_lower(path);  // as all built-in names are
+  if (find_builtin(name) == nullptr && list_builtins(name).empty()) return {};
+  return "; the built-in name is '" + name + "'";
 }
 
 }  // namespace slotlab::scenario

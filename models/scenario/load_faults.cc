@@ -1,6 +1,7 @@
 // Reads 'faults': the kind, targets, budget and step window of each fault.
 #include <fmt/format.h>
 
+#include "models/scenario/fault_correction.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
@@ -12,6 +13,16 @@ namespace {
 
 std::vector<std::string> operator_names(const Scenario& scenario) {
   return map_to_vector(scenario.operators, [](const OperatorSpec& op) { return op.name.value; });
+}
+
+// Rejects a key that belongs to other kinds of fault than `kind`, which is empty if there is none.
+void reject_keys_of_other_faults(const MapReader& map, std::string_view kind) {
+  for (std::size_t i = 0; i < map.size(); ++i) {
+    const std::vector<std::string> kinds = list_faults_with_key(to_lower(map.key(i).text));
+    if (kinds.empty() || contains(kinds, kind)) continue;
+    map.fail_at_key(i, fmt::format("a fault: {} applies only to a fault with the key {}",
+                                   quote_input(map.key(i).text), format_alternatives(kinds)));
+  }
 }
 
 // Exactly one key of the map must name a fault kind.
@@ -28,11 +39,13 @@ const FaultSyntax& read_kind(const Value& value) {
     }
     if (entry) found = &syntax;
   }
-  if (found != nullptr) return *found;
   std::string hint;
-  for (std::size_t i = 0; i < map.size() && hint.empty(); ++i) {
-    hint = did_you_mean(map.key(i).text, keys);
+  for (std::size_t i = 0; i < map.size() && hint.empty() && found == nullptr; ++i) {
+    const std::string key = to_lower(map.key(i).text);
+    if (list_faults_with_key(key).empty()) hint = did_you_mean(key, keys);
   }
+  if (hint.empty()) reject_keys_of_other_faults(map, found == nullptr ? "" : found->key);
+  if (found != nullptr) return *found;
   value.fail(fmt::format("a fault: expected one of {}, found {}{}", format_alternatives(keys),
                          value.found(), hint));
 }
@@ -90,8 +103,7 @@ StepLocation find_step(const Value& value, const Scenario& scenario, Sourced<std
     }
   }
   if (labels.empty()) value.fail(value.label() + ": the scenario has no operator with steps");
-  value.fail(fmt::format("{}: unknown step {}; expected {}", value.label(),
-                         quote_input(label.value), format_alternatives(labels)));
+  value.fail(value.label() + ": " + format_unknown("step", label.value, labels));
 }
 
 std::optional<WindowSpec> read_window(const MapReader& map, const Scenario& scenario) {
@@ -167,6 +179,27 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
   }
 }
 
+FaultSpec read_fault_item(const Value& item, const Scenario& scenario) {
+  FaultSpec fault;
+  const FaultSyntax& syntax = read_kind(item);
+  fault.kind = syntax.kind;
+  const MapReader map = item.map(allowed_fault_keys(syntax));
+  read_fault_options(map, syntax, scenario, fault);
+  map.read_number("max", 1, 254, fault.max_count);
+  fault.window = read_windows(map, scenario);
+  return fault;
+}
+
+bool is_valid_fault(const std::string& yaml, const Scenario& scenario) {
+  try {
+    const Tree tree = parse_tree(yaml, scenario.file);
+    read_fault_item(Value(tree, tree.at, scenario.file, "a fault"), scenario);
+    return true;
+  } catch (const InputError&) {
+    return false;
+  }
+}
+
 }  // namespace
 
 std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenario) {
@@ -175,13 +208,15 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
   if (!value) return faults;
   for (const Value& item : value->list("a fault")) {
     if (faults.size() >= 100) item.fail("more than 100 faults");
-    FaultSpec& fault = faults.emplace_back();
-    const FaultSyntax& syntax = read_kind(item);
-    fault.kind = syntax.kind;
-    const MapReader map = item.map(allowed_fault_keys(syntax));
-    read_fault_options(map, syntax, scenario, fault);
-    map.read_number("max", 1, 254, fault.max_count);
-    fault.window = read_windows(map, scenario);
+    try {
+      faults.push_back(read_fault_item(item, scenario));
+    } catch (const InputError&) {
+      for (const std::string& form : list_fault_corrections(item.tree(), scenario)) {
+        if (is_valid_fault(form, scenario))
+          item.fail(fmt::format("a fault: unknown form; did you mean '{}'?", form));
+      }
+      throw;
+    }
   }
   return faults;
 }

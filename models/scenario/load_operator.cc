@@ -151,8 +151,8 @@ void check_condition_nodes(const Value& value, const oper::Step& step,
   for (const oper::Condition& condition : oper::list_conditions(step)) {
     for (const std::string& node : condition.nodes) {
       if (node.empty() || contains(nodes, node)) continue;
-      value.fail(fmt::format("unknown node {} in a condition; expected {}", quote_input(node),
-                             format_alternatives(nodes)));
+      value.fail(fmt::format("unknown node {} in a condition; expected {}{}", quote_input(node),
+                             format_alternatives(nodes), did_you_mean(node, nodes)));
     }
   }
 }

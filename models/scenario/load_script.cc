@@ -69,7 +69,14 @@ class ScriptStepReader {
       if (contains(value.tree().keys, keys.front(), &Key::text)) return keys;
       kinds.push_back(keys.front());
     }
-    value.expected("a map with one of the keys " + format_alternatives(kinds));
+    std::string hint;
+    for (const Key& key : value.tree().keys) {
+      const auto has_key = [&](const auto& keys) { return contains(keys, key.text); };
+      if (hint.empty() && std::ranges::none_of(kScriptStepKeys, has_key))
+        hint = did_you_mean(key.text, kinds);
+    }
+    value.fail(fmt::format("{}: expected a map with one of the keys {}, found {}{}", value.label(),
+                           format_alternatives(kinds), value.found(), hint));
   }
 
   decltype(ScriptStep::action) read_action(const std::string& kind, const Value& value) const {
@@ -117,8 +124,7 @@ class ScriptStepReader {
     if (!condition) value.expected("a condition, such as 'is OK' or 'begins with TRYAGAIN'");
     for (const std::string& node : condition->nodes) {
       if (node.empty() || contains(nodes_, node)) continue;
-      value.fail(fmt::format("unknown node {}; expected {}", quote_input(node),
-                             format_alternatives(nodes_)));
+      value.fail(format_unknown("node", node, nodes_));
     }
     return *condition;
   }

@@ -149,8 +149,7 @@ ViewSpec& find_or_add_view(Scenario& scenario, const NodeSpec& node) {
 Sourced<std::string> read_node_key(const MapReader& map, std::size_t i, const Scenario& scenario) {
   const Key& key = map.key(i);
   if (scenario.node(key.text) != nullptr) return {.value = key.text, .at = key.at};
-  map.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(key.text),
-                                 format_alternatives(scenario.node_names())));
+  map.fail_at_key(i, format_unknown("node", key.text, scenario.node_names()));
 }
 
 std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario) {

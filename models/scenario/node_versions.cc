@@ -7,6 +7,7 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/build_parts.h"
+#include "models/scenario/reader.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -14,9 +15,7 @@ namespace {
 protocol::Dialect make_dialect(const Scenario& scenario, const std::string& name) {
   const auto found = protocol::find_dialect(name);
   if (!found) {
-    throw InputError(scenario.file, {},
-                     fmt::format("unknown dialect {}; expected {}", quote_input(name),
-                                 format_alternatives(protocol::dialect_names())));
+    throw InputError(scenario.file, {}, format_unknown("dialect", name, protocol::dialect_names()));
   }
   protocol::Dialect dialect = *found;
   for (const RuleSetting& rule : scenario.rules) {

@@ -87,23 +87,26 @@ std::string format_alternatives(const std::vector<std::string>& candidates) {
 }
 
 std::string did_you_mean(std::string_view input, const std::vector<std::string>& candidates) {
+  const auto format_hint = [](auto& name) { return fmt::format("; did you mean '{}'?", name); };
+  for (const std::string& candidate : candidates) {
+    if (equals_ignore_case(input, candidate)) return format_hint(candidate);
+  }
   const std::string normalized = normalize_spelling(input);
   if (normalized.size() > 40) return "";
   std::size_t best = 1 + normalized.size() / 3;  // maximum distance for a suggestion
   std::string found;
   for (const std::string& candidate : candidates) {
-    // A prefix of a candidate counts as one edit away from it.
-    const std::size_t distance =
-        !normalized.empty() && normalize_spelling(candidate).starts_with(normalized)
-            ? 1
-            : edit_distance(normalized, normalize_spelling(candidate));
+    const std::string spelling = normalize_spelling(candidate);
+    std::size_t distance = edit_distance(normalized, spelling);
+    // A prefix of a candidate is at most one edit away from it.
+    if (!normalized.empty() && spelling.starts_with(normalized) && distance > 1) distance = 1;
     const bool similar = distance < std::max(normalized.size(), candidate.size());
     if (similar && (distance < best || (distance == best && found.empty()))) {
       best = distance;
       found = candidate;
     }
   }
-  return found.empty() ? "" : fmt::format("; did you mean '{}'?", found);
+  return found.empty() ? "" : format_hint(found);
 }
 
 std::string format_name_hint(std::string_view input, const std::vector<std::string>& candidates) {

@@ -92,6 +92,22 @@ std::vector<std::string> list_long_options(const CLI::App& app) {
   return names;
 }
 
+// Returns a spelling hint for a value that is not among the choices of its option, or "".
+std::string suggest_option_value(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options()) {
+    const std::vector<std::string> choices = list_option_choices(*option);
+    for (const std::string& value : option->results()) {
+      if (choices.empty() || contains(choices, value)) continue;
+      try {
+        (void)option->reduced_results();  // Validates. Some options accept other values too.
+      } catch (const CLI::ParseError&) {
+        return did_you_mean(value, choices);
+      }
+    }
+  }
+  return "";
+}
+
 // Formats a CLI11 error. An unknown argument takes precedence and gets a spelling hint, because a
 // required argument that appears to be missing is often just misspelled.
 std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
@@ -100,7 +116,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   std::vector<std::string> unknown_args = app.remaining(/*recurse=*/true);
   std::erase(unknown_args, "--");  // separates the options from a program to run
   if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
-  if (unknown_args.empty()) return prefix + error.what();
+  if (unknown_args.empty()) return prefix + error.what() + suggest_option_value(*commands.front());
   const std::string& arg = unknown_args.front();
   if (arg.starts_with("-")) {
     const std::string option = arg.substr(0, arg.find('='));

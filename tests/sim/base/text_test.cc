@@ -73,6 +73,15 @@ TEST(Errors, SuggestsOnlyCloseMatches) {
   EXPECT_EQ(did_you_mean("a1", {"A1", "B1"}), "; did you mean 'A1'?");
 }
 
+TEST(Errors, PrefersANameThatDiffersOnlyInCase) {
+  EXPECT_EQ(did_you_mean("b", {"A", "B1", "B"}), "; did you mean 'B'?");
+  EXPECT_EQ(did_you_mean("b", {"B", "B1"}), "; did you mean 'B'?");
+  EXPECT_EQ(did_you_mean("a-1", {"A1", "A-1"}), "; did you mean 'A-1'?");
+  EXPECT_EQ(did_you_mean("max_time", {"max-time-ms", "max-time"}), "; did you mean 'max-time'?");
+  const std::string long_name(50, 'x');
+  EXPECT_EQ(did_you_mean(to_upper(long_name), {long_name}), "; did you mean '" + long_name + "'?");
+}
+
 TEST(Errors, SanitizesAndTruncatesQuotedInput) {
   EXPECT_EQ(quote_input("a\nb"), "'a.b'");
   EXPECT_EQ(quote_input(std::string(50, 'x')), "'" + std::string(40, 'x') + "...'");

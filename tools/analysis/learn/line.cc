@@ -5,6 +5,7 @@
 #include "models/node/modules.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/command_parser.h"
+#include "models/scenario/reader.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/syntax/control_syntax.h"
@@ -20,8 +21,7 @@ std::string_view trim(std::string_view text) {
 
 void require_node(const std::string& name, const std::vector<std::string>& nodes) {
   if (contains(nodes, name)) return;
-  throw InputError(
-      fmt::format("unknown node {}; expected {}", quote_input(name), format_alternatives(nodes)));
+  throw InputError(scenario::format_unknown("node", name, nodes));
 }
 
 std::string suggest_command(const std::string& name) {

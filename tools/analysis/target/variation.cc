@@ -16,6 +16,7 @@
 #include "models/scenario/involvement.h"
 #include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
+#include "models/scenario/reader.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -121,10 +122,7 @@ std::vector<std::string> split_option(const char* option, const std::string& lis
   std::vector<std::string> names;
   for (const std::string_view part : split(list, ',')) {
     const std::string name(part);
-    if (!contains(known, name)) {
-      reject_option(option, fmt::format("unknown {} {}; expected {}", noun, quote_input(name),
-                                        format_alternatives(known)));
-    }
+    if (!contains(known, name)) reject_option(option, scenario::format_unknown(noun, name, known));
     if (contains(names, name)) {
       reject_option(option, quote_input(name) + " is given twice");
     }

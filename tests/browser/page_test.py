@@ -28,6 +28,24 @@ CLIPPED = """(() => {
         ...wide('#task-body').filter((e) => e.style.zoom < 0.85),
     ].map((e) => e.id || e.className || e.tagName);
 })()"""
+MAP_FITS = """[...document.querySelectorAll('html, #map-tables, #map button')]
+    .every((e) => e.scrollWidth <= e.clientWidth)"""
+# Maps the ID of each cell to [width of its bar, [outcome, width] of each segment], in pixels.
+MAP_BARS = """Object.fromEntries([...document.querySelectorAll('#map .shares')].map((bar) => {
+    const measure = (e) => e.getBoundingClientRect().width;
+    const segments = [...bar.children].map((e) => [e.dataset.end, measure(e)]);
+    return [bar.parentNode.id, [measure(bar), segments]];
+}))"""
+# Lists the headings that are drawn above the middle of a cell, and then the one beside it.
+MAP_HEADINGS = """(id) => {
+    const cell = document.getElementById(id);
+    const { x, y, width, height } = cell.getBoundingClientRect();
+    return [...cell.closest('table').querySelectorAll('th')].filter((heading) => {
+        const { left, right, top, bottom } = heading.getBoundingClientRect();
+        return (left < x + width / 2 && x + width / 2 < right) ||
+            (top < y + height / 2 && y + height / 2 < bottom);
+    }).map((heading) => heading.textContent);
+}"""
 # Visits each position of the run, and returns [caption, clipped elements, text] for each.
 VISIT_RUN = f"""(async () => {{
     const slider = document.querySelector('#position');
@@ -511,7 +529,8 @@ def test_a_cell_of_the_map_has_the_cause_of_check(browser, timed, tmp_path):
     question = "--process B --delays 0 --runs 5".split()
     cells = open_answer(browser, timed, tmp_path, *question, name="crash-points")["cells"]
     for i, cell in enumerate(cells):
-        assert "; ".join(each.text for each in browser.find_all(f"#cell-{i} *")) == cell["label"]
+        lines = [": ".join(filter(None, (x["text"], x.get("needs")))) for x in cell["lines"]]
+        assert [each.text for each in browser.find_all(f"#cell-{i} .end")] == lines
 
     def assert_shows(title):
         assert browser.text("#title") == title
@@ -531,8 +550,62 @@ def test_a_cell_of_the_map_has_the_cause_of_check(browser, timed, tmp_path):
         browser.emulate(width)
         browser.open(browser.current_url)
         assert browser.text("#title") == "B restarts between 1 and 2"
-        boxes = "[...document.querySelectorAll('html, #map-tables, #map button')]"
-        assert browser.evaluate(f"{boxes}.every((e) => e.scrollWidth <= e.clientWidth)")
+        assert browser.evaluate(MAP_FITS)
+
+
+def assert_bars_are_proportional(browser, cells):
+    bars = browser.evaluate(MAP_BARS)
+    assert len(bars) == len(cells)
+    for i, cell in enumerate(cells):
+        width, segments = bars[f"cell-{i}"]
+        timed_runs = cell["timed_runs"]
+        counts = {end: each["runs"] for end, each in timed_runs["outcomes"].items() if each["runs"]}
+        expected = {end: width * runs / timed_runs["runs"] for end, runs in counts.items()}
+        assert width > 80 and dict(segments) == pytest.approx(expected, abs=0.5), cell["label"]
+
+
+def test_the_map_has_each_step_once_and_proportional_bars(browser, timed, tmp_path):
+    question = "--delays 0 --runs 20".split()
+    cells = open_answer(browser, timed, tmp_path, *question, name="crash-points")["cells"]
+    assert any(line["runs"] == 0 for cell in cells for line in cell["lines"])  # has no segment
+    windows = {"between " + x["between"].replace(",", " and ") for x in cells if x["between"]}
+    assert len(windows) == 7
+    for width in 390, 1280:
+        browser.emulate(width)
+        assert browser.evaluate(MAP_FITS)
+        assert_bars_are_proportional(browser, cells)
+        text = browser.find("#map-tables").text
+        for label in *windows, "1. SETSLOT IMPORTING on B", "6. SETSLOT NODE on C":
+            assert text.count(label) == 1, label
+
+    # Each cell is below the heading of its fault, and beside the label of its window.
+    for i, cell in enumerate(cells):
+        *headings, label = browser.evaluate(f"({MAP_HEADINGS})('cell-{i}')")
+        if cell["between"]:
+            assert label.startswith("between " + cell["between"].replace(",", " and "))
+            assert re.fullmatch(f"(the )?{cell['process']}.* {cell['failure']}", " ".join(headings))
+        else:
+            assert [label, *headings] == [cell["process"], cell["failure"]]
+
+    browser.find('[aria-label^="The operator stops between 1 and 2"]').send_keys(Keys.DOWN)
+    browser.press(*[Keys.RIGHT] * 4)
+    assert browser.evaluate("document.activeElement.title").startswith("B crashes between 2 and 3")
+
+
+def test_the_map_of_methods_has_proportional_bars(browser, timed, tmp_path):
+    question = "--methods --masters 3 --keys 3 --delays 0 --runs 5".split()
+    cells = open_answer(browser, timed, tmp_path, *question, name="crash-points")["cells"]
+    for width in 390, 1280:
+        browser.emulate(width)
+        assert browser.evaluate(MAP_FITS)
+        assert_bars_are_proportional(browser, cells)
+
+
+def test_a_map_without_timed_runs_has_no_bars(browser, timed, tmp_path):
+    question = "reshard --process operator --delays 0 --no-frequency".split()
+    cells = open_answer(browser, timed, tmp_path, *question, name="crash-points")["cells"]
+    assert len(browser.find_all("#map button")) == len(cells)
+    assert not browser.find_all("#map .shares")
 
 
 @pytest.mark.parametrize(

@@ -104,9 +104,15 @@ Json cell_table_to_json(const CellTable& table) {
   const auto row_to_json = [](const CellTable::Row& row) {
     return Json{{"labels", row.labels}, {"cells", row.cells}};
   };
-  return {{"headings", table.headings},
-          {"lines", table.lines_per_row},
-          {"rows", map_to_vector(table.rows, row_to_json)}};
+  return {{"headings", table.headings}, {"rows", map_to_vector(table.rows, row_to_json)}};
+}
+
+// Returns the outcomes of the timed runs, from the best to the worst. Each run counts once.
+Json cell_outcomes_to_json(const Cell& cell) {
+  Json outcomes = Json::array();
+  for (const auto& [kind, runs] : cell.estimate.count_outcomes())
+    outcomes.push_back({{"end", outcome_name(kind)}, {"runs", runs}});
+  return outcomes;
 }
 
 }  // namespace
@@ -182,6 +188,7 @@ Json cell_map_to_json(const CellLayout& layout, std::span<const Cell> cells) {
     map["cells"].push_back(
         {{"fault", layout.captions[i].fault},
          {"command", join_with_spaces(layout.captions[i].command)},
+         {"outcomes", cell_outcomes_to_json(cells[i])},
          {"lines", map_to_vector(list_cell_lines(cells[i]), cell_line_to_json)}});
   }
   return map;

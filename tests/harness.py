@@ -211,6 +211,24 @@ def wait_for_sigint_handler(process):
     wait_until(lambda: int(read_process_status(process, "SigCgt"), 16) >> (signal.SIGINT - 1) & 1)
 
 
+def flatten(text):
+    return " ".join(text.split())
+
+
+def split_report(text):
+    """Returns the parts of a default report of `check` by their labels, each as one line.
+
+    The first paragraph is "Answer", and the run is "Story". Lines with one label are joined.
+    """
+    answer, *paragraphs = text.split("\n\n")
+    parts = {"Answer": flatten(answer)}
+    for block in re.findall(r"(?m)^\S.*(?:\n .*)*", "\n".join(paragraphs)):
+        is_story = block.startswith(("That run", "Such a run", "No cause"))
+        label, rest = ("Story", block) if is_story else (block[:11].strip(), block[11:])
+        parts[label] = flatten(parts.get(label, "") + " " + rest)
+    return parts
+
+
 def find_violation(report):
     """Returns the only violated property in a JSON report of `check`."""
     (result,) = [each for each in report["properties"] if each["verdict"] == "violated"]

@@ -32,3 +32,20 @@ def generate_question(seed, directory, masters=(3, 4), replicas=(0, 1, 1)):
     window = ",".join(choose(list(zip(steps, steps[1:]))))
     size = ["--masters", str(masters)] * bool(masters) + ["--replicas", str(replicas)]
     return dialect, [*size, *["--atomic"] * (kind == "atomic"), *fault, "--between", window]
+
+
+def generate_failing_question(seed):
+    """A fault of the source or the destination, or other steps than the documented ones."""
+    rng = random.Random(seed)
+    args = ["--dialect", rng.choice(["redis-8", "redis-8", "redis-7.0", "valkey-9"]), "--delays", 1]
+    args += ["--masters", rng.choice([2, 3, 3, 3, 4]), "--max-states", "30k"]
+    steps = list("12345")
+    if rng.random() < 0.5:
+        moved = steps.pop(rng.randrange(5))
+        steps[(i := rng.randrange(5)) : i] = moved * rng.randrange(2)
+        args += ["--order", ",".join(steps)]
+    elif "redis-7.0" not in args and rng.random() < 0.3:
+        args, steps = [*args, "--atomic"], list("12")
+    fault = rng.choice(["--crash", "--crash", "--restart", "--pause", "--partition", "--failover"])
+    window = rng.choice(list(zip(["start", *steps], [*steps, "end"])))
+    return [*args, fault, rng.choice("AB"), "--between", ",".join(window)]

@@ -128,6 +128,11 @@ struct Step {
 
 using Plan = std::vector<Step>;
 
+// Returns a label as it stands after the word "step": 4, but 'assign'.
+inline std::string quote_label(const std::string& label) {
+  return !label.empty() && label[0] >= '0' && label[0] <= '9' ? label : "'" + label + "'";
+}
+
 // The following functions return a step with the default error policy and without a label.
 
 // Derives the command's text from `args`, and its slots from the slot and key arguments.

@@ -41,7 +41,7 @@ bool is_recovery_key(const FaultSyntax& syntax, std::string_view key) {
 }
 
 // Accepts "--crash A,B" as well as {crash: A,B}, in which YAML takes B for a key without a value.
-FaultEntries read_fault_entries(const Tree& fault) {
+FaultEntries read_fault_entries(const Tree& value) {
   FaultEntries entries;
   const auto add_key = [&](std::string_view key) {
     entries.push_back({to_lower(key.substr(key.starts_with("--") ? 2 : 0))});
@@ -49,21 +49,21 @@ FaultEntries read_fault_entries(const Tree& fault) {
   const auto add_items = [&](std::string_view text) {
     for (const std::string_view item : split(text, ',')) entries.back().items.emplace_back(item);
   };
-  for (const std::string_view word : split_whitespace(fault.text))
+  for (const std::string_view word : split_whitespace(value.text))
     entries.empty() || word.starts_with("--") ? add_key(word) : add_items(word);
-  for (std::size_t i = 0; i < fault.keys.size(); ++i) {
-    const Tree& value = fault.items[i];
-    if (value.kind == Tree::Kind::null && !entries.empty()) {
-      add_items(fault.keys[i].text);
+  for (std::size_t i = 0; i < value.keys.size(); ++i) {
+    const Tree& child = value.items[i];
+    if (child.kind == Tree::Kind::null && !entries.empty()) {
+      add_items(value.keys[i].text);
       continue;
     }
-    add_key(fault.keys[i].text);
-    if (value.kind == Tree::Kind::scalar) {
-      add_items(value.text);
-    } else if (value.kind != Tree::Kind::null) {
-      entries.back().items = {format_flow_tree(value)};
-      if (value.items.size() > 1)
-        entries.back().items = map_to_vector(value.items, format_flow_tree);
+    add_key(value.keys[i].text);
+    if (child.kind == Tree::Kind::scalar) {
+      add_items(child.text);
+    } else if (child.kind != Tree::Kind::null) {
+      entries.back().items = {format_flow_tree(child)};
+      if (child.items.size() > 1)
+        entries.back().items = map_to_vector(child.items, format_flow_tree);
     }
   }
   return entries;

@@ -82,13 +82,15 @@ Scenario read_scenario(const Tree& tree, const std::string& name, SchemaNode* sc
   if (top.find("script") || !needs_checks) scenario = expand_ranges(scenario);  // Nothing searches.
   scenario.script = read_script(top, scenario);
   scenario.skipped_checks = read_skipped_checks(top);
-  if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {
+  scenario.expected_outcome = read_expected_outcome(top);
+  const bool expects_verdicts = top.find("expect") && !scenario.expected_outcome;
+  if ((scenario.script || !needs_checks) && !top.find("check") && !expects_verdicts) {
     add_default_script_checks(scenario);
     if (scenario.script) add_value_checks(scenario);
     return scenario;
   }
   scenario.checks = read_checks(top, scenario);
-  if (top.find("expect")) scenario.expects = read_expects(top, scenario);
+  if (expects_verdicts) scenario.expects = read_expects(top, scenario);
   return scenario;
 }
 
@@ -196,7 +198,7 @@ bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
-                    s.expects, script_steps(s), s.skipped_checks, s.timing);
+                    s.expects, s.expected_outcome, script_steps(s), s.skipped_checks, s.timing);
   };
   return fields(*this) == fields(other);
 }

@@ -94,7 +94,11 @@ std::vector<CheckSpec> read_expected_checks(const Value& expect,
                       "unknown property " + quote_input(key.text) + did_you_mean(key.text, known));
     }
   }
-  if (checks.empty()) expect.expected("at least one property, such as slot-has-owner: holds");
+  if (checks.empty()) {
+    expect.expected(
+        "one outcome for all dialects, such as outage, or a property, such as slot-has-owner: "
+        "holds");
+  }
   std::ranges::stable_sort(checks, {}, &CheckSpec::modality);
   return checks;
 }
@@ -107,7 +111,8 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
   const auto listed = top.find("check");
   if (!listed) {
     const auto expect = top.find("expect");
-    return expect ? read_expected_checks(*expect, known) : make_default_checks(scenario);
+    return expect && !scenario.expected_outcome ? read_expected_checks(*expect, known)
+                                                : make_default_checks(scenario);
   }
   const MapReader map = listed->map(kModalities);
   std::vector<CheckSpec> checks;
@@ -125,6 +130,24 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
   }
   if (checks.empty()) listed->expected("at least one property, such as always: [slot-has-owner]");
   return checks;
+}
+
+std::optional<properties::OutcomeKind> read_expected_outcome(const MapReader& top) {
+  const std::optional<Value> expect = top.find("expect");
+  if (!expect) return std::nullopt;
+  const auto& kinds = properties::kOutcomesWorstFirst;
+  const std::vector<std::string> names =
+      map_to_vector(kinds, [](auto kind) { return std::string(outcome_name(kind)); });
+  expect->suggest(names, /*allow_others=*/false);
+  if (!expect->is_scalar()) return std::nullopt;
+  const properties::OutcomeKind kind = kinds[expect->choice(names)];
+  for (const char* key : {"check", "script"}) {
+    if (!top.find(key)) continue;
+    expect->fail(fmt::format(
+        "a file with '{}' expects a verdict for each property, such as slot-has-owner: violated",
+        key));
+  }
+  return kind;
 }
 
 std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario) {

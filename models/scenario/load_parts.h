@@ -39,6 +39,8 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
 std::vector<std::string> read_skipped_checks(const MapReader& top);
 std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& scenario);
 std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenario);
+// Returns nullopt if 'expect' is missing, or has the verdicts of properties.
+std::optional<properties::OutcomeKind> read_expected_outcome(const MapReader& top);
 std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario);
 
 }  // namespace slotlab::scenario

@@ -31,6 +31,10 @@ bool has_ranges(const Scenario& scenario);
 std::set<protocol::SlotRange> list_step_slots(const oper::Plan& steps);
 std::size_t count_owned_ranges(const Scenario& scenario);  // in the `slots` of all masters
 
+// Returns steps 1 to 6 of the documented migration. `at` is their position in a file.
+oper::Plan make_documented_steps(const Scenario& scenario, protocol::Slot slot,
+                                 const std::string& from, const std::string& to, Position at = {});
+
 // Returns the moves that `op` intends, once the operators for which it waits have made theirs. A
 // slot is listed only with its first move. A shard is the index of its initial master in
 // Scenario::nodes.

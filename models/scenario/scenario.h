@@ -14,6 +14,7 @@
 #include "models/client/program.h"
 #include "models/operator/plan.h"
 #include "models/operator/tool.h"
+#include "models/properties/outcome.h"
 #include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
@@ -271,6 +272,8 @@ struct Scenario {
   std::optional<std::uint32_t> max_delays;  // requests a delay-bounded check
   std::vector<CheckSpec> checks;
   std::vector<ExpectSpec> expects;
+  // The worst outcome that a report should have. If it is set, the checks are the default ones.
+  std::optional<properties::OutcomeKind> expected_outcome = {};
   std::vector<std::string> skipped_checks = {};  // see PropertyInfo::is_skippable
 
   const NodeSpec* node(const std::string& name) const;    // nullptr if there is none

@@ -81,6 +81,8 @@ Tree select_own_keys(const MapReader& cluster, SlotRange share) {
   return own;
 }
 
+}  // namespace
+
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 oper::Plan make_documented_steps(const Scenario& scenario, Slot slot, const std::string& from,
                                  const std::string& to, Position at) {
@@ -103,8 +105,6 @@ oper::Plan make_documented_steps(const Scenario& scenario, Slot slot, const std:
   }
   return plan;
 }
-
-}  // namespace
 
 std::string name_master(std::size_t number) {
   return (number < 26 ? "" : name_master(number / 26 - 1)) + static_cast<char>('A' + number % 26);

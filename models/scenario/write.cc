@@ -491,6 +491,8 @@ std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   if (scenario.timing != TimingSpec()) out += "\n" + format_timing(scenario.timing);
   if (scenario.max_delays)
     out += fmt::format("\n{}max-delays: {}\n", comments.max_delays, *scenario.max_delays);
+  if (scenario.expected_outcome)
+    return out + fmt::format("\nexpect: {}\n", outcome_name(*scenario.expected_outcome));
   if (has_default_checks(scenario)) return out;
   out += "\n" + format_checks(scenario);
   return scenario.expects.empty() ? out : out + "\n" + format_expects(scenario);

@@ -77,10 +77,11 @@ struct BoundedOptions {
   // The levels leave the default schedule only where it is about to change a server's feature. They
   // are then far smaller, but only a sample.
   bool is_sparse = false;
-  std::uint64_t max_states = UINT64_MAX;      // distinct states of all levels
-  std::uint32_t max_depth = UINT32_MAX;       // events per run
-  std::uint64_t max_level_work = UINT64_MAX;  // the levels stop after this much work
-  std::uint64_t max_total_work = 0;           // the walks use what the levels leave of this
+  std::optional<Duration> max_suspension = {};  // of the levels; see DelayScheduler
+  std::uint64_t max_states = UINT64_MAX;        // distinct states of all levels
+  std::uint32_t max_depth = UINT32_MAX;         // events per run
+  std::uint64_t max_level_work = UINT64_MAX;    // the levels stop after this much work
+  std::uint64_t max_total_work = 0;             // the walks use what the levels leave of this
   std::uint64_t max_walks = UINT64_MAX;
   std::optional<std::size_t> max_walk_events = {};  // random events; default: 100 per actor
   bool settles_every_walk = false;  // otherwise, only a sample continues to quiescence

@@ -244,6 +244,7 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
   const auto advance = [&](TaskWorker& worker, std::size_t i, TaskResult& result) {
     check_memory();
     worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
+    worker.scheduler.set_max_suspension(options_.max_suspension);
     result.stack = std::move(stacks[i]);
     Task(*this, worker, result).run();
   };

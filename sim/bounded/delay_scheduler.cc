@@ -281,8 +281,11 @@ void DelayScheduler::add_suspensions(Action action, std::vector<Choice>& out) co
 void DelayScheduler::list_choices(const ScheduledState& state, std::uint32_t max_delays,
                                   std::vector<Choice>& out) {
   out.clear();
-  const DefaultAction next = find_default(state);
+  DefaultAction next = find_default(state);
   const bool is_heartbeat = next.heartbeat_link != kNoLink;
+  if (max_suspension_ && !state.suspended.empty() && !is_heartbeat &&
+      next.wait_us > max_suspension_->us)
+    next = {};
   if (next.action) {
     Choice& choice = out.emplace_back();
     choice.kind = is_heartbeat ? Choice::Kind::heartbeat : Choice::Kind::standard;

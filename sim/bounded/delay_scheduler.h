@@ -86,6 +86,8 @@ class DelayScheduler {
   void shuffle(Random& random);
   // Sets whether a message exchange or a round of gossip can be interrupted without a delay.
   void set_free_interruptions(bool is_free) { has_free_interruptions_ = is_free; }
+  // If set, all suspensions must end before a timer fires that takes longer than this.
+  void set_max_suspension(std::optional<Duration> limit) { max_suspension_ = limit; }
   bool has_free_interruptions() const { return has_free_interruptions_; }
 
  private:
@@ -114,6 +116,7 @@ class DelayScheduler {
   std::vector<LinkId> link_order_;
   std::vector<bool> is_server_;  // by actor
   bool has_free_interruptions_ = false;
+  std::optional<Duration> max_suspension_;
   bool is_shuffled_ = false;
   ScheduledState initial_;
   GlobalState lookahead_;  // scratch

@@ -64,6 +64,7 @@ class GuidedWalks::Walk {
     PropertyMonitor& monitor = worker_.monitor;
     worker_.meter.add(1);
     worker_.scheduler.set_free_interruptions(false);
+    worker_.scheduler.set_max_suspension(std::nullopt);
     worker_.scheduler.shuffle(random_);
     const std::uint32_t undecided = monitor.undecided();
     const WalkStart start = is_fresh_ ? WalkStart{} : choose_corpus_entry();

@@ -306,6 +306,11 @@ class TimedDriver::Impl {
       check_round_complete();
       return std::nullopt;
     }
+    if (!options_.takes_unfair_steps &&
+        !find_by(world_.enabled_steps(id), &EnabledStep::code, code)->fair) {
+      steps_.remove(id, code);
+      return std::nullopt;
+    }
     return faults_.consume_reply_drop(action) ? make_step_action(id, code, ActionKind::drop_reply)
                                               : action;
   }

@@ -64,6 +64,7 @@ struct TimedOptions {
   // A periodic step that becomes enabled is already at a random point of its period. Otherwise all
   // such steps occur in bursts.
   bool random_phases = false;
+  bool takes_unfair_steps = true;  // If false, the timers of such steps expire without effect.
   Duration horizon = seconds(60);  // Virtual time limit, inclusive.
   std::uint64_t max_events = 10'000'000;
   // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An

@@ -46,6 +46,16 @@ MAP_HEADINGS = """(id) => {
             (top < y + height / 2 && y + height / 2 < bottom);
     }).map((heading) => heading.textContent);
 }"""
+# Lists [label, the actor at which its line starts, the actor at which it ends, mark] for each row
+# of the sequence diagram. A line that is cut off ends at no actor, and its mark says why.
+SEQUENCE_ROWS = """(() => {
+    const actors = [...document.querySelectorAll('.sequence .actor')];
+    const find = (line, end) => line && actors.find((e) =>
+        Math.abs(e.getAttribute('x') - line.getAttribute(end)) < 10)?.textContent;
+    return [...document.querySelectorAll('.sequence g:has(title)')].map((row) => [
+        row.lastChild.textContent, ...['x1', 'x2'].map((x) => find(row.querySelector('line'), x)),
+        row.querySelector('.end-mark')?.textContent]);
+})()"""
 # Visits each position of the run, and returns [caption, clipped elements, text] for each.
 VISIT_RUN = f"""(async () => {{
     const slider = document.querySelector('#position');
@@ -485,6 +495,84 @@ def open_answer(browser, slotlab, tmp_path, *args, name="check"):
     return json.loads(result.stdout)
 
 
+def join_words(text):
+    return " ".join(text.split())
+
+
+def assert_has_the_report(browser, report):
+    """The page has the terminal's first paragraph, and its labelled lines."""
+    banner, *paragraphs = report.split("\n\n")
+    assert join_words(browser.find(".result").text).replace(":", "", 1) == join_words(banner)
+    labelled = [each for each in paragraphs if re.match(r"\w[\w ]{8}  \S", each)]
+    terms = [each.text for each in browser.find_all("#intro > dl")]
+    assert labelled and list(map(join_words, terms)) == list(map(join_words, labelled))
+
+
+def assert_has_the_story(browser, report):
+    """The page tells the same timed run. The terminal does not repeat a time."""
+    (story,) = [each for each in report.split("\n\n") if each.startswith("That run")]
+    words, previous = [browser.text("#intro h3") + ":"], None
+    cells = [each.text for each in browser.find_all("#story td")]
+    for time, sentence in zip(cells[::2], cells[1::2]):
+        words += [sentence] if time == previous else [time, sentence]
+        previous = time
+    assert " ".join(words) == join_words(story)
+
+
+def test_the_page_has_the_answer_and_the_run_of_the_terminal(browser, timed, tmp_path):
+    question = "--crash A --between 1,2 --delays 0 --runs 3".split()
+    open_answer(browser, timed, tmp_path, *question)
+    report = timed.output("check", *question, status=1)
+    assert_has_the_report(browser, report)
+    assert browser.find_all(".result.bad")
+    for title in browser.text("#title"), browser.title:
+        assert "A crashes between steps 1 and 2" in title
+    assert_has_the_story(browser, report)
+
+
+@pytest.mark.parametrize("order, colour", [("1,2,3,4,5,6", "good"), ("1,2,3,5,4,6", "warn")])
+def test_all_clear_with_a_warning_is_not_green(browser, timed, tmp_path, order, colour):
+    question = f"--order {order} --crash none --masters 3 --delays 0 --runs 20".split()
+    assert open_answer(browser, timed, tmp_path, *question)["answer"] == "NO FAILURE FOUND"
+    assert_has_the_report(browser, timed.output("check", *question))
+    text = browser.text(f".result.{colour}")
+    assert bool(re.search(r"redirected in a loop.* lasts [\d.]+ ms", text)) == (colour == "warn")
+
+
+def list_sequence_rows(browser):
+    browser.click("#open-sequence")
+    rows = [tuple(row) for row in browser.evaluate(SEQUENCE_ROWS)]
+    browser.press(Keys.ESCAPE)
+    return rows
+
+
+@pytest.mark.parametrize("window", ["4,5", "6,end"])
+def test_the_sequence_diagram_cuts_off_the_lost_claim(browser, slotlab, tmp_path, window):
+    question = ["--crash", "B", "--between", window, "--no-frequency"]
+    open_answer(browser, slotlab, tmp_path, *question)
+    assert_has_the_report(browser, slotlab.output("check", *question, status=1))
+    rows = list_sequence_rows(browser)
+    step_4 = rows.index(("CLUSTER SETSLOT 7 NODE B", "operator", "B", None))
+    lost = rows.index(("gossip to B1: lost", "B", None, "✕"))
+    assert step_4 < lost < rows.index(("B crashes permanently", None, None, None))
+    assert not [row for row in rows[step_4:] if row[1:3] == ("B", "B1")]
+    browser.press(Keys.HOME, Keys.RIGHT)  # B has sent no claim yet.
+    assert list_sequence_rows(browser) == rows[:1]
+
+
+def test_the_sequence_diagram_says_how_late_a_message_is(browser, slotlab, tmp_path):
+    question = ["findings/drained-master-loses-last-slot", "--no-frequency"]
+    open_answer(browser, slotlab, tmp_path, *question)
+    assert_has_the_report(browser, slotlab.output("check", *question))
+    rows = list_sequence_rows(browser)
+    # Valkey waits 2 s for its replicas. SOURCE: Valkey 9.1.0, clusterCommandSetSlot.
+    late = rows.index(("replication to B1: at least 2.0 s late", "B", None, "⋯"))
+    last_step_4 = rows.index(("CLUSTER SETSLOT 1 NODE B", "operator", "B", None))
+    # No later message of that stream overtakes it.
+    arrivals = [i for i, row in enumerate(rows) if i > late and row[1:3] == ("B", "B1")]
+    assert arrivals[0] > last_step_4
+
+
 def test_last_frame_is_the_state_of_the_headline(browser, slotlab, tmp_path):
     open_answer(browser, slotlab, tmp_path, *"--crash A --between 1,2 --runs 3".split())
     assert "clients of B get CLUSTERDOWN" in browser.text(".result")
@@ -503,15 +591,15 @@ def test_all_clear_shows_a_run_with_the_fault(browser, slotlab, tmp_path):
 def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
     question = "--crash B --between 4,5 --no-frequency".split()
     report = open_answer(browser, slotlab, tmp_path, *question)
-    assert report["headline"] in browser.text(".result")
-    for number, event in (1, "B takes slot 7"), (3, "B1 is promoted"), (2, "B crashes"):
+    assert report["examples"][0]["damage"] in browser.text(".result")
+    for number, event in (1, "B takes slot 7"), (4, "B1 is promoted"), (2, "B crashes"):
         browser.click(f"#causes li:nth-child({number}) button")
         assert event in browser.text("#causes .current") and event in browser.text("#narration")
 
 
 def test_the_page_of_a_collision_agrees_with_the_report(browser, slotlab, tmp_path):
     open_answer(browser, slotlab, tmp_path, "epochs/collision")
-    answer = browser.text(".result").removeprefix("FOUND: ")
+    answer = join_words(browser.find(".result").text).removeprefix("FOUND: ")
     assert "takes epoch 3" in answer
     assert answer in " ".join(slotlab.output("check", "epochs/collision").split())
     assert "smaller ID than B" in browser.text("[data-node=A]")
@@ -535,8 +623,7 @@ def test_a_cell_of_the_map_has_the_cause_of_check(browser, timed, tmp_path):
     def assert_shows(title):
         assert browser.text("#title") == title
         text = timed.output(*browser.text("#command").split()[1:], status=1)
-        causes = [each.text.replace("\n", ". ") for each in browser.find_all("#causes li")]
-        assert " ".join(causes) == " ".join(text.split("\n\n")[1].split())
+        assert_has_the_story(browser, text)
 
     browser.click('[aria-label^="B crashes between 2 and 3"]')
     browser.wait_for_text("#narration", "B crashes")  # The run plays.

@@ -44,7 +44,7 @@ def run_in_chroot(tmp_path, download_dir, *args, status=0):
 
 def test_check_runs_in_an_empty_root(tmp_path, download_dir):
     text = run_in_chroot(tmp_path, download_dir, "check", "manual/wrong-order")
-    assert "Slot 7 has no owner" in text
+    assert "slot 7 has no owner" in " ".join(text.split())
 
 
 def test_binary_runs_a_server(download_dir):

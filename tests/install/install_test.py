@@ -37,7 +37,7 @@ def check_installation(tmp_path, prefix):
     text = call(
         prefix / "bin/slotlab", "check", scenarios / "manual/wrong-order.yaml", cwd=tmp_path
     )
-    assert "Slot 7 has no owner" in text
+    assert "slot 7 has no owner" in " ".join(text.split())
     version = call(prefix / "bin/slotlab", "--version").split()[1]
     assert call(prefix / "bin/slotlab-resume", "--version") == f"slotlab-resume {version}\n"
     assert (prefix / "share/doc/slotlab/interrupted-reshard.md").is_file()

@@ -86,6 +86,7 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(compare_server_test ARGS -k command LABELS slow live)
   slotlab_pytest(live_field FILE field_test.py LABELS slow live)
   slotlab_pytest(live_incidents FILE incidents_test.py LABELS slow live)
+  slotlab_pytest(live_needs FILE needs_test.py LABELS slow live)
   slotlab_pytest(live_ownership FILE ownership_test.py LABELS slow live)
   slotlab_pytest(live_docs FILE ../tools/cli/docs_test.py ARGS -k on_server LABELS slow live)
   slotlab_pytest(live_backport FILE compare_server_test.py ARGS -k backport

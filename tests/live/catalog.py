@@ -41,7 +41,6 @@ class Finding:
     is_mixed: bool = False
     runs: int = RUNS
     model_severity: str = "permanent"
-    replay: str = "confirmed"  # "recovered" for a deadlock that a timeout ends on servers
 
     def script(self, kind):
         return f"{DIRECTORY}/{self.name}/{kind}.scenario"
@@ -102,11 +101,13 @@ FINDINGS = [
     Finding(
         "reshard-during-atomic-migration", "A reshard during an atomic migration loses writes",
         LOST_WRITE, "procedure-terminates",
-        f"{DIRECTORY}/workarounds/atomic-then-reshard.scenario", REDIS[-2:], replay="recovered",
+        f"{DIRECTORY}/workarounds/atomic-then-reshard.scenario", REDIS[-2:],
+        model_severity="transient",  # A timeout ends the deadlock.
     ),
     Finding(
         "moves-both-ways", "Opposite reshards block two masters",
-        "replied cluster_state:fail", "procedure-terminates", ONE_AT_A_TIME, replay="recovered",
+        "replied cluster_state:fail", "procedure-terminates", ONE_AT_A_TIME,
+        model_severity="transient",  # A timeout ends the deadlock.
     ),
     Finding(
         "reshard-after-fix", "A reshard right after `fix` loses a slot",

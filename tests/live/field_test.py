@@ -67,10 +67,12 @@ def test_two_of_three_masters_crash_together(timed, release):
     assert timed_runs["extent"]["slots_without_owner"]["median"] > 10000
 
 
-def test_first_line_says_that_the_binary_diverges(slotlab):
+def test_first_paragraph_says_that_the_binary_diverges(slotlab):
     wrong_model = ["--dialect", "redis-8-bump-on-import", "--crash", "none"]
     text = slotlab.output("check", *wrong_model, "--runs", 1, "--server", install_server(REDIS))
-    assert "diverges" in text.splitlines()[0]
+    banner = " ".join(text.split("\n\n")[0].split())
+    assert "diverges" in banner
+    assert "no run that was tried ends" not in banner  # A run of the model loses data.
 
 
 def test_promoted_replica_trims_a_completed_export(slotlab):

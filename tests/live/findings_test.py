@@ -78,14 +78,13 @@ def is_violated_in_model(slotlab, write_file, finding, release):
     servers = make_server_options(finding, release)
     dialect = ["--dialect", MEASURED_DIALECTS[release]] if release in MEASURED_DIALECTS else []
     args = ["check", write_file(text), *servers, *dialect]
-    statuses = (1, 3) if finding.replay == "recovered" else (0, 1)
-    report = run_to_verdict(slotlab, *args, statuses=statuses)
+    report = run_to_verdict(slotlab, *args)
     MEASURED_DIALECTS[release] = report["dialect"]
     (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
     if result["verdict"] in ("holds", "bounded"):
         return False
     replays = {each["property"]: each["status"] for each in report["server"]["replays"]}
-    assert replays[finding.model_property] == finding.replay
+    assert replays[finding.model_property] == "confirmed"
     assert result["severity"] == finding.model_severity
     return True
 

@@ -223,7 +223,7 @@ CheckResult search_outcomes(CheckTarget target, std::uint32_t delays, bool adds_
 std::pair<Json, Json> make_searched_run(const std::string& dialect) {
   const CheckResult result =
       search_outcomes(generate_target(dialect, /*is_timed=*/false), 0, /*adds_clients=*/false);
-  RC_PRE(result.verdict.violation.has_value());
+  RC_PRE(!result.answer.findings.empty());
   const SearchResult& search = *result.search;
   auto [property, run] = search.documented_run;
   if (const auto failed = find_reported_property(search))
@@ -303,9 +303,8 @@ RC_GTEST_PROP(WorstOutcome, IsNoMilderWithMoreFaultsOrAWiderWindow, ()) {
     // With a delay, the runs with a client are only a sample.
     const CheckResult result =
         search_outcomes(load_varied_target({}, variation, dialect, {}), delays, delays == 0);
-    RC_PRE(result.unsearched.empty() && result.verdict.status != Status::inconclusive);
-    return std::pair(result.verdict.answer == Answer::fail,
-                     static_cast<int>(result.verdict.kind()));
+    RC_PRE(result.answer.unsearched.empty() && result.answer.status != Status::inconclusive);
+    return std::pair(result.answer.answer == Answer::fail, static_cast<int>(result.answer.kind()));
   };
   RC_ASSERT(find_worst(narrow) <= find_worst(wide));
 }

@@ -53,8 +53,10 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   return {.causes = true,
           .expected_causes = prints_all || options.report.json || options.server || options.open,
-          .comparison = prints_all,
-          .example = prints_all || options.trace,
+          .counted_causes = options.report.json || options.verbose || options.open || options.trace,
+          .known_risks = detail == Detail::full,
+          .comparison = detail == Detail::full,
+          .example = !options.quiet || options.trace,
           .any_example = options.verbose || options.open,
           .plot = options.open};
 }
@@ -140,7 +142,7 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   return question;
 }
 
-AnswerParts make_answer_parts(const CheckOptions& options, const std::string& file) {
+TextOptions make_text_options(const CheckOptions& options, const std::string& file, bool is_full) {
   const std::vector<std::string>& servers = options.server_options.servers;
   const bool is_file = !file.empty() && options.variation == Variation{};
   std::string unused = "run.yaml";
@@ -151,9 +153,9 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
   std::string check = "check " + shell_quote(file);
   if (options.dialect) check += " --dialect " + shell_quote(*options.dialect);
   if (options.search.max_delays) check += fmt::format(" --delays {}", *options.search.max_delays);
-  return {.trace = options.trace.value_or(""),
-          .verbose = options.verbose,
-          .quiet = options.quiet,
+  return {.verbose = options.verbose,
+          .quiet = options.quiet && is_full,
+          .trace = options.trace.value_or(""),
           .check_command = is_file ? format_server_command(check, servers, options.search.fail_on)
                                    : "the same command with",
           .show_command = (is_file || options.out ? "To see it: "
@@ -161,38 +163,20 @@ AnswerParts make_answer_parts(const CheckOptions& options, const std::string& fi
                           format_server_command(show, servers, {})};
 }
 
-std::string format_report_end(const CheckResult& result, const AnswerParts& parts, bool has_trace) {
-  const std::vector<TableRow> rows = list_outcome_rows(result);
-  std::string text =
-      rows.empty() ? "" : format_table(rows, /*indent=*/11).replace(0, 8, "Outcomes");
-  for (const auto& [label, line] : list_closing_lines(result))
-    text += format_answer_line(label, line);
-  if (has_trace && !parts.trace.empty())
-    text += "Watch      slotlab show " + shell_quote(parts.trace) +
-            (result.target().scenario ? " --open\n" : "\n");
-  if (!parts.verbose) return text;
-  if (!rows.empty()) text += format_estimate_details(result, parts.show_command);
-  return text + format_jobs(result.jobs) + format_search_details(result.target(), *result.search);
-}
-
 CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
-  const AnswerParts parts = make_answer_parts(options, given.file);
+  const TextOptions text = make_text_options(options, given.file, detail == Detail::full);
   ProgressLine progress(!options.quiet);
   const std::string prefix =
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
-  const bool prints_all = select_evidence(options, detail).comparison;
+  const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   const CheckResult result =
       answer_question(make_question(options, given, detail), progress.make_context(prefix));
   progress.clear();
   if (result.question.has_open_size)
     save_scenario(options.out, result.target(), options.search.max_delays);
-  if (options.property && !result.verdict.seed && !find_reported_property(*result.search))
+  if (options.property && !result.tells_timed_run() && !find_reported_property(*result.search))
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
-  CaseReport report = make_case_report(result, parts);
-  if (prints_all && result.search)
-    report.result->text += format_report_end(
-        result, parts,
-        report.trace && report.trace->driver != sim::kServerDriver && !result.verdict.seed);
+  CaseReport report = make_case_report(result, text);
   if (prints_all && options.out && !sim::is_stream(*options.out))
     report.result->text +=
         "Saved      To check the file, run: slotlab check " + shell_quote(*options.out) + "\n";
@@ -316,10 +300,11 @@ void declare(CLI::App& command, CheckOptions& options) {
       ->description(
           "Save the trace to FILE, for replay with slotlab show, and the logs of a failing "
           "binary next to it");
-  auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
+  auto* quiet = command.add_flag("--quiet", options.quiet,
+                                 "Print only the answer, and the verdicts of named properties");
   command
       .add_flag("--verbose", options.verbose,
-                "Also print the assumptions, and every verdict and event")
+                "Also print the owners after each event, the method and all assumptions")
       ->excludes(quiet);
   command.add_flag("--open", options.open, "Also show the answer and a plot in a browser")
       ->excludes(quiet);

@@ -115,10 +115,10 @@ TEST(Classifier, ExcusesOnlyWhatItShould) {
        transient,
        {{kImport, kClose}, "check: {always: [no-open-slots, slot-has-owner]}"},
        {{kImport, kClose, kDrop}, "check: {always: [no-open-slots, slot-has-owner]}"}},
-      {"the cycle renews a ban",
+      {"the cycle ends if the nodes have clocks",
        transient,
        {{kDrop, "A CLUSTER FORGET C", kAdd}, kOwnedInTheEnd, {}, 2},
-       {{kDrop, kAdd, "A CLUSTER FORGET C"}, kOwnedInTheEnd, {}, 1}},
+       {{kDrop, "A CLUSTER FORGET C"}, kOwnedInTheEnd, {}, 2}},
       {"the crash follows the recovery",
        transient,
        {{kImport, kClose}, kClosed, 2},
@@ -136,9 +136,15 @@ TEST(Classifier, ExcusesOnlyWhatItShould) {
 TEST(Classifier, LivenessPropertyMayRecoverUnlessTheRunIsACycle) {
   EXPECT_FALSE(classify_case({{kDrop, kAdd}, kOwnedInTheEnd}).is_violation);
   const Classification cycle =
-      classify_case({{kDrop, kAdd}, kOwnedInTheEnd, {}, /*cycle_after=*/1});
-  EXPECT_TRUE(cycle.is_violation);
+      classify_case({{kDrop, "A PING"}, kOwnedInTheEnd, {}, /*cycle_after=*/1});
+  EXPECT_TRUE(cycle.is_violation && !cycle.is_dismissed);
   EXPECT_EQ(cycle.severity, permanent);
+}
+
+// The search must know, because it has no proof once it has dismissed a run.
+TEST(Classifier, MarksTheRunsThatClocksHaveDismissed) {
+  EXPECT_TRUE(classify_case({{kDrop, kAdd}, kOwnedInTheEnd, {}, /*cycle_after=*/1}).is_dismissed);
+  EXPECT_FALSE(classify_case({{kDrop, kAdd}, kOwned}).is_dismissed);
 }
 
 }  // namespace classifier_test

@@ -27,8 +27,9 @@ std::string describe(const Job& job) {
   if (job.engine == Engine::timed_runs) return "timed runs";
   if (job.engine != Engine::level) return job.engine == Engine::walks ? "walks" : "exhaustive";
   const Variant& variant = job.variant;
-  return fmt::format("level {}{}{}{}{}{}{}", job.delays, job.is_required ? ", required" : "",
-                     job.is_sparse ? ", sparse" : "", job.simplified_property ? ", simpler" : "",
+  return fmt::format("level {}{}{}{}{}{}{}{}", job.delays, job.is_required ? ", required" : "",
+                     job.has_brief_delays ? ", brief" : "", job.is_sparse ? ", sparse" : "",
+                     job.simplified_property ? ", simpler" : "",
                      variant.has_refusal ? ", refusal" : "",
                      variant.check == Variant::Check::termination ? ", termination" : "",
                      variant.added_command.empty() ? "" : ", client " + variant.added_command[0]);
@@ -126,12 +127,16 @@ TEST(Plan, FindsEachOutcomeInOnePass) {
   const std::vector<JobResult> results = follow_plan(question, search_really(question));
   const Failures failures = list_failures(question, results);
   EXPECT_TRUE(failures.contains(OutcomeKind::outage) && failures.contains(OutcomeKind::data_loss));
-  EXPECT_THAT(list_jobs(results), ElementsAre("timed runs", "level 0", "level 1"));
+  EXPECT_THAT(list_jobs(results),
+              ElementsAre("timed runs", "level 0", "level 1", "level 1, brief"));
 }
 
+// Only the last job does, which looks for a run that needs less than one that is already known.
 TEST(Plan, DoesNotDependOnTheTimedRuns) {
   const auto list_searches = [](const Question& question, const Runner& search, OutcomeKind timed) {
-    return map_to_vector(follow_plan(question, search, timed), [](const JobResult& each) {
+    std::vector<JobResult> results = follow_plan(question, search, timed);
+    if (results.back().job.has_brief_delays) results.pop_back();
+    return map_to_vector(results, [](const JobResult& each) {
       const Job& job = each.job;
       return std::tuple(describe(job), job.max_work, job.min_work, job.max_faults, job.stop_at,
                         job.ignored_properties);
@@ -160,9 +165,9 @@ TEST(Verdict, ReportsATimedRunThatContradictsAProof) {
   const auto decide = [&](OutcomeKind timed) {
     return make_verdict(question, follow_plan(question, search_really(question), timed), {});
   };
-  EXPECT_EQ(decide(OutcomeKind::done).verdict.answer, Answer::pass);
+  EXPECT_EQ(decide(OutcomeKind::done).answer.answer, Answer::pass);
   const CheckVerdict result = decide(OutcomeKind::outage);
-  EXPECT_EQ(result.verdict.answer, Answer::fail);
+  EXPECT_EQ(result.answer.answer, Answer::fail);
   EXPECT_EQ(result.contradiction, run::Departure::none);
   EXPECT_FALSE(contains(result.search->search.properties, sim::Verdict::holds,
                         &sim::PropertyResult::verdict));

@@ -10,6 +10,9 @@ slotlab_pytest(claims_proofs_test FILE claims_test.py LABELS slow huge
 slotlab_pytest(claims_wider_test FILE claims_test.py LABELS slow huge
   ARGS -k generated_failures --scenarios=200)
 slotlab_pytest(client_probes_test)
+slotlab_pytest(consistency_test SPLIT)
+slotlab_pytest(consistency_sample_test FILE consistency_test.py LABELS slow huge
+  ARGS -k generated --scenarios=200)
 slotlab_pytest(contradiction_test ARGS -k "not on_a_binary")
 slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS slow huge
   ARGS -k in_timed_runs --scenarios=500)
@@ -30,13 +33,12 @@ slotlab_pytest(docs_commands_test FILE docs_test.py LABELS slow long
   ARGS -k "(other_commands or README) and not on_server")
 slotlab_pytest(failover_test)
 slotlab_pytest(fault_groups_test SPLIT)
+slotlab_pytest(first_use_test SPLIT)
 slotlab_pytest(frequency_test SPLIT ARGS -k "not on_a_binary")
 slotlab_pytest(fuzz_test LABELS sanitize)
 slotlab_pytest(guarded_migration_test LABELS slow huge)
 slotlab_pytest(handover_test SPLIT)
 slotlab_pytest(headline_test SPLIT)
-slotlab_pytest(headline_sample_test FILE report_test.py LABELS slow huge
-  ARGS -k generated --scenarios=200)
 slotlab_pytest(help_test SPLIT)
 slotlab_pytest(hostile_input_test LABELS sanitize)
 slotlab_pytest(initial_orders_test)
@@ -61,6 +63,8 @@ slotlab_pytest(redirections_test LABELS slow long)
 slotlab_pytest(recall_test LABELS slow huge)
 slotlab_pytest(reduction_test SPLIT LABELS sanitize)
 slotlab_pytest(report_test SPLIT)
+slotlab_pytest(report_traces_test FILE report_test.py LABELS slow huge
+  ARGS -k generated --scenarios=200)
 slotlab_pytest(route_test)
 slotlab_pytest(scenarios_test LABELS slow long ARGS -k "not every_dialect and not is_proved")
 slotlab_pytest(two_streams_proof_test FILE scenarios_test.py LABELS slow huge ARGS -k is_proved)

@@ -338,7 +338,7 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
         (result,) = report["properties"]
         model = ORDER.index(result["severity"])
         # Only the replay has a refused MIGRATE, since the scenario does not list that fault.
-        is_likely = model > 1 and not result["delays"] and not report["needs_refusal"]
+        is_likely = model > 1 and not result["needs"] and not report["needs_refusal"]
         # The search may leave out the crash, but every random run has it.
         no_fault = write_file(re.sub("faults: .*", "", text), "no-fault.yaml")
         for runs in (8, 64, 512):

@@ -175,8 +175,8 @@ expect: {views-agree: holds}
 
 
 def test_truncated_search_reports_no_spurious_run(slotlab):
-    result = slotlab.run("check", "scenarios/atomic/one-command.yaml", "--max-states", 300)
-    assert result.returncode == 0 and "did not fit" in " ".join(result.stdout.split()), result
+    args = ("check", "scenarios/atomic/one-command.yaml", "--max-states", 300, "--verbose")
+    slotlab.expect(0, "did not fit", *args)
 
 
 def test_unreached_steps_and_faults_are_reported(slotlab, write_file):

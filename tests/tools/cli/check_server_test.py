@@ -50,8 +50,9 @@ def test_confirms_every_counterexample_and_nothing_else(slotlab, server):
 
 
 def test_binary_runs_if_the_model_finds_nothing(slotlab, server, tmp_path):
-    output = slotlab.expect(0, "3 masters, no failure in 50 runs", "check", RIGHT_ORDER, *server)
-    assert output.startswith("NO FAILURE FOUND")
+    output = slotlab.expect(0, "no failure in a sample of 50 runs", "check", RIGHT_ORDER, *server)
+    assert output.startswith("NO FAILURE FOUND") and "Not proof" in output
+    assert "on 3 masters" in " ".join(output.split())
     slotlab.output("check", RIGHT_ORDER, *server, "--runs", 2, "--junit", tmp_path / "r.xml")
     assert "in 2 runs" in ElementTree.parse(tmp_path / "r.xml").find(".//system-out").text
 

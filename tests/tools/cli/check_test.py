@@ -71,9 +71,11 @@ CHECK_KEYS = [
     "states_bytes",
     "tables_bytes",
     "sent_bytes",
+    "question",
     "headline",
     "outcome",
     "extent",
+    "examples",
     "counterexamples",
     "unowned_slot",
     "unsearched",
@@ -102,7 +104,7 @@ PROPERTY_KEYS = [
     "chain",
     "mechanism",
     "finding",
-    "delays",
+    "needs",
     "min_delays",
     "order",
     "trace",
@@ -153,7 +155,7 @@ def test_scenario_suite(slotlab, tmp_path):
     result = slotlab.run("check", directory)
     assert result.returncode == 1
     assert "FAIL" in result.stdout
-    assert "A> SETSLOT 7 NODE B" in result.stdout  # the counterexample is printed
+    assert "A gives slot 7 to B on SETSLOT NODE" in result.stdout  # the run is told
     (directory / "broken.yaml").write_text("title: [\n", encoding="utf-8")
     result = slotlab.run("check", directory, "--json")
     assert result.returncode == 2
@@ -165,8 +167,9 @@ def test_scenario_suite(slotlab, tmp_path):
 def test_json_keys_are_documented(slotlab):
     for target in (SMALL_MODEL, WRONG_ORDER):
         report = json.loads(slotlab.run("check", target, "--json").stdout)
-        assert list(report) == CHECK_KEYS
-        assert report["format"] == "slotlab-check/5"
+        # A textbook model has no question.
+        assert list(report) == [k for k in CHECK_KEYS if k != "question" or target == WRONG_ORDER]
+        assert report["format"] == "slotlab-check/6"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
     document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")
@@ -320,7 +323,7 @@ def test_junit_report_is_utf8(slotlab, tmp_path, write_file):
 def test_junit_report_has_no_color_codes(slotlab, tmp_path):
     report = tmp_path / "report.xml"
     run_on_terminal(slotlab, "check", write_inverted(tmp_path, WRONG_ORDER), "--junit", report)
-    assert "FAIL  Slot 7 has no owner" in report.read_text()
+    assert "FAIL  slot-has-owner is violated" in report.read_text()
     assert "\x1b" not in report.read_text()
 
 
@@ -358,7 +361,7 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert "1. In step 5, A gives slot 7 to B" in result.stdout
+    assert "In step 5, A gives slot 7 to B" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
     assert "permanent: Slot 7 has no owner. In step 5" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
@@ -369,7 +372,7 @@ def test_failure_summary_names_the_unexpected_verdict(slotlab, tmp_path, write_f
     text = (ROOT / WRONG_ORDER).read_text().replace("crashed: reached", "crashed: unreachable")
     slotlab.output("check", write_file(text), "--junit", tmp_path / "junit.xml", status=1)
     failure = xml.parse(tmp_path / "junit.xml").find(".//failure")
-    assert failure.get("message") == "'crashed' reached; expected unreachable"
+    assert failure.get("message") == "crashed is reached; expected: unreachable"
 
 
 def test_time_limit_below_one_second_is_reported(slotlab):

@@ -11,7 +11,7 @@ import xml.etree.ElementTree
 
 import pytest
 
-from harness import ROOT, SEED
+from harness import ROOT, SEED, split_report
 
 COLLISION = "tests/data/claims/collision-with-a-bystander.yaml"
 TWO_LOSSES = "tests/data/claims/excused-and-unexcused-loss.yaml"
@@ -28,11 +28,10 @@ def label_steps(steps):
     return [{"step": f"s{number}", **step} for number, step in enumerate(steps)]
 
 
-def read_searched(slotlab, *args, status=0):
-    """Returns the line `Searched` of the default report."""
-    lines = slotlab.output("check", *args, status=status).split("\nSearched")[1].splitlines()
-    rest = itertools.takewhile(lambda line: line.startswith(" "), lines[1:])
-    return " ".join(" ".join([lines[0], *rest]).split())
+def read_coverage(slotlab, *args):
+    """Returns the line `Not proof` of an all-clear, and the line `Method` that --verbose adds."""
+    parts = split_report(slotlab.output("check", *args, "--verbose"))
+    return parts["Not proof"], parts["Method"]
 
 
 def test_a_partition_can_heal_between_two_suspicions(slotlab):
@@ -43,8 +42,8 @@ def test_a_partition_can_heal_between_two_suspicions(slotlab):
 def test_a_proof_needs_the_nodes_that_the_reduction_drops(slotlab):
     report = check(slotlab, COLLISION, NO_TIMED_RUNS)
     assert (report["answer"], report["pruned_nodes"]) == ("FAIL", [])
-    bounded = read_searched(slotlab, COLLISION, NO_TIMED_RUNS, "--delays", 0)
-    assert "on 4 of the 5 nodes" in bounded
+    brief, method = read_coverage(slotlab, COLLISION, NO_TIMED_RUNS, "--delays", 0)
+    assert "on 5 masters (reduced to 4" in brief and "on 4 of the 5 nodes" in method
 
 
 @pytest.mark.parametrize("window", ((), ("--between", "b2,b3")))
@@ -57,16 +56,19 @@ def test_an_excused_loss_does_not_hide_another(slotlab, window):
 
 def test_a_level_names_its_schedule_its_clients_and_what_it_omits(slotlab):
     question = "--masters 3 --dialect valkey-9 --pause A --between 1,2 --delays 1"
-    assert read_searched(slotlab, *question.split(), NO_TIMED_RUNS) == (
+    brief, method = read_coverage(slotlab, *question.split(), NO_TIMED_RUNS)
+    assert "with up to one late message or timer, on 3 masters" in brief
+    assert method == (
         "All runs with up to 1 delay of messages or timers, on all 6 nodes, without clients. "
-        "Runs with more delays, another order of simultaneous events or a stale heartbeat were "
-        "not tried. Runs with one client command were only sampled.")
+        "Runs with more delays, another order of simultaneous events or a heartbeat that is out of "
+        "date when it arrives were not tried. Runs with one client command were only sampled.")
 
 
 def test_a_level_that_does_not_fit_makes_the_claim_smaller(slotlab):
     args = ("--crash", "C", "--masters", 3, "--max-states", "20k", NO_TIMED_RUNS)
     assert check(slotlab, *args)["bounded"]["completed_delays"] == 0
-    assert "with a delay did not fit" in read_searched(slotlab, *args)
+    brief, method = read_coverage(slotlab, *args)
+    assert "no message or timer is late" in brief and "with a delay did not fit" in method
     assert check(slotlab, *args, "--delays", 1)["status"] == "inconclusive"
 
 
@@ -82,6 +84,14 @@ def test_the_timed_runs_come_first_and_each_job_is_listed(slotlab):
 def test_a_search_that_is_stopped_leaves_the_timed_runs(slotlab):
     report = check(slotlab, "--partition", "C", "--delays", 3, "--runs", 2, "--max-states", 1000)
     assert (report["status"], report["timed_runs"]["runs"]) == ("inconclusive", 2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", ("retry-until-ready", "forget-a-suspected-master"))
+def test_damage_that_timers_end_is_neither_a_failure_nor_a_proof(slotlab, name):
+    """SOURCE: Redis 8.8.0 takes the events of the run that the search dismisses, and recovers."""
+    report = check(slotlab, f"tests/data/claims/{name}.yaml", NO_TIMED_RUNS)
+    assert (report["answer"], report["examples"]) == ("NO FAILURE FOUND", [])
 
 
 def make_join(*commands, epochs=(), **more):
@@ -111,8 +121,10 @@ def test_the_epochs_of_a_cluster_that_a_node_joins_are_varied(slotlab, write_fil
     (make_join(**{"current-epoch": 9}), "of the possible orders"),
 ))
 def test_an_order_that_is_not_varied_rules_out_a_proof(slotlab, write_file, scenario, omission):
-    output = slotlab.expect(0, omission, "check", write_file(scenario))
+    output = slotlab.expect(0, omission, "check", write_file(scenario), "--verbose")
     assert output.startswith("NO FAILURE FOUND")
+    default = split_report(output.split("\nSetting")[0])
+    assert "only some orders" in default["Not proof"] or omission in default["Assumes"]
 
 
 def test_two_masters_can_share_the_greatest_epoch(slotlab):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from harness import find_violation
+from harness import find_violation, split_report
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -62,12 +62,12 @@ def test_documented_steps_pass_and_state_the_assumption(slotlab, write_file):
     assert "no-clients" in report["assumptions"]
 
 
-def test_success_without_a_move_is_in_the_first_lines(slotlab, write_file):
+def test_success_without_a_move_is_reported(slotlab, write_file):
     poll = "to: B, send: CLUSTER MIGRATION STATUS ALL, until: lacks running, retries: unlimited"
     text = make_scenario(["to: B, send: CLUSTER MIGRATION IMPORT 7 7", poll])
     text += "faults: [{crash: B}]\nclients: {sessions: {c: {program: [GET foo]}}}\n"
     output = slotlab.output("check", write_file(text), "--delays", 1)
-    assert "slot 7 unmoved" in " ".join(output.split("\n\n")[0].split())
+    assert "slot 7 unmoved" in split_report(output)["Also"]
 
 
 @pytest.mark.parametrize(

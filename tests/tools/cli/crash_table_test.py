@@ -22,6 +22,8 @@ def assert_equals_check(slotlab, cell):
     counts = {kind: report["timed_runs"]["outcomes"][kind]["runs"] for kind in KINDS}
     usual = max(reversed(KINDS), key=counts.get)
     possible = [kind for kind in KINDS if counts[kind] or kind in report["counterexamples"]]
+    # Beside a failure, a cell omits the known risks that no timed run has. Most crashes have one.
+    possible += [each["outcome"] for each in report["examples"] if each["failure"]]
     worst = max([*possible, report["outcome"] or "done"], key=KINDS.index)
     counts["no owner"] = report["timed_runs"]["extent"]["slots_without_owner"]["runs"]
     ends = {line["end"]: line["runs"] for line in cell["lines"] if line["end"]}
@@ -45,6 +47,7 @@ def test_cells_are_the_answers_of_their_commands(slotlab):
 def test_whole_table(slotlab, args):
     text = slotlab.run("crash-points", *args, timeout=3 * HANG_SECONDS).stdout
     height = 56 if args == WRONG_ORDER else 55  # Its example command takes two lines.
+    height += 1 + text.count("rarely ")  # What a rare outcome needs can take a line of its own.
     assert len(text.splitlines()) <= height and max(map(len, text.splitlines())) <= 80
     assert "not fully checked" not in text
     output = slotlab.run("crash-points", *args, "--json", timeout=3 * HANG_SECONDS).stdout
@@ -56,9 +59,9 @@ def test_whole_table(slotlab, args):
 def test_another_outage_does_not_hide_a_slot_without_an_owner(slotlab):
     """B is a replica after its failover, so it refuses step 4. A has then given the slot up."""
     args = ("check", *WRONG_ORDER, "--failover", "B", "--between", "2,3", "--masters", 3)
-    text = slotlab.output(*args, "--delays", 1, "--no-frequency", status=1)
-    assert "no owner" not in text.split("\n\n")[0]
-    assert re.search("No owner +In another run of the search, slot 7 has no owner", text)
+    text = slotlab.output(*args, "--delays", 1, "--runs", 10, status=1)
+    assert "no owner" not in " ".join(text.split("\n\n")[0].split())
+    assert re.search("Also +In a run of the search, slot 7 has no owner", text)
 
 
 def test_a_step_for_many_masters_has_one_row(slotlab):

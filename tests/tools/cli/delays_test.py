@@ -93,7 +93,7 @@ def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_pat
     path = write_file(FAILOVER.replace("holds", "violated"))
     message = "not violated within the bound; expected: violated"
     slotlab.expect(3, message, "check", path, "--delays", 0, "--junit", junit)
-    assert "is bounded: no violation with 0 delays" in junit.read_text()
+    assert f'message="slot-has-owner is {message}' in junit.read_text()
     assert slotlab.json("check", path, "--delays", 0, status=3)["answer"] == "INCONCLUSIVE"
 
 

@@ -9,6 +9,7 @@ masked; a line "..." matches any number of lines. Any other command must reach a
 
 import dataclasses
 import difflib
+import itertools
 import json
 import os
 import re
@@ -117,13 +118,39 @@ def matches(example, actual):
     return re.fullmatch(pattern, text) is not None
 
 
+def update_gap(example, actual):
+    """Returns the excerpts of `actual` that stand for those of `example`, all of which differ.
+
+    An excerpt starts at the line that is most like its first. It keeps its length, but ends
+    neither within an indented paragraph nor beyond an empty line.
+    """
+    lines, position = [], 0
+    parts = [list(part) for _, part in itertools.groupby(example, lambda line: line == "...")]
+    for index, part in enumerate(parts):
+        if part[0] == "...":
+            lines += part
+            continue
+        ratios = [
+            difflib.SequenceMatcher(None, part[0].split(), line.split()).ratio()
+            for line in actual[position:]
+        ]
+        start = position + (ratios.index(max(ratios)) if index > 0 and ratios else 0)
+        position = len(actual) if index == len(parts) - 1 else start + len(part)
+        if index < len(parts) - 1 and "" not in part and "" in actual[start:position]:
+            position = actual.index("", start)
+        while position < len(actual) and actual[position].startswith(" "):
+            position += 1
+        lines += actual[start:position]
+    return lines
+
+
 def update_output(example, actual):
     """Returns the actual lines, except where the example has "..." in their place."""
     lines = []
     matcher = difflib.SequenceMatcher(None, example, actual, autojunk=False)
     for _, start, end, actual_start, actual_end in matcher.get_opcodes():
-        is_omitted = "..." in example[start:end]
-        lines += example[start:end] if is_omitted else actual[actual_start:actual_end]
+        old, new = example[start:end], actual[actual_start:actual_end]
+        lines += update_gap(old, new) if "..." in old else new
     return lines
 
 
@@ -134,6 +161,9 @@ def test_output_matching():
     assert not matches(["309 states"], ["310 states"])
     assert not matches(["a"], ["a", "b"])
     assert update_output(["a", "b", "c", "...", "z"], list("axycdez")) == [*"axyc", "...", "z"]
+    actual = ["FAIL x", "  y", "", "Also z", "Repair in 3 runs", "Avoid it"]
+    updated = ["FAIL x", "  y", "...", "Repair in 3 runs", "..."]
+    assert update_output(["FAIL a", "...", "Repair in 2 runs", "..."], actual) == updated
 
 
 @pytest.mark.long

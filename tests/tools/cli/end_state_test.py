@@ -197,15 +197,15 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
     assert {each["name"]: each["verdict"] for each in report["properties"]}[args[-1]] == "violated"
     assert report["outcome"] == "unfinished"
     # It does give up the slot if a client has deleted that key.
-    assert answer(text, 1).startswith("FAIL Outage: slot 3300 has no owner")
+    banner = answer(text, 1)
+    assert banner.startswith("FAIL") and "an outage: slot 3300 has no owner" in banner
 
 
 @pytest.mark.parametrize("importing", ["A", "B"])
 def test_step_that_names_the_node_itself(slotlab, write_file, importing):
     text = read_case("own-id-with-a-reader").replace("IMPORTING B", f"IMPORTING {importing}")
-    report = " ".join(slotlab.output("check", write_file(text), "--delays", 1, status=1).split())
-    for part in ("to itself", "Data loss"):
-        assert part in report
+    report = slotlab.output("check", write_file(text), "--delays", 1, "--verbose", status=1)
+    assert "data loss" in " ".join(report.split("\n\n")[0].split()) and "to itself" in report
 
 
 @pytest.mark.parametrize("forgetting, status", [("", 1), ("AB", 1), ("ABC", 0)])

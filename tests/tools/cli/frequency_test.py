@@ -6,11 +6,10 @@ chance of a false alarm below 1e-6.
 
 import json
 import math
-import re
 
 import pytest
 
-from harness import SEED, is_unchecked, mask_json
+from harness import SEED, is_unchecked, mask_json, split_report
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Without the migrating state, A accepts writes of keys that have moved.
@@ -345,12 +344,13 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     report = slotlab.output("check", path, "--trace", trace, "--verbose", status=1)
     suggested = report.split("To see it: slotlab ")[1].splitlines()[0].split()
     shown = slotlab.output(*suggested, status=1)
-    assert shown.split("(")[0] == report.split("(")[0]
+    damage = "acknowledged write to slot 7 is lost (permanent)"
+    assert all(damage in split_report(text)["Answer"] for text in (shown, report))
     assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
     expecting = write_file(LEAVES_KEYS + "expect: {no-lost-writes: violated}\n", "expecting.yaml")
     for args in ([path], [trace], [path, "--property", "no-lost-writes"], [expecting]):
         assert slotlab.output("show", *args, status=1) == shown
-    slotlab.expect(1, f"timed run with --seed {suggested[-1]}", "check", path, path)
+    slotlab.expect(1, f"That run (--seed {suggested[-1]})", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<2<3<4")
     assert slotlab.json(*orders, status=1)["answer"] == "FAIL"
 
@@ -360,10 +360,10 @@ def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_pa
     path = tmp_path / "question.yaml"
     args = ("--crash", "A", "--keys", 100, "--max-depth", 1, "--runs", 40, "--seed", SEED)
     # Over half of the runs do damage, so none does for fewer than 1 seed in 10^12.
-    report = " ".join(slotlab.output("check", *args, "--out", path, "--verbose", status=1).split())
-    seed, time, unit = re.search(r"--seed (\d+) \(permanent crash of A, (\d+)(.)", report).groups()
-    events = slotlab.json("show", path, "--seed", seed, status=1)["events"]
-    assert {"at_us": int(time) * (1 if unit == "u" else 1000), "text": "crash A"} in events
+    told = slotlab.json("check", *args, "--out", path, status=1)["examples"][0]
+    (time,) = [line["at_us"] for line in told["story"] if "A crashes" in line["text"]]
+    events = slotlab.json("show", path, "--seed", told["seed"], status=1)["events"]
+    assert {"at_us": time, "text": "crash A"} in events
 
 
 # Whole operations.

@@ -65,8 +65,8 @@ def test_step_must_succeed_in_every_run(slotlab):
 
 
 def test_damage_that_binaries_repair_is_not_confirmed(slotlab):
-    """The model has no timeout for this MIGRATE, so it reports a deadlock."""
-    args = ["findings/moves-both-ways", "--server", install_server(REDIS), "--runs", 1]
+    """Only the model suppresses the heartbeats that repair it."""
+    args = [DATA / "silent-owner.yaml", "--server", install_server(REDIS), "--runs", 1]
     assert list_replays(slotlab.json("check", *args, status=3)) == ["recovered"]
 
 

@@ -52,8 +52,9 @@ def assert_keeps_cluster(slotlab, dump, tmp_path):
         lowest_slots[name] = int(slots[0].split("-")[0]) if slots else 16384
     by_name = sorted(lowest_slots, key=lambda name: (len(name), name))
     assert by_name == sorted(lowest_slots, key=lowest_slots.get)
-    assert re.search(r"Setting +Slot \d moves from A to B", report)
-    assert slotlab.output("check", path, status=1) == report.split("Nodes ")[0]
+    assert re.search(r"while slot \d moves from A to B", report)
+    without_nodes = re.sub(r"(?m)^(Nodes|Saved) .*\n( .*\n)*", "", report)
+    assert slotlab.output("check", path, status=1) == without_nodes
 
 
 @pytest.mark.parametrize("name", REAL)

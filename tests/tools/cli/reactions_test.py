@@ -4,6 +4,8 @@ The outcomes follow their definition in docs/reference/results.md. Where a time 
 Redis 8.8.0 or Valkey 9.1.0, a comment gives it.
 """
 
+import json
+
 import pytest
 
 SIX_NODES = "title: t\ncluster: {masters: 3, replicas: 1}\n"
@@ -88,15 +90,20 @@ def count(timed, outcome):
 
 def test_full_node_is_an_outage(slotlab, write_file):
     report = check(slotlab, write_file(FULL), "--runs", 10)
-    assert report.startswith("DOCUMENTED OUTAGE Outage in 10 of only 10 runs")
+    assert report.startswith("DOCUMENTED OUTAGE") and "10 runs end in an outage" in report
+    assert count(time_runs(slotlab, write_file(FULL)), "outage") == 10
     assert "writes to B fail with OOM" in report and "ends by itself" not in report
     assert check(slotlab, write_file(FULL), "--no-frequency").startswith("DOCUMENTED OUTAGE")
 
 
 def test_lost_shard_has_lost_its_data(slotlab):
-    report = check(slotlab, "--crash", "C+C1", "--masters", 3, "--runs", 10)
-    assert report.startswith("DOCUMENTED LOSS Data loss in 10 of only 10 runs")
-    assert "typically all commands fail until someone acts" in report
+    args = ("--crash", "C+C1", "--masters", 3)
+    timed = time_runs(slotlab, *args)
+    assert count(timed, "data loss") == 10
+    assert timed["extent"]["unavailable_us"]["median"] == "forever"
+    report = check(slotlab, *args, "--runs", 10)
+    assert report.startswith("DOCUMENTED LOSS") and "10 runs lose data" in report
+    assert "all clients of A and B get CLUSTERDOWN" in report
     assert "loses" not in report.split("--cluster fix")[1]
 
 
@@ -126,7 +133,7 @@ operator: {{retries: unlimited, steps: [{steps}]}}
 faults: [{{crash: A, restart: never, after-step: 1}}]
 """)
     args = ("check", path, "--delays", 0, "--traffic", 0, "--runs", 3)
-    assert "data loss in 3 of only 3 runs" in " ".join(slotlab.run(*args).stdout.lower().split())
+    assert count(json.loads(slotlab.run(*args, "--json").stdout)["timed_runs"], "data loss") == 3
 
 
 def test_move_that_has_arrived_is_done(slotlab, write_file):
@@ -219,7 +226,7 @@ def test_procedure_reacts_to_a_fault(slotlab, write_file):
     timed = time_runs(slotlab, write_file(TAKEOVER))
     assert count(timed, "done") == 10 and timed["stopped_runs"] == 0
     assert timed["extent"]["duration_us"]["worst"] < 4e6  # Valkey took 3 s.
-    assert "waits for a fault at step see-A" in check(slotlab, write_file(TAKEOVER), "--runs", 1)
+    assert "waits for a fault at step 'see-A'" in check(slotlab, write_file(TAKEOVER), "--runs", 1)
 
 
 def test_replica_reports_the_crash_of_its_master(slotlab, write_file):
@@ -235,7 +242,7 @@ def test_replica_reports_the_crash_of_its_master(slotlab, write_file):
 def test_step_that_fails_after_the_fault_is_named(slotlab, write_file):
     text = FORGET.replace("FORGET B", "FAILOVER").replace("continue", "stop")
     path = write_file(text + CRASH_OF_B)
-    assert 'stops at step a with "ERR' in check(slotlab, path, "--no-frequency", status=3)
+    assert "stops at step 'a' with \"ERR" in check(slotlab, path, "--no-frequency", status=3)
 
 
 def test_wait_for_one_fault_opens_the_window_of_another(slotlab, write_file):
@@ -248,11 +255,10 @@ def test_wait_for_one_fault_opens_the_window_of_another(slotlab, write_file):
 
 def test_forget_blocks_the_election_until_its_ban_ends(slotlab, write_file):
     path = write_file(FORGET + CRASH_OF_B)
-    timed = time_runs(slotlab, path, status=1)
+    timed = time_runs(slotlab, path)
     assert timed["stopped_runs"] == 0 and count(timed, "done") == 10
     assert 60e6 < timed["extent"]["error_time_us"]["median"] < 150e6  # Redis took 81 to 143 s.
-    report = check(slotlab, path, "--no-frequency", status=1)
-    assert "forgets B, and so cannot vote for its replica B1" in report
+    assert check(slotlab, path, "--no-frequency").startswith("NO FAILURE FOUND")
     path = write_file(FORGET.replace("FORGET B", "FORGET B1") + CRASH_OF_B)
     report = check(slotlab, path, "--no-frequency", status=1)
     assert "forgets B1, and so cannot vote for it" in report
@@ -265,7 +271,7 @@ def test_fix_after_forget_destroys_the_shard(slotlab, write_file):
 
 def test_endless_poll_shows_its_last_reply(slotlab, write_file):
     path = write_file(IMPORT.replace("7 completed", "7 failed"))
-    assert "(last reply: state completed)" in check(slotlab, path, "--runs", 1, status=3)
+    assert "B keeps replying: state completed" in check(slotlab, path, "--runs", 1, status=3)
 
 
 def test_cause_says_why_a_master_is_not_replaced(slotlab, write_file):

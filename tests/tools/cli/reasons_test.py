@@ -24,7 +24,7 @@ NOT_NOTES = r"(fault|crash|restart|partition|refuse)\b.*|.*/start"
 def assert_chain_is_in_run(slotlab, path, trace):
     """Returns whether a reason is known."""
     trace.unlink(missing_ok=True)
-    report = slotlab.run("check", path, "--threads", 1, "--trace", trace)
+    report = slotlab.run("check", path, "--threads", 1, "--trace", trace, "--verbose")
     if not trace.exists():  # `fuzz` can find a run with more delays than `check` tries.
         assert report.returncode in (0, 3), report.stderr
         return False

@@ -150,7 +150,7 @@ timed-runs: {config-write: 90ms, socket-write: 1us}
 """)
     found = slotlab.json("check", path, "--runs", 1, "--seed", SEED, status=1)["recovery"]
     assert found["first_seed"] is None and found["resume"]["outcomes"]["done"] == 1
-    assert slotlab.json("check", path, "--no-frequency", status=1)["recovery"] is None
+    assert slotlab.json("check", path, "--no-frequency", status=1)["recovery"] == found
 
 
 def test_the_counterexample_can_have_an_added_client(slotlab):

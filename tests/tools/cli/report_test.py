@@ -1,15 +1,15 @@
 """The wording and layout of reports, the result that all commands share, and `check --goal`.
 
 Tests of behaviour assert the fields of --json, so that they do not depend on the wording.
---scenarios sets the number of generated failures and questions.
+--scenarios sets the number of generated failures.
 """
 
+import contextlib
 import fcntl
 import json
 import math
 import os
 import pty
-import random
 import re
 import shutil
 import struct
@@ -29,9 +29,11 @@ from harness import (
     TRANSCRIPT,
     UNREACHABLE_FAULT,
     WRONG_ORDER,
+    flatten,
     run_on_terminal,
+    split_report,
 )
-from questions import generate_question
+from questions import generate_failing_question
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -45,15 +47,18 @@ MODIFIED = "redis-7.0-vote-persisted"
 RIGHT_WITH_FAULTS = ROOT / "scenarios/manual/right-order.yaml"
 
 
-def flatten(text):
-    return " ".join(text.split())
-
-
 def assert_readable(text, max_lines):
     lines = text.splitlines()
     assert len(lines) <= max_lines, text
     assert max(map(len, lines)) <= 80, text
     assert not re.search(r"no longer true|1638[0-2]|after \d+ events", text), text
+
+
+def assert_same_run(shown, checked):
+    """Compares `show` on a trace with `check`. The trace has the sizes of the search."""
+    shown, checked = split_report(shown), split_report(checked)
+    damage = re.sub(r"^FAIL If .*? \((Redis|Valkey) [^)]*\), ", "", shown["Answer"])
+    assert damage in checked["Answer"] and shown["Story"] == checked["Story"]
 
 
 def count_rows(text, columns=80):
@@ -159,8 +164,13 @@ def test_goal_is_never_ignored(slotlab, message, args):
 def test_first_example_without_timed_runs(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
     assert_readable(text, 30)
-    assert text.startswith("FAIL  Outage: slot 7 has no owner, its 3 keys are unreadable")
-    slotlab.expect(1, "Needs 1 delay.", "check", *BETWEEN, "--verbose")
+    parts = split_report(text)
+    assert parts["Answer"].startswith("FAIL If B crashes between steps 4 and 5 while slot 7 moves")
+    assert "an outage: slot 7 has no owner, its 3 keys are unreadable" in parts["Answer"]
+    assert parts["Needs"].startswith("A race: B crashes")
+    full = slotlab.expect(1, "Found with 1 delay.", "check", *BETWEEN, "--verbose")
+    table = full.split("according to\n")[1].split("\n\n")[0]
+    assert re.findall(r"(?m)^  (\d)\. (\w+)", table) == [*zip("1234", ["B", "B", "A", "B1"])]
 
 
 def test_redirections_and_collision_take_one_command(slotlab):
@@ -174,29 +184,15 @@ def test_redirections_and_collision_take_one_command(slotlab):
 def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
     text = (ROOT / "scenarios/atomic/cancelled-after-the-grant.yaml").read_text()
     text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
-    report = slotlab.output("check", write_file(text))
+    report = slotlab.output("check", write_file(text), "--verbose")
     assert "owner of slot 3300" in flatten(report)
 
 
 def test_first_example(timed):
     text = timed.output("check", *BETWEEN, status=1)
     assert count_rows(text) <= 30
-    _, causes, table, _ = text.split("\n\n")
-    order = "1. .*B takes.* 2. B crashes.* 3. B1 is promoted.* 4. .*A gives"
-    assert re.search(order, flatten(causes))
-    assert re.findall(r"(?m)^  (\d)\. (\w+)", table) == [*zip("1234", ["B", "B", "B1", "A"])]
-
-
-@pytest.mark.long
-def test_reports_of_generated_questions_fit_one_screen(timed, pytestconfig, tmp_path):
-    reports = {16: [], 32: []}
-    for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 4)):
-        dialect, args = generate_question(seed, tmp_path, masters=(None, 3, 4, 12))
-        text = timed.run("check", *args, "--dialect", dialect, "--delays", 1, "--runs", 20).stdout
-        reports[16 if text.startswith(("NO FAILURE FOUND", "PASS")) else 32].append(text)
-    for limit, texts in reports.items():
-        long = [text for text in texts if count_rows(text) > limit]
-        assert len(long) <= max(3, len(texts) // 10), "\n".join(long)
+    order = " ms .*B takes.* B crashes.* A gives.* s .*B1 is promoted"
+    assert re.search(order, split_report(text)["Story"])
 
 
 @pytest.mark.parametrize("columns", (64, 132))
@@ -205,10 +201,12 @@ def test_report_has_the_width_of_the_terminal(slotlab, columns):
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
     command = [slotlab.path, "check", "--crash", "A", "--between", "1,2", "--runs", "10"]
     subprocess.run(command, stdout=terminal, env=os.environ | {"NO_COLOR": "1"}, check=False)
+    os.close(terminal)
     text = b""
-    while b"commands/s" not in text:
-        text += os.read(reader, 4096)
-    os.close(terminal), os.close(reader)
+    with contextlib.suppress(OSError):  # end of output
+        while part := os.read(reader, 4096):
+            text += part
+    os.close(reader)
     assert columns - 20 < max(map(len, text.splitlines())) <= columns
 
 
@@ -216,7 +214,7 @@ def test_summary_of_fuzz_leads_to_the_details(slotlab):
     text = slotlab.output("fuzz", "--count", 40, status=1)
     assert count_rows(text) <= 30
     command = re.search("Details +slotlab (.*)", text)[1].split()
-    assert "\n  1. " in slotlab.output(*command, status=1)
+    assert " ms " in split_report(slotlab.output(*command, status=1))["Story"]
 
 
 @pytest.mark.parametrize("target", (WRONG_ORDER, RIGHT_ORDER, SMALL_MODEL))
@@ -230,10 +228,11 @@ def test_verbose_adds_sections_to_one_report(slotlab, target):
     assert "Explored:" in labels
 
 
-def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
+def test_quiet_adds_the_verdicts_of_named_properties(slotlab):
     result = slotlab.run("check", WRONG_ORDER, "--quiet")
     count = len(json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)["properties"])
-    verdicts, assumptions = result.stdout.split("\n\n")
+    answer, verdicts, assumptions = result.stdout.split("\n\n")
+    assert slotlab.output("check", WRONG_ORDER).startswith(answer + "\n\n")
     assert len([line for line in verdicts.splitlines() if not line.startswith(" ")]) == count
     assert max(map(len, result.stdout.splitlines())) <= 100
     assert assumptions.startswith("Assumes: ")
@@ -259,7 +258,7 @@ def test_verdicts_are_colored_only_on_a_terminal(slotlab):
 @pytest.mark.long
 def test_pass_does_not_deny_a_documented_loss(slotlab):
     text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert re.match("DOCUMENTED LOSS Data loss: no .* of B, their 3 keys are lost", flatten(text))
+    assert re.match("DOCUMENTED LOSS .*data loss: no .* of B, their 3 keys are lost", flatten(text))
     slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
 
 
@@ -267,10 +266,10 @@ def test_pass_does_not_deny_a_documented_loss(slotlab):
 def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
     # The CLUSTER SETSLOT manual gives the loop as the reason for the order of steps 1 and 2.
     banner = flatten(slotlab.output("check", "--order", "2,1,3,4,5,6", status=1).split("\n\n")[0])
-    assert "The documented order has this failure too. Because step 2" in banner
-    assert "a client is redirected in a loop, even without a fault" in banner
+    assert "The documented steps have this failure too" in banner
+    assert re.search("Because step 2 .* in a loop until step 1 .* even without a fault", banner)
     swapped = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--verbose", status=1)
-    assert "has this failure too" not in flatten(swapped) and "Needs      0 delays" in swapped
+    assert "this failure too" not in flatten(swapped) and "Found with 0 delays" in swapped
 
 
 def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
@@ -301,8 +300,8 @@ def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
 @pytest.mark.parametrize(
     "name, status, phrase",
     [
-        ("waits-forever", 3, "can stay forever at step 4 without the reply that it waits for"),
-        ("gives-up", 0, "can stop at step 4 without the reply that it waits for"),
+        ("waits-forever", 3, "can stay forever at step 4, because B does not show"),
+        ("gives-up", 0, "can stop at step 4, because B does not show"),
         ("ignored-error", 3, "(CLUSTER REPLICATE A) fails in every run"),
         ("anchor-is-lost", 0, "DOCUMENTED OUTAGE"),
     ],
@@ -318,29 +317,17 @@ def test_end_of_the_run_is_in_the_first_lines(slotlab, name, status, phrase):
         (RIGHT_ORDER, 0, "PASS"),
         (SMALL_MODEL, 0, "PASS"),
         (f"{RIGHT_ORDER} --max-depth 2", 3, "INCONCLUSIVE"),
-        ("--crash C --between 1,2 --delays 0", 0, "NO FAILURE FOUND  On 3 and 5 masters,"),
-        ("--crash C --between 1,2 --delays 0 --masters 3", 0, "NO FAILURE FOUND  On 3 masters,"),
     ],
 )
 def test_report_starts_with_the_answer(slotlab, question, status, start):
     assert slotlab.output("check", *question.split(), status=status).startswith(start)
 
 
-def generate_failing_question(seed):
-    """A fault of the source or the destination, or other steps than the documented ones."""
-    rng = random.Random(seed)
-    args = ["--dialect", rng.choice(["redis-8", "redis-8", "redis-7.0", "valkey-9"]), "--delays", 1]
-    args += ["--masters", rng.choice([2, 3, 3, 3, 4]), "--max-states", "30k"]
-    steps = list("12345")
-    if rng.random() < 0.5:
-        moved = steps.pop(rng.randrange(5))
-        steps[(i := rng.randrange(5)) : i] = moved * rng.randrange(2)
-        args += ["--order", ",".join(steps)]
-    elif "redis-7.0" not in args and rng.random() < 0.3:
-        args, steps = [*args, "--atomic"], list("12")
-    fault = rng.choice(["--crash", "--crash", "--restart", "--pause", "--partition", "--failover"])
-    window = rng.choice(list(zip(["start", *steps], [*steps, "end"])))
-    return [*args, fault, rng.choice("AB"), "--between", ",".join(window)]
+@pytest.mark.parametrize("options, sizes", [((), "3 and 5"), (("--masters", 3), "3")])
+def test_all_clear_names_the_sizes_that_were_searched(slotlab, options, sizes):
+    text = slotlab.output("check", "--crash", "C", "--between", "1,2", "--delays", 0, *options)
+    assert text.startswith("NO FAILURE FOUND")
+    assert f"on {sizes} masters" in split_report(text)["Not proof"]
 
 
 @pytest.mark.long
@@ -351,8 +338,7 @@ def test_trace_of_generated_failures_has_their_headline(slotlab, pytestconfig, t
         report = slotlab.run("check", *args, "--threads", 1, "--trace", tmp_path / "t")
         assert report.returncode in (0, 1, 3), report.stderr
         if report.returncode == 1:
-            shown = slotlab.output("show", tmp_path / "t", status=1).split("\n\n")[0]
-            assert flatten(report.stdout).startswith(flatten(shown)), args
+            assert_same_run(slotlab.output("show", tmp_path / "t", status=1), report.stdout)
 
 
 def test_expected_violation_exits_0(slotlab):
@@ -482,25 +468,24 @@ operator:
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
         ("--order 1,2,3,5 --crash none --slots 0-99", ["a few of the slots, slots 0, 99"]),
-        ("--failover A --atomic --dialect valkey-9", ["Data loss: an acknowledged write"]),
-        ("--pause A --atomic --masters 3 --replicas 0", ["only on A", "a reply reaches clients"]),
+        ("--failover A --atomic --dialect valkey-9", ["data loss: an acknowledged write"]),
+        ("--pause A --atomic --masters 3 --replicas 0 --verbose", ["only on A", "a reply reaches"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
-        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "Outage"]),
-        ("--order 1,2,4,5,6", ["Data loss: slot 7 loses its 3 keys"]),
-        ("tests/data/field/open-slot-hides-lost-keys.yaml --restart B", ["FAIL Outage"]),
+        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "an outage"]),
+        ("--order 1,2,4,5,6", ["data loss, even without a fault: slot 7 loses its 3 keys"]),
+        ("tests/data/field/open-slot-hides-lost-keys.yaml --restart B", ["can be an outage"]),
     ],
 )
 def test_report_has_the_point(slotlab, tmp_path, question, phrases):
     text = slotlab.output("check", *question.split(), "--trace", tmp_path / "t", status=1)
     assert all(phrase in flatten(text) for phrase in phrases), text
-    shown = slotlab.output("show", tmp_path / "t", status=1)
-    assert shown.split("\n\n")[:2] == text.split("\n\n")[:2]
+    assert_same_run(slotlab.output("show", tmp_path / "t", status=1), text)
 
 
 def test_finding_has_its_workaround(slotlab):
-    slotlab.expect(0, "Safer Run one migration at a time", "check", "findings/moves-both-ways")
+    slotlab.expect(0, "Avoid Run one migration at a time", "check", "findings/moves-both-ways")
 
 
 def test_list_of_dialects_has_the_other_method(timed):
@@ -512,7 +497,7 @@ def test_list_of_dialects_has_the_other_method(timed):
 @pytest.mark.long
 def test_safer_alternative_has_its_option_and_its_risk(timed):
     args = ("check", "--crash", "A", "--masters", 3, "--keys", 100, "--delays", 0, "--runs", 40)
-    timed.expect(1, "Safer Use atomic migration (--atomic)", *args)
+    timed.expect(1, "Avoid Use atomic migration (--atomic)", *args)
     args = ("check", "--slots", "0-99", "--crash", "B", "--runs", 60)
     timed.expect(1, "rarer, but can hit all 100 slots", *args)
 
@@ -535,19 +520,21 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
 def test_the_report_lists_the_commands(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(timed.output(*args, status=1).split())
-    assert "Of 3 runs that need repair, resuming the move repairs 3 (docs" in text
+    assert re.search("Resume the move with slotlab-resume .* restores service in all 3 runs", text)
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
 
 def test_recoveries_of_some_runs_are_called_a_sample(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 40, "--delays", 0]
-    assert re.search(r"Of \d+ sampled runs", timed.output(*args, status=1))  # at most 30
+    repair = split_report(timed.output(*args, status=1))["Repair"]
+    assert int(re.search(r"(\d+) runs that it was tried on", repair)[1]) <= 30
 
 
 def test_unfinished_runs_have_a_reason(timed):
     args = ["check", "--order", "1,2,3,4", "--crash", "none", "--runs", 3, "--delays", 0]
-    assert re.search("unfinished .*with an open slot", timed.output(*args, status=1))
+    text = timed.expect(1, "slot 7 is still open on A", *args, "--verbose")
+    assert re.search("unfinished 3 of 3 runs; .* a slot stays open", flatten(text))
 
 
 def test_report_names_the_saved_scenario(slotlab, tmp_path):
@@ -564,9 +551,10 @@ def test_a_collision_says_who_takes_which_epoch_and_why(slotlab):
 
 def test_the_table_has_the_epochs_only_if_a_cause_names_them(slotlab):
     assert "epochs/collision-loses-a-slot" in slotlab.output("list")
-    text = flatten(slotlab.output("check", "epochs/collision-loses-a-slot"))
+    text = flatten(slotlab.output("check", "epochs/collision-loses-a-slot", "--verbose"))
     assert "Redis 8" in text and re.search("epochs .* A=2 B=2 .* A=3 B=2", text)
-    assert "epochs" not in slotlab.output("check", *BETWEEN, status=1)
+    full = slotlab.output("check", *BETWEEN, "--verbose", status=1)
+    assert "epochs" not in full.split("according to\n")[1].split("\n\n")[0]
 
 
 # Timed runs.
@@ -576,9 +564,11 @@ def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = timed.expect(1, "outage none in 2 runs; the search found the run above", *args)
-    assert text.startswith("FAIL  Outage found by the search, but in no timed run: slot 7 has no")
-    assert "Outcomes" not in timed.output(*args[:-4], "--no-frequency", status=1)
+    text = timed.expect(1, "outage none in 2 runs; the search has found it", *args, "--verbose")
+    parts = split_report(text)
+    assert re.match("FAIL .* can be an outage: slot 7 has no .* No timed run has", parts["Answer"])
+    assert parts["Needs"].startswith("A race") and "--seed" not in parts["Story"]
+    assert "timed run" not in flatten(timed.output(*args[:-4], "--no-frequency", status=1))
 
 
 def test_the_window_names_the_fault(timed, write_file):
@@ -599,21 +589,21 @@ def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(timed, wr
 @pytest.mark.long
 def test_a_large_operation_says_what_its_few_runs_are_worth(timed):
     args = "check --slots 0-999 --keys 100 --crash none --masters 3 --delays 0".split()
-    text = " ".join(timed.output(*args).split())
-    runs = int(re.search(r"data loss none in (\d+)", text)[1])
+    text = flatten(timed.output(*args))
+    runs = int(re.search(r"of only (\d+) runs", text)[1])
     assert 3 <= runs < 20 and "100,000 keys" in text
     assert f"with a share of up to {math.ceil(100 - 100 * 0.025 ** (1 / runs))} %" in text
 
 
 def test_failing_timed_run_replaces_an_inconclusive_search(timed):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
-    text = timed.expect(1, "The example is the timed run", *args)
+    text = timed.expect(1, "That run (--seed", *args)
     assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
 
 
 def test_answer_has_the_count_of_its_outcome(timed):
     args = ("check", "--crash", "B", "--delays", 0, "--between")
-    timed.expect(0, "NO FAILURE FOUND Unfinished in 3 of only 3 runs", *args, "start,1", "--runs=3")
+    timed.expect(0, "stays unfinished in 3 of only 3 runs", *args, "start,1", "--runs=3")
     args += ("2,3", "--runs", 10, "--dialect", "redis-8,valkey-9")
     text = timed.expect(1, "Outage in 10 of 10 runs", *args)
     assert "Unfinished in 10 of 10 runs" in flatten(text)
@@ -661,7 +651,7 @@ max-delays: 0
 """)
     args = ("check", path, "--masters", 9, "--replicas", 2, "--verbose")
     text = slotlab.expect(0, "on 9 masters and 18 replicas", *args)
-    assert "3 replicas" not in text and "On 9 masters (reduced" in text.splitlines()[0]
+    assert "3 replicas" not in text and "on 9 masters (reduced" in split_report(text)["Not proof"]
 
 
 def test_bounded_verdict_is_explained(slotlab, write_file):
@@ -684,9 +674,9 @@ def test_incomplete_level_is_explained(slotlab):
     "question, status, phrase",
     [
         ("--crash B --between 3,4 --max-states 300", 1, "The search for data loss is incomplete"),
-        ("--crash A --between 4,5 --delays 1 --dialect valkey-9", 1, "keeps 8 of 10 nodes"),
+        ("--crash A --between 4,5 --delays 1 --dialect valkey-9 --verbose", 1, "keeps 8 of 10"),
         ("--crash C --masters 3 --delays 0 --verbose", 0, "(transient)"),
-        ("--crash none --slots 0-9 --delays 0", 0, "; 30 keys"),
+        ("--crash none --slots 0-9 --delays 0", 0, ", 30 keys)"),
         ("--crash none --slots 0-9 --delays 0", 0, "2 of 10 moving slots and 6 of 30 keys"),
     ],
 )

@@ -37,7 +37,7 @@ def test_same_property_is_transient_if_the_destination_survives(slotlab, write_f
 def test_search_continues_past_a_transient_violation(slotlab, delays, severity):
     report = check(slotlab, DEMO / "unannounced-claim.yaml", "--delays", delays)
     assert report["severity"] == severity
-    assert all(delay.startswith("gossip from B to") for delay in report["delays"])
+    assert all((need["subject"], need["from"]) == ("gossip", "B") for need in report["needs"])
 
 
 def test_shortest_counterexample_does_not_hide_a_permanent_one(slotlab):
@@ -52,7 +52,7 @@ def test_undone_failover_is_permanent_although_the_invariant_recovers(slotlab, t
     assert report["severity"] == "permanent"
     assert "the failover from B to B1 is undone" in report["outcome"]
     assert "on SETSLOT NODE, and bumps its config epoch" in report["cause"]
-    assert report["delays"]
+    assert report["needs"]
     replayed = slotlab.json("show", trace, status=1)["properties"][0]
     assert (replayed["severity"], replayed["holds_at_end"]) == ("permanent", True)
 
@@ -86,7 +86,9 @@ expect: {linearizable: violated}
 def test_unreplicated_write_of_a_crashed_master_is_documented(slotlab, write_file):
     report = check(slotlab, write_file(WRITE_AND_CRASH))
     assert report["severity"] == "documented"
-    assert report["delays"] == ["replication from A to A1, until A crashes permanently"]
+    (need,) = report["needs"]
+    assert (need["subject"], need["from"], need["to"]) == ("replication", "A", ["A1"])
+    assert need["until"] == "A crashes permanently"
 
 
 def test_documented_loss_does_not_hide_a_loss_by_the_operator(slotlab, write_file):
@@ -106,7 +108,7 @@ def test_missing_key_on_an_up_to_date_replica_is_not_a_stale_read(slotlab):
 def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):
     path = write_file(WRITE_AND_CRASH.replace(": violated", ": holds"))
     junit, sarif = tmp_path / "junit.xml", tmp_path / "sarif.json"
-    slotlab.expect(1, "(documented risk, ", "check", path, "--junit", junit, "--sarif", sarif)
+    slotlab.expect(1, "(documented risk)", "check", path, "--junit", junit, "--sarif", sarif)
     assert ElementTree.parse(junit).find(".//failure").get("type") == "documented"
     (result,) = json.loads(sarif.read_text())["runs"][0]["results"]
     assert result["properties"] == {"severity": "documented"}

@@ -49,8 +49,8 @@ def test_counterexample_replays(slotlab, tmp_path):
 
 def test_permanent_violation_is_that_of_check(slotlab, tmp_path):
     """B's other slots lack an owner only until B1 is promoted."""
-    trace = tmp_path / "run.trace"
-    slotlab.expect(1, "Slot 7", "check", "--crash", "B", "--between", "4,5", "--trace", trace)
+    trace, fault = tmp_path / "run.trace", ("--crash", "B", "--between", "4,5")
+    slotlab.expect(1, "slot 7 has no owner", "check", *fault, "--trace", trace)
     text = " ".join(slotlab.output("show", trace, status=1).split())
     assert "slot 7 has no owner (permanent)" in text
 
@@ -161,4 +161,4 @@ def test_documented_damage_is_no_failure(slotlab, write_file):
     """The cluster specification permits the loss of a master that has no replica."""
     path = write_file("title: t\ncluster: {masters: 3}\nfaults: [{crash: C, restart: never}]\n")
     assert slotlab.json("check", path)["answer"] == "DOCUMENTED LOSS"
-    assert slotlab.json("show", path)["verdict"] != "violated"
+    assert slotlab.output("show", path).startswith("DOCUMENTED LOSS")

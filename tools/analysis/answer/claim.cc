@@ -90,6 +90,27 @@ std::string describe_conditions(const AnswerScope& scope) {
   return scope.conditions.empty() ? "" : "assumes that " + join(scope.conditions, ", and that ");
 }
 
+std::string describe_extent(const AnswerScope& scope) {
+  if (!scope.all_states && !scope.delays) return {};
+  std::string text = "The search tried all runs";
+  if (scope.all_states) {
+    text += fmt::format(" ({})", format_count(*scope.all_states, "state"));
+  } else {
+    text += scope.delays == 0u ? " in which no message or timer is late"
+            : scope.delays == 1u
+                ? " with up to one late message or timer"
+                : fmt::format(" with up to {} late messages or timers", *scope.delays);
+  }
+  if (scope.masters > 0)
+    text += ", on " + describe_sizes(scope, scope.all_states ? std::nullopt : scope.delays);
+  if (scope.kept_node_count < scope.nodes && scope.kept_masters == scope.masters)
+    text += fmt::format(", with {} of the {} nodes", scope.kept_node_count, scope.nodes);
+  if (!scope.kept_slots.empty()) text += ", with " + scope.kept_slots;
+  if (scope.epoch_orders > 0) text += ", in only some orders of the config epochs";
+  if (!scope.all_states && scope.is_limited_by_budget) return text + "; --delays 1 goes further.";
+  return text + "; see --verbose.";
+}
+
 std::string describe_scope(const AnswerScope& scope) {
   const std::string claim = describe_claim(scope);
   std::vector<std::string> sentences, omitted, sampled;
@@ -99,7 +120,7 @@ std::string describe_scope(const AnswerScope& scope) {
     std::vector<std::string>& list = scope.has_walks ? sampled : omitted;
     list.emplace_back(*scope.delays == 0 ? "delays" : "more delays");
     list.emplace_back("another order of simultaneous events");
-    list.emplace_back("a stale heartbeat");
+    list.emplace_back("a heartbeat that is out of date when it arrives");
   }
   if (claim.empty() && scope.has_walks) sampled = {"a random order of events"};
   if (scope.has_added_clients)

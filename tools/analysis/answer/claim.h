@@ -46,7 +46,11 @@ std::string describe_delays(std::uint32_t delays);
 // Returns "assumes that keys survive a restart", or "" if a proof has no conditions.
 std::string describe_conditions(const AnswerScope& scope);
 
-// Returns the line "Searched": two or three sentences, or "" if nothing was completed or sampled.
+// Returns one sentence on how far the search has looked, or "" if it has completed nothing.
+std::string describe_extent(const AnswerScope& scope);
+
+// Returns the line "Method" of --verbose: two or three sentences, or "" if nothing was completed
+// or sampled.
 std::string describe_scope(const AnswerScope& scope);
 
 // Returns the clusters of an all-clear: "5 masters", "3 and 5 masters" or, if `delays` is not the

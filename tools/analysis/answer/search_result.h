@@ -28,7 +28,7 @@ struct RunOrigin {
 // A run in which an operator gets no further, because of an error or a condition that stays false.
 struct ProcedureStop {
   std::string step, reply;  // The label of the step, and the error; either can be empty.
-  std::optional<std::string> last_poll = {};            // See Operator::excerpt_last_poll().
+  std::string wait = {};    // See describe_wait().
   std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
   bool needs_fault = false, needs_delay = false;
   bool is_endless = false;       // The operator waits forever, in a run without faults.
@@ -72,14 +72,15 @@ struct SearchResult : SearchFindings {
   std::vector<RunOrigin> origins;  // Empty if all runs belong to the target as it is.
   std::vector<bool> unexpected;    // The verdict is conclusive, but not the expected one.
   std::vector<std::optional<Timeline>> timelines;  // Its counterexample or witness, for display.
-  std::vector<std::optional<ViolationSummary>> violations;
+  std::vector<std::optional<Finding>> violations;
 
   std::string witness_event;  // How the reported run reaches its goal, as a clause, if known.
+  RunTable witness_table;
 
   // The violations that are milder than SearchOptions::fail_on.
   std::vector<properties::Violation> tolerated;
   // The worst of them that is an outage or a loss of data, with its property and its run.
-  std::optional<ViolationSummary> documented;
+  std::optional<Finding> documented;
   std::pair<std::size_t, sim::Run> documented_run;
   std::vector<scenario::Assumption> assumptions;  // The limits within which the verdicts are valid.
   std::optional<std::size_t> selected_property;   // The one whose run the user has asked for.

@@ -126,15 +126,16 @@ bool is_shortest_run(const sim::PropertyResult& property) {
 
 std::string format_procedure_stop(const ProcedureStop& stop) {
   if (stop.awaits_fault)
-    return "the procedure waits for a fault" + (stop.step.empty() ? "" : " at step " + stop.step);
+    return "the procedure waits for a fault" +
+           (stop.step.empty() ? "" : " at step " + oper::quote_label(stop.step));
   std::string text = stop.needs_fault ? "after a fault, " : "";
   if (stop.needs_delay && !stop.needs_fault) text = "when a message is late, ";
   const char* const may_stop = stop.is_endless ? "can stay forever" : "can stop";
   text += fmt::format("the procedure {}", stop.is_in_every_run ? "stops" : may_stop);
-  if (!stop.step.empty()) text += " at step " + stop.step;
-  text += stop.reply.empty() ? " without the reply that it waits for"
-                             : fmt::format(" with \"{}\"", stop.reply);
-  if (stop.reply.empty() && stop.last_poll) text += " (last reply: " + *stop.last_poll + ")";
+  if (!stop.step.empty()) text += " at step " + oper::quote_label(stop.step);
+  text += !stop.reply.empty() ? fmt::format(" with \"{}\"", stop.reply)
+          : stop.wait.empty() ? " without the reply that it waits for"
+                              : ", because " + stop.wait;
   if (stop.open_slot) text += fmt::format(", which leaves {} open", format_slots(*stop.open_slot));
   return text;
 }

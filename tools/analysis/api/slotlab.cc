@@ -13,7 +13,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/os/stopwatch.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/check/check.h"
 
@@ -122,12 +122,12 @@ Report make_report(const CheckResult& answer) {
   Report report;
   report.title = target.title;
   report.dialect = target.dialect;
-  report.status = to_public(answer.verdict.status);
-  report.answer = answer_name(answer.verdict.answer);
-  report.outcome = describe_answer(answer.verdict);
-  report.timed_runs = answer.verdict.count_runs();
+  report.status = to_public(answer.answer.status);
+  report.answer = answer_name(answer.answer.answer);
+  report.outcome = describe_answer(answer.answer);
+  report.timed_runs = answer.answer.count_runs();
   if (answer.estimate) report.damaged_runs = answer.estimate->count_damaged();
-  report.seed = answer.verdict.seed;
+  report.seed = answer.answer.told() ? answer.answer.told()->seed : std::nullopt;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     report.properties.push_back(make_property_report(target, result, i));
   }

@@ -104,7 +104,7 @@ struct PropertyReport {
 
 struct Report {
   // The verdicts compared with the scenario's expectations. Without expectations, every property
-  // must hold. `bounded` counts as `holds`.
+  // must hold. `bounded` counts as `holds`. An expected outcome is compared with the worst one.
   enum class Status : std::uint8_t {
     passed,        // All verdicts are as expected. This includes expected violations.
     failed,        // At least one verdict is conclusive and not as expected.

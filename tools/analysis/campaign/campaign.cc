@@ -301,7 +301,7 @@ class Campaign {
     const sim::BudgetScope for_all(options_.budget, sim::kGraceSeconds);
     const std::vector<ShrunkRun>& shrunk = failures_.shrunk_runs();
     result_.findings = sim::run_local_batch(workers_, shrunk.size(), [&](std::size_t i) {
-      Finding finding = record_finding(options_, shrunk[i], result_.server);
+      ShrunkFailure finding = record_finding(options_, shrunk[i], result_.server);
       finding.occurrences.runs = failures_.count_runs(shrunk[i]);
       return finding;
     });
@@ -317,7 +317,7 @@ class Campaign {
 };
 }  // namespace
 
-std::string format_with_excuse(const Finding& finding) {
+std::string format_with_excuse(const ShrunkFailure& finding) {
   return properties::format_with_excuse(finding.violation) +
          (finding.has_recurred ? "" : " (this did not recur when the run was repeated)");
 }

@@ -67,7 +67,7 @@ struct Occurrences {
   }
 };
 
-struct Finding {
+struct ShrunkFailure {
   Signature signature;      // identifies the failure across runs and builds
   Occurrences occurrences;  // its seed is that of the run that was shrunk
   // The size of the scenario before and after shrinking.
@@ -80,8 +80,8 @@ struct Finding {
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
 
-// Describes the violation, with a note if Finding::has_recurred is false.
-std::string format_with_excuse(const Finding& finding);
+// Describes the violation, with a note if ShrunkFailure::has_recurred is false.
+std::string format_with_excuse(const ShrunkFailure& finding);
 
 struct CampaignResult {
   Status status = Status::inconclusive;
@@ -89,7 +89,7 @@ struct CampaignResult {
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
-  std::vector<Finding> findings;               // crashes and hangs, then undocumented causes
+  std::vector<ShrunkFailure> findings;         // crashes and hangs, then undocumented causes
   std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
   std::map<Signature, properties::Violation> tolerated_outcomes;  // an example of each

@@ -145,11 +145,11 @@ ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure) 
   return shrinker.shrink(kViolationShrinkRuns, /*waits_briefly=*/false);
 }
 
-Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
-                       const std::string& server_description) {
+ShrunkFailure record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
+                             const std::string& server_description) {
   const Reduction& reduction = shrunk.reduction;
   const scenario::Scenario original = options.make_scenario(shrunk.original.seed);
-  Finding finding;
+  ShrunkFailure finding;
   finding.signature = shrunk.signature;
   finding.occurrences.seed = shrunk.original.seed;
   finding.operations_before = make_identity_reduction(original, /*seed=*/0).operations.size();

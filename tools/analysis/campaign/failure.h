@@ -38,8 +38,8 @@ Origin find_origin(const CampaignOptions& options, const FailingRun& failure);
 ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure);
 // Repeats the shrunk run on new servers, as the user will. If the budget ends
 // that, the finding has no events and logs.
-Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
-                       const std::string& server_description);
+ShrunkFailure record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
+                             const std::string& server_description);
 
 // Reduces the many failures of a campaign to a few shrunk runs. Failures with the same signature
 // form a group. A shrunk run explains each group with the same violation and cause, and at least

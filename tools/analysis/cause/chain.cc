@@ -525,7 +525,10 @@ class ChainSearch {
 
   void explain_missing_owner() {
     for (const std::string& node : index_.nodes()) {
-      const Entry last = index_.find_last(node, {take_slot, give_up_slot}, end());
+      Entry last = index_.find_last(node, {take_slot, give_up_slot}, end());
+      // What a node has on its disk only matters if it starts again.
+      if (has_trigger(last, {Trigger::disk}) && index_.is_down(node, end()))
+        last = index_.find_last(node, {take_slot}, end());
       if (last == nullptr) continue;
       const Entry loss = last->effect == take_slot ? index_.find_last(node, {crash}, end()) : last;
       if (loss == nullptr || is_handed_over(loss)) continue;
@@ -916,11 +919,49 @@ std::vector<std::string> describe_chain(const Chain& chain) {
   return sentences;
 }
 
+std::vector<Chain::Sentence> explain_slot_damage(const History& history,
+                                                 const properties::Outcome& outcome,
+                                                 const properties::Violation& explained,
+                                                 protocol::SlotRange slots) {
+  const bool is_unowned = contains_slot(outcome.unowned_slots, slots.first) &&
+                          explained.property != properties::kSlotHasOwner;
+  const bool is_refused =
+      !explained.key.empty() && outcome.unowned_slots.empty() && !outcome.refused_slots.empty();
+  if (!is_unowned && !is_refused) return {};
+  const Chain chain = find_chain(
+      history, {.property = is_unowned ? properties::kSlotHasOwner : properties::kSlotsServed,
+                .slots = slots});
+  return chain.kinds.empty() ? std::vector<Chain::Sentence>() : chain.sentences;
+}
+
 std::vector<Chain::Sentence> explain_missing_failovers(const History& history,
                                                        protocol::Slot slot) {
   chain_search::ChainSearch search(history, slot, /*key=*/{});
   search.explain_missing_failovers();
   return search.make_chain().sentences;
+}
+
+std::vector<Chain::Sentence> explain_promotions(const History& history, const Chain& chain) {
+  std::vector<Chain::Sentence> sentences;
+  for (const Chain::Sentence& each : chain.sentences) {
+    const protocol::Reason* const promotion =
+        find_by(each.reasons, &protocol::Reason::effect, Effect::promote);
+    if (promotion == nullptr || promotion->trigger != Trigger::election) continue;
+    const auto is_about_master = [&](const RecordedReason& reason) {
+      return reason.effect == Effect::mark_failed && reason.peer == promotion->peer &&
+             reason.event < each.event;
+    };
+    // The replica acts on its last mark, which comes from the latest declaration before it.
+    const RecordedReason* const own = find_last_if(history, [&](const RecordedReason& reason) {
+      return is_about_master(reason) && reason.node == promotion->node;
+    });
+    const RecordedReason* const mark = find_last_if(history, [&](const RecordedReason& reason) {
+      return own && &reason <= own && is_about_master(reason) && reason.trigger != Trigger::gossip;
+    });
+    if (mark && !contains(chain.sentences, mark->event, &Chain::Sentence::event))
+      sentences.push_back({mark->event, {*mark}});
+  }
+  return sentences;
 }
 
 std::vector<std::string> list_minority_replicas(const Chain& chain) {

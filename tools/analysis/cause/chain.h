@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/outcome.h"
 #include "models/properties/violation.h"
 #include "tools/analysis/cause/history.h"
 
@@ -27,6 +28,7 @@ struct Chain {
     Weight weight = Weight::detail;
   };
   std::vector<Sentence> sentences = {};  // in the order of time; at most kMaxSentences
+  std::vector<Sentence> context = {};    // see explain_promotions(); only a story has these
   // name_reason() of the reasons that the damage needs, even if they get no sentence, and how they
   // are related, such as "same-source". If this is empty, no reason is known, and the sentences are
   // only the last changes.
@@ -37,9 +39,19 @@ struct Chain {
 Chain find_chain(const History& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read = {});
 
+// Returns why these slots have no owner or are refused, if `outcome` has that besides the damage
+// that is `explained`. `history` is that of a whole run.
+std::vector<Chain::Sentence> explain_slot_damage(const History& history,
+                                                 const properties::Outcome& outcome,
+                                                 const properties::Violation& explained,
+                                                 protocol::SlotRange slots);
+
 // Returns why no replica has replaced each master that stays down, whether or not that master has
 // the damaged slot. `history` is that of a whole run.
 std::vector<Chain::Sentence> explain_missing_failovers(const History& history, protocol::Slot slot);
+
+// Returns why each master that the chain replaces by an election has been marked as failed.
+std::vector<Chain::Sentence> explain_promotions(const History& history, const Chain& chain);
 
 // Returns the replicas that, according to the chain, are not elected for lack of a majority.
 std::vector<std::string> list_minority_replicas(const Chain& chain);

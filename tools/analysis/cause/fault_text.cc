@@ -1,35 +1,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/judge/event_clause.h"
 
 namespace slotlab {
-namespace {
-
-// REQUIRES: `kind` delays messages, not timers.
-const char* name_delayed_messages(Delay::Kind kind) {
-  if (kind == Delay::Kind::bus) return "gossip";
-  if (kind == Delay::Kind::command) return "an abandoned command";
-  return kind == Delay::Kind::replication ? "replication" : "traffic";
-}
-
-// Whether `delay` spans a fault and a later suspicion (PFAIL), and so outlasts the node timeout.
-bool outlasts_detection(const RunHistory& history, const Delay& delay) {
-  bool has_fault = false;
-  for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
-    const RunHistory::Event& event = history.event(position);
-    if (sim::is_fault(event.action.kind())) has_fault = true;
-    const auto& args = event.label.id.args;  // For a timer, the first is its name.
-    if (has_fault && !args.empty() && args.front() == "suspect") return true;
-  }
-  return false;
-}
-
-}  // namespace
 
 std::string describe_fault(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
@@ -68,33 +45,6 @@ std::string describe_event(const RunHistory& history, std::size_t position) {
   }
   if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
   return fmt::format("{} receives a message from {}", event.label.to, event.label.from);
-}
-
-std::vector<std::string> describe_delays(const RunHistory& history,
-                                         const std::vector<Delay>& delays) {
-  const sim::System& system = *history.target().system;
-  std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
-  for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
-  std::vector<std::string> clauses;
-  for (const auto& [key, group] : groups) {
-    const Delay::Kind kind = key.first;
-    const std::string& sender = system.name(key.second);
-    std::vector<std::string> receivers;
-    std::size_t end = 0;  // the position of the last event that overtakes a delay of the group
-    bool outlasts_timeout = false;
-    for (const Delay& delay : group) {
-      receivers.push_back(system.name(delay.to));
-      end = std::max(end, delay.end);
-      if (outlasts_detection(history, delay)) outlasts_timeout = true;
-    }
-    const std::string delayed = kind == Delay::Kind::timers
-                                    ? "a timer of " + sender
-                                    : fmt::format("{} from {} to {}", name_delayed_messages(kind),
-                                                  sender, join_with_and(receivers));
-    clauses.push_back(fmt::format("{}, until {}{}", delayed, describe_event(history, end),
-                                  outlasts_timeout ? " (longer than the node timeout)" : ""));
-  }
-  return clauses;
 }
 
 }  // namespace slotlab

@@ -101,7 +101,7 @@ std::optional<std::string> describe_in_form(HeadlineForm form, const RunHistory&
 }  // namespace
 
 bool is_hang(const Classification& run, const sim::Property& property) {
-  return !run.damage && !run.recovery &&
+  return !run.damage && (!run.recovery || run.is_dismissed) &&
          properties::is_built_in(property, properties::kProcedureTerminates);
 }
 

@@ -88,24 +88,19 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
 std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
                                                const properties::Violation& explained) {
   const Outcome& outcome = run.result().outcome;
-  std::vector<Chain::Sentence> sentences;
-  const auto explain = [&](const properties::Violation& damage) {
-    if (!is_shown_by(outcome, damage) && damage.property != properties::kSlotsServed) return;
-    const Chain chain = find_chain(collect_reasons(run, run.size()), damage);
-    if (!chain.kinds.empty()) append_range(sentences, chain.sentences);
-  };
-  const auto unowned =
-      properties::at_slot(run.roles(), run.slot(), {.property = properties::kSlotHasOwner});
-  if (explained.property != unowned.property) explain(unowned);
-  if (!explained.key.empty() && outcome.unowned_slots.empty() && !outcome.refused_slots.empty())
-    explain({.property = properties::kSlotsServed, .slots = unowned.slots});
+  const History history = collect_reasons(run, run.size());
+  const protocol::SlotRange slots = properties::at_slot(run.roles(), run.slot(), {}).slots.value();
+  std::vector<Chain::Sentence> sentences = explain_slot_damage(history, outcome, explained, slots);
+  const properties::SlotKeys keys = outcome.keys_of(protocol::key_slot(run.key()));
   const bool follows_from_slot =
-      is_shown_by(outcome, unowned) && outcome.keys_of(protocol::key_slot(run.key())).lost == 0;
-  if (explained.key.empty() && !follows_from_slot)
-    explain({.property = properties::kNoLostWrites, .key = run.key()});
+      contains_slot(outcome.unowned_slots, slots.first) && keys.lost == 0;
+  if (explained.key.empty() && !follows_from_slot && !run.key().empty() && keys.is_damaged()) {
+    const Chain chain =
+        find_chain(history, {.property = properties::kNoLostWrites, .key = run.key()});
+    if (!chain.kinds.empty()) append_range(sentences, chain.sentences);
+  }
   if (outcome.kind() >= OutcomeKind::outage)
-    append_range(sentences,
-                 explain_missing_failovers(collect_reasons(run, run.size()), unowned.slots->first));
+    append_range(sentences, explain_missing_failovers(history, slots.first));
   for (std::size_t position = 1; position <= run.size(); ++position) {
     if (sim::is_fault(run.event(position).action.kind()))
       sentences.push_back({position, {}, Weight::fault});
@@ -165,6 +160,7 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
       reasons[0].node = run.event(event).label.id.actor;  // all that crash together
   }
   chain.sentences = select_sentences(chain.sentences);
+  chain.context = explain_promotions(collect_reasons(run, run.size()), chain);
   // The chain follows one key, which stands for all that end in the same way.
   const properties::SlotKeys keys = run.result().outcome.keys_of(protocol::key_slot(run.key()));
   const bool has_many_keys =

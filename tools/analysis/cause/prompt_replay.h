@@ -1,15 +1,18 @@
-// Replays a run so that messages and timers come on time, except for a given list of delays.
+// Replays a run so that messages, timers and commands come on time, except for a list of delays.
 #pragma once
 
-#include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
-#include "tools/analysis/judge/continuation.h"
+#include "tools/analysis/judge/finding.h"
+#include "tools/analysis/judge/run_clock.h"
 
 namespace slotlab {
 
-struct Delay {  // Holds back one kind of message between two actors, or the timers of one actor.
+// Holds back one kind of message between two actors, the timers of a node, or the commands of an
+// operator.
+struct Delay {
   enum class Kind : std::uint8_t { bus, replication, connection, command, timers };
   Kind kind = Kind::bus;
   sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
@@ -19,36 +22,35 @@ struct Delay {  // Holds back one kind of message between two actors, or the tim
 Delay::Kind classify_link(const sim::LinkSpec& link);
 bool covers_link(const Delay& delay, const sim::LinkSpec& link);
 
-// Builds a run without unnecessary delays. For each event of the original run, call run_pending(),
-// which handles the pending messages, gossip and earlier timers, and then try_take().
-class PromptReplay {
- public:
-  explicit PromptReplay(Continuation& continuation);  // Uses its scheduler, not its state.
-
-  // Takes the actions that would precede `next`, which is event number `position` (from 1) of the
-  // original run. It leaves out the links and timers of the `delays` that this event overtakes.
-  void run_pending(const std::vector<Delay>& delays, std::size_t position, sim::Action next);
-  bool try_take(sim::Action action);  // Returns false if the action is not enabled.
-  const sim::Run& result() const { return run_; }
-
- private:
-  bool is_enabled(sim::Action action);
-  void suspend_links(const std::vector<Delay>& active);
-  void suspend(sim::Suspension suspension);
-  bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const;
-  const sim::EnabledStep* find_step(sim::Action action) const;
-  void take(sim::Action action);
-
-  const sim::SystemSpace& space_;
-  sim::DelayScheduler& scheduler_;
-  sim::ScheduledState state_;
-  sim::Run run_;
-  std::vector<sim::Choice> choices_;  // a buffer, reused between calls
+struct PromptRun {
+  sim::Run run;
+  // For each position of the original run, from 0: how many events this one has up to there.
+  std::vector<std::size_t> sizes;
+  bool has_earlier_commands = false;  // An operator has not waited as long as in the original.
 };
 
-// Returns the needed delays. REQUIRES: `actions` is a run for which has_same_outcome() is true.
-std::vector<Delay> find_needed_delays(Continuation& continuation,
-                                      const std::vector<sim::Action>& actions,
-                                      const std::function<bool(const sim::Run&)>& has_same_outcome);
+// Returns `actions` without unnecessary delays. Before each of them come the pending messages, the
+// gossip, and the timers and commands that are due earlier. One that is no longer enabled is left
+// out. Uses the scheduler of `continuation`, but not its state. REQUIRES: as for RunClock.
+PromptRun replay_promptly(const CheckTarget& target, Continuation& continuation,
+                          const std::vector<sim::Action>& actions,
+                          const std::vector<Delay>& delays);
+
+struct NeededDelays {
+  std::vector<sim::Action> actions;  // The given ones, in which a fault may have moved forward.
+  std::vector<Delay> delays;
+};
+
+// Returns delays with which replay_promptly() has the same outcome, and none of which can be left
+// out or shortened. REQUIRES: `actions` is a run for which has_same_outcome() is true.
+NeededDelays find_needed_delays(const CheckTarget& target, Continuation& continuation,
+                                const std::vector<sim::Action>& actions,
+                                const std::function<bool(const sim::Run&)>& has_same_outcome,
+                                bool moves_faults);
+
+// Returns what each of the delays takes, without the clauses. Delays of one sender that take the
+// same are one need.
+std::vector<Need> measure_needs(const CheckTarget& target, Continuation& continuation,
+                                const NeededDelays& needed);
 
 }  // namespace slotlab

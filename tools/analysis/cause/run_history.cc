@@ -243,8 +243,7 @@ std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t posi
 }
 
 std::string RunHistory::format_step(std::size_t op, const std::string& label) const {
-  const bool is_numbered = !label.empty() && label[0] >= '0' && label[0] <= '9';
-  const std::string step = is_numbered ? "step " + label : "step '" + label + "'";
+  const std::string step = "step " + oper::quote_label(label);
   const auto& operators = scenario().operators;
   return operators.size() == 1 || label.starts_with(operators[op].name.value)
              ? step

@@ -6,9 +6,11 @@
 
 #include "models/protocol/reason_text.h"
 #include "sim/base/text.h"
+#include "sim/shrink.h"
 #include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"
+#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_table.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
@@ -16,9 +18,8 @@
 namespace slotlab {
 namespace {
 
-// The maximum of (events * links) for test_variants(), which replays a run many times.
+// The maximum of (events * links) for find_needed_delays(), which replays a run many times.
 constexpr std::size_t kMaxReplayedSize = 200'000;
-constexpr const char* kNotAnalyzed = "not analyzed: a limit or an interrupt stopped the analysis";
 
 // Whether the last tie of the operator that sends the command at `position` went to its receiver.
 bool has_won_tie(const RunHistory& history, std::size_t position) {
@@ -30,8 +31,7 @@ bool has_won_tie(const RunHistory& history, std::size_t position) {
 }
 
 // Returns a sentence such as "In step 4, B takes slot 7 on SETSLOT NODE."
-ViolationSummary::Link make_chain_link(const RunHistory& history,
-                                       const cause::Chain::Sentence& sentence) {
+Finding::Link make_chain_link(const RunHistory& history, const cause::Chain::Sentence& sentence) {
   const auto& [event, reasons, weight] = sentence;
   if (reasons.empty())
     return {event, 0, history.event(event).label.id.actor, "fault",
@@ -53,7 +53,7 @@ ViolationSummary::Link make_chain_link(const RunHistory& history,
     text.insert(
         0, fmt::format("After the {} has given up on {}, ", op ? "operator" : "client", command));
   }
-  ViolationSummary::Link link{event, 0, reasons.front().node, name_reason(reasons.front()), text};
+  Finding::Link link{event, 0, reasons.front().node, name_reason(reasons.front()), text};
   for (const protocol::Reason& reason : filter_to_vector(reasons, protocol::names_epoch))
     append_range(link.epoch_nodes, std::array{reason.node, reason.peer, reason.former});
   return link;
@@ -83,118 +83,230 @@ std::uint32_t locate_cause(const RunHistory& history, const cause::Chain& chain)
   return 0;
 }
 
+// Returns the faults and recoveries up to the outcome, and the reasons, each with its time.
+std::vector<StoryLine> make_story(const RunHistory& history, const cause::Chain& chain,
+                                  Continuation& continuation) {
+  const std::vector<sim::Duration> times =
+      list_times(history.target(), continuation, history.result().actions);
+  std::multimap<std::size_t, std::string> lines;
+  for (const auto* sentences : {&chain.sentences, &chain.context}) {
+    for (const cause::Chain::Sentence& each : *sentences)
+      lines.emplace(each.event, make_chain_link(history, each).text);
+  }
+  const std::size_t last = lines.empty() ? history.size() : lines.rbegin()->first;
+  for (std::size_t position = 1; position <= last; ++position) {
+    if (history.event(position).action.kind() == sim::ActionKind::recovery &&
+        !lines.contains(position))
+      lines.emplace(position, make_sentence(describe_event(history, position)));
+  }
+  std::vector<StoryLine> story;
+  for (const auto& [position, text] : lines) {
+    if (story.empty() || story.back().text != text) story.push_back({times[position], text});
+  }
+  return story;
+}
+
 // Describes one counterexample. The Classifier continues a run under the default schedule, which
 // has no faults and delays nothing, and tells how it ends: its outcome. If a variant of the run has
 // the same outcome, the events that the variant lacks are not a part of the cause.
-// The stem is the part of the counterexample before its cycle, or all of it if it has none.
 class RunDescriber {
  public:
-  RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run)
-      : target_(target),
-        classifier_(target),
-        property_(property),
-        result_(classifier_.evaluate(property, run)),
-        stem_(make_prefix(result_.actions, run.stem().size())) {}
+  RunDescriber(const CheckTarget& target, std::size_t property)
+      : target_(target), classifier_(target), property_(property) {}
 
-  // Adds the delays only with a `budget` for their replays.
-  std::optional<ViolationSummary> describe(const sim::Budget* budget = nullptr) {
-    if (!result_.is_violation) return std::nullopt;
-    const RunHistory history(target_, classifier_, result_);
+  std::optional<Finding> describe(const sim::Run& run) {
+    const Classification end = classifier_.evaluate(property_, run);
+    if (!end.is_violation) return std::nullopt;
+    const RunHistory history(target_, classifier_, end);
     const cause::Chain chain = cause::explain_model_run(history, target_.properties[property_]);
-    ViolationSummary summary{
-        .reason = format_with_excuse(result_),
-        .headline = make_headline(history, classifier_, target_.properties[property_]),
-        .outcome = result_.outcome,
-        .names_outcome = checks_outcome(target_),
-        .line = locate_cause(history, chain),
-        .violation = result_.violation,
-        .chain =
-            map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history))),
-        .mechanism = name_chain(chain),
-        .finding = identify_finding(chain, target_.dialect),
-        .minority_replicas = list_minority_replicas(chain)};
-    if (result_.severity == sim::Severity::transient && result_.recovery) {
-      summary.reason = fmt::format("the violation ends when {}, and nothing is lost",
-                                   describe_event(history, *result_.recovery));
+    Finding finding = summarize_outcome(target_, end);
+    finding.headline = make_headline(history, classifier_, target_.properties[property_]);
+    if (end.severity == sim::Severity::transient && end.recovery && !end.is_dismissed) {
+      finding.reason = fmt::format("the violation ends when {}, and nothing is lost",
+                                   describe_event(history, *end.recovery));
     }
-    summary.table = make_run_table(history, summary.chain);
-    for (ViolationSummary::Link& link : summary.chain) {
+    finding.line = locate_cause(history, chain);
+    finding.story = make_story(history, chain, classifier_.continuation());
+    add_causes(chain, target_.dialect, finding);
+    finding.chain =
+        map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history)));
+    finding.table = make_run_table(history, finding.chain);
+    for (Finding::Link& link : finding.chain) {
       const auto has_event = [&](const RunTable::Row& row) {
         return contains(row.events, link.event);
       };
-      link.row = find_index(summary.table.rows, /*value=*/true, has_event).value_or(0);
+      link.row = find_index(finding.table.rows, /*value=*/true, has_event).value_or(0);
     }
-    if (budget && sim::run_within(*budget, [&] { test_variants(history, summary); }))
-      summary.delays = {kNotAnalyzed};
-    return summary;
+    return finding;
+  }
+
+  // Returns what the counterexample of `result` needs, or nullopt if it is too long to find out.
+  // If the same outcome needs less with a command or a fault at another time, that run replaces it.
+  std::optional<std::vector<Need>> reduce_needs(sim::PropertyResult& result,
+                                                const sim::Budget& budget) {
+    std::optional<Needed> needed = find_needed(*result.run, /*moves_faults=*/true);
+    if (!needed) return std::nullopt;
+    const auto try_replace = [&](const sim::Run& variant) {
+      const std::optional<sim::Run> run = make_counterexample(*result.run, variant, needed->end);
+      if (!run) return false;
+      const sim::Run shrunk = shrink_violation(target_, classifier_, property_, *run, budget);
+      std::optional<Needed> own = find_needed(shrunk, /*moves_faults=*/false);
+      if (!own || classifier_.evaluate(property_, shrunk).severity != result.severity) return false;
+      set_counterexample(target_, classifier_, property_, shrunk, result);
+      result.found_by = std::max(result.found_by, sim::SearchStage::level);  // no shortest run
+      needed = std::move(own);
+      return true;
+    };
+    const PromptRun prompt =
+        replay_promptly(target_, classifier_.continuation(), needed->actions, needed->delays);
+    const bool is_earlier = prompt.has_earlier_commands || needed->has_moved_fault;
+    if (!(is_earlier && try_replace(prompt.run)) && needed->has_moved_fault)
+      needed = find_needed(*result.run, /*moves_faults=*/false);
+    constexpr int kMaxPostponements = 3;
+    for (int i = 0; i < kMaxPostponements; ++i) {
+      const std::optional<sim::Run> later = postpone_command(*needed);
+      if (!later || !try_replace(*later)) break;
+    }
+    return describe_needs(*needed);
   }
 
  private:
-  bool has_same_outcome(const sim::Run& run) {
-    return classifier_.evaluate(property_, run).has_same_outcome(result_);
+  struct Needed : NeededDelays {
+    Classification end;            // without clocks
+    bool has_moved_fault = false;  // If so, `actions` differs from those of `end`.
+    bool is_endless = false;       // The outcome needs the cycle of the run to repeat.
+  };
+
+  std::optional<Needed> find_needed(const sim::Run& run, bool moves_faults) {
+    Needed needed{{}, classifier_.evaluate_untimed(property_, run)};
+    const auto has_same_outcome = [&](const sim::Run& variant) {
+      return classifier_.evaluate_untimed(property_, variant).has_same_outcome(needed.end);
+    };
+    // The default schedule lets an operator wait for all timers, so its commands are included.
+    const std::vector<sim::Action>& all = needed.end.actions;
+    std::size_t size = std::min(run.stem().size(), all.size());
+    for (std::size_t i = size; i < all.size() && run.cycle_start == SIZE_MAX; ++i) {
+      if (is_command(all[i])) size = i + 1;
+    }
+    const auto is_too_long = [&] { return size * target_.system->link_count() > kMaxReplayedSize; };
+    // Removes, by binary search, the last events that the default schedule can replace.
+    for (std::size_t count = is_too_long() ? std::bit_floor(size) : 0; count > 0; count /= 2) {
+      if (count <= size && has_same_outcome(make_prefix(all, size - count))) size -= count;
+    }
+    if (is_too_long()) return std::nullopt;
+    const sim::Run stem = make_prefix(all, size);
+    needed.is_endless = !has_same_outcome(stem);
+    if (needed.is_endless) return needed;
+    static_cast<NeededDelays&>(needed) = find_needed_delays(
+        target_, classifier_.continuation(), stem.actions, has_same_outcome, moves_faults);
+    needed.has_moved_fault = needed.actions != stem.actions;
+    return needed;
   }
 
-  bool is_too_long() const {
-    return stem_.actions.size() * target_.system->link_count() > kMaxReplayedSize;
+  bool is_command(sim::Action action) const {
+    return action.kind() == sim::ActionKind::step &&
+           contains(target_.roles->operators, action.actor());
   }
 
-  // Removes, by binary search, the last events that the default schedule can replace.
-  void shorten_stem() {
-    for (std::size_t count = std::bit_floor(stem_.actions.size()); count > 0; count /= 2) {
-      if (count > stem_.actions.size()) continue;
-      const sim::Run prefix = make_prefix(stem_.actions, stem_.actions.size() - count);
-      if (has_same_outcome(prefix)) stem_ = prefix;
+  sim::Run keep_enabled(const std::vector<sim::Action>& actions) {
+    Continuation& replay = classifier_.continuation();
+    sim::Run run;
+    replay.restart();
+    for (const sim::Action action : actions) {
+      if (replay.scheduler().stepper().is_enabled(replay.state(), action))
+        replay.take(run.actions.emplace_back(action));
     }
+    return run;
   }
 
-  // Replays variants of the run to set `delays` in `summary`.
-  void test_variants(const RunHistory& history, ViolationSummary& summary) {
-    if (is_too_long()) shorten_stem();
-    if (is_too_long()) {
-      summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
-      return;
+  // A command can start a short timer that the run then holds back while a longer one runs out.
+  // Returns the run with that command after the longer timer, or nullopt if it has no such command.
+  std::optional<sim::Run> postpone_command(const Needed& needed) {
+    std::vector<sim::Action> actions = needed.actions;
+    const std::vector<sim::Duration> times =
+        list_times(target_, classifier_.continuation(), actions);
+    for (const Delay& delay : needed.delays) {
+      if (delay.kind != Delay::Kind::timers || !contains(target_.roles->nodes, delay.from))
+        continue;
+      const auto end = std::ranges::lower_bound(times, times[delay.end]) - times.begin();
+      const auto command =
+          std::find_if(std::make_reverse_iterator(actions.begin() + end), actions.rend(),
+                       std::bind_front(&RunDescriber::is_command, this));
+      if (command == actions.rend() || times[delay.end] < times[delay.first] + kMaxRaceTime)
+        continue;
+      std::rotate(command.base() - 1, command.base(), actions.begin() + end);
+      if (actions != needed.actions) return keep_enabled(actions);
     }
-    if (!has_same_outcome(stem_)) {  // The default schedule leaves the cycle.
-      summary.delays = {"the order of events in the cycle must repeat forever"};
-      return;
+    return std::nullopt;
+  }
+
+  // Returns `variant` in the form of the counterexample `original`, if it ends like `known`.
+  std::optional<sim::Run> make_counterexample(const sim::Run& original, const sim::Run& variant,
+                                              const Classification& known) {
+    const Classification end = classifier_.evaluate_untimed(property_, variant);
+    if (!end.has_same_outcome(known)) return std::nullopt;
+    const bool is_invariant = target_.properties[property_].modality == sim::Modality::always;
+    const std::size_t size = std::max(variant.actions.size(), end.first_violation);
+    sim::Run run = make_prefix(end.actions, is_invariant ? size : SIZE_MAX);
+    if (!is_invariant && original.cycle_start != SIZE_MAX) {
+      run.cycle_start = run.actions.size();
+      append_range(run.actions, std::span(original.actions).subspan(original.cycle_start));
     }
-    const std::vector<Delay> delays =
-        find_needed_delays(classifier_.continuation(), stem_.actions,
-                           [&](const sim::Run& run) { return has_same_outcome(run); });
-    summary.delays = describe_delays(history, delays);
+    if (!fits_scenario(target_, {.actions = run.actions})) return std::nullopt;
+    return is_invariant ? run : sim::extract_counterexample(*target_.full_space(), run, property_);
+  }
+
+  // Heartbeats are periodic, so it is a race if one has to come between two commands or faults that
+  // follow each other at once. Returns the index of the first that cannot be left out together with
+  // those before it.
+  std::optional<std::size_t> find_racing_heartbeat(const Needed& needed) {
+    RunClock clock(target_, classifier_.continuation());
+    std::vector<std::size_t> pending, heartbeats;
+    std::optional<sim::Duration> last_input;
+    for (std::size_t i = 0; i < needed.actions.size(); ++i) {
+      const sim::Action action = needed.actions[i];
+      if (clock.is_heartbeat(action)) pending.push_back(i);
+      clock.take(action);
+      if (!is_command(action) && !sim::is_fault(action.kind())) continue;
+      if (last_input && clock.now() < *last_input + kMaxRaceTime) append_range(heartbeats, pending);
+      pending.clear();
+      last_input = clock.now();
+    }
+    const auto is_dispensable = [&](std::size_t last) {
+      std::vector<sim::Action> others;
+      for (std::size_t i = 0; i < needed.actions.size(); ++i) {
+        if (i > last || !contains(heartbeats, i)) others.push_back(needed.actions[i]);
+      }
+      const sim::Run run = keep_enabled(others);
+      return classifier_.evaluate_untimed(property_, run).has_same_outcome(needed.end);
+    };
+    if (heartbeats.empty() || is_dispensable(heartbeats.back())) return std::nullopt;
+    return *std::ranges::partition_point(heartbeats, is_dispensable);
+  }
+
+  std::vector<Need> describe_needs(const Needed& needed) {
+    if (needed.is_endless) return {{.kind = Need::Kind::no_times}};
+    std::vector<Need> needs = measure_needs(target_, classifier_.continuation(), needed);
+    if (const std::optional<std::size_t> heartbeat = find_racing_heartbeat(needed)) {
+      needs.push_back({.from = target_.system->name(needed.actions[*heartbeat].actor()),
+                       .first = *heartbeat,
+                       .end = *heartbeat + 1});
+    }
+    if (needs.empty()) return needs;
+    const RunHistory history(target_, classifier_, needed.end);
+    for (Need& need : needs) {
+      if (need.first > 0) need.since = describe_event(history, need.first);
+      need.until = describe_event(history, need.end);
+    }
+    return needs;
   }
 
   const CheckTarget& target_;
   Classifier classifier_;
   const std::size_t property_;
-  const Classification result_;
-  sim::Run stem_;  // Unlike `result_`, it is not continued to quiescence.
 };
 
-}  // namespace
-
-void explain_violations(const CheckTarget& target, const sim::Budget& budget,
-                        SearchResult& result) {
-  const sim::BudgetScope for_all(budget, sim::kGraceSeconds);
-  for (std::size_t i = 0; i < result.violations.size(); ++i) {
-    if (!result.violations[i]) continue;
-    const sim::Run& run = *result.search.properties[i].run;
-    ViolationSummary& summary = *result.violations[i];
-    const auto stop = sim::finish_within(budget, [&] {
-      summary = RunDescriber(find_run_target(target, result, i), i, run)
-                    .describe(&budget)
-                    .value_or(summary);
-    });
-    if (stop) summary.delays = {kNotAnalyzed};
-  }
-  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  if (result.answer != Answer::found || !shown || !target.scenario) return;
-  sim::finish_within(budget, [&] {
-    result.witness_event = describe_final_collision(find_run_target(target, result, *shown),
-                                                    *result.search.properties[*shown].run);
-  });
-}
-
+// Returns the table of a witness and its continuation.
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
   Classifier classifier(target);
   Classification continued = classifier.evaluate(property, run);
@@ -205,9 +317,63 @@ RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const
   return make_run_table(RunHistory(target, classifier, continued), /*causes=*/{});
 }
 
-std::optional<ViolationSummary> summarize_run(const CheckTarget& target, std::size_t property,
-                                              const sim::Run& run) {
-  return RunDescriber(target, property, run).describe();
+}  // namespace
+
+void add_causes(const cause::Chain& chain, const std::string& dialect, Finding& finding) {
+  finding.mechanism = name_chain(chain);
+  finding.entry = identify_finding(chain, dialect);
+  if (finding.entry) finding.workaround = cause::describe_workaround(*finding.entry);
+  finding.minority_replicas = list_minority_replicas(chain);
+}
+
+void explain_violations(const CheckTarget& target, const sim::Budget& budget,
+                        SearchResult& result) {
+  const sim::BudgetScope for_all(budget, sim::kGraceSeconds);
+  for (std::size_t i = 0; i < result.violations.size(); ++i) {
+    if (!result.violations[i]) continue;
+    sim::finish_within(budget, [&] {
+      sim::PropertyResult property = result.search.properties[i];
+      RunDescriber describer(find_run_target(target, result, i), i);
+      std::optional<std::vector<Need>> needs;
+      sim::run_within(budget, [&] { needs = describer.reduce_needs(property, budget); });
+      std::optional<Finding> finding = describer.describe(*property.run);
+      if (!finding) return;
+      // Its needless delays would be in these times.
+      for (StoryLine& line : needs ? std::span<StoryLine>() : finding->story) line.time.reset();
+      finding->needs = std::move(needs);
+      result.violations[i] = std::move(finding);
+      result.search.properties[i] = std::move(property);
+    });
+  }
+  if (result.documented) {
+    auto& [property, run] = result.documented_run;
+    sim::finish_within(budget, [&] {
+      const auto finding = summarize_run(find_run_target(target, result, property), property, run);
+      if (finding && finding->kind() == result.documented->kind())
+        result.documented->story = finding->story;
+    });
+  }
+  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
+  if (!shown || !target.scenario || !is_goal(result.search.properties[*shown])) return;
+  sim::finish_within(budget, [&] {
+    const CheckTarget& start = find_run_target(target, result, *shown);  // has the run's epochs
+    const sim::Run& run = *result.search.properties[*shown].run;
+    result.witness_event = describe_final_collision(start, run);
+    result.witness_table = tabulate_witness(start, *shown, run);
+  });
+}
+
+std::optional<std::vector<Need>> find_needs(const CheckTarget& target, std::size_t property,
+                                            sim::PropertyResult result, const sim::Budget& budget) {
+  std::optional<std::vector<Need>> needs;
+  sim::run_within(budget,
+                  [&] { needs = RunDescriber(target, property).reduce_needs(result, budget); });
+  return needs;
+}
+
+std::optional<Finding> summarize_run(const CheckTarget& target, std::size_t property,
+                                     const sim::Run& run) {
+  return RunDescriber(target, property).describe(run);
 }
 
 std::string name_mechanism(const CheckTarget& target, std::size_t property, const sim::Run& run) {

@@ -1,4 +1,4 @@
-// Explains a counterexample of the model for a report: its headline, its cause, the delays that it
+// Explains a counterexample of the model for a report: its headline, its cause, what it
 // needs, and a table of its events. This is the entry point of the directory for the model.
 #pragma once
 
@@ -6,20 +6,26 @@
 #include <string>
 
 #include "tools/analysis/answer/search_result.h"
+#include "tools/analysis/cause/chain.h"
 
 namespace slotlab {
 
-// Adds the causes to result.violations, and sets result.witness_event. This replays each run many
-// times.
+// Sets the members of `finding` that every chain of reasons gives, apart from the story.
+void add_causes(const cause::Chain& chain, const std::string& dialect, Finding& finding);
+
+// Adds the causes and the needs to result.violations, and describes the witness. A run is
+// replaced by one that needs less, if that is known. This replays each run many times.
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, SearchResult& result);
 
-// Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
-RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
+// Returns what the outcome of a counterexample needs, or nullopt if that takes too long to find
+// out.
+std::optional<std::vector<Need>> find_needs(const CheckTarget& target, std::size_t property,
+                                            sim::PropertyResult result, const sim::Budget& budget);
 
-// Describes `run` without changing it, and without the delays, which take replays.
+// Describes `run` without changing it, and without its needs, which take replays.
 // Returns nullopt unless it violates the property. REQUIRES: it is a path of the scenario `target`.
-std::optional<ViolationSummary> summarize_run(const CheckTarget& target, std::size_t property,
-                                              const sim::Run& run);
+std::optional<Finding> summarize_run(const CheckTarget& target, std::size_t property,
+                                     const sim::Run& run);
 
 // Returns what summarize_run() would set as `mechanism`, and nothing else.
 std::string name_mechanism(const CheckTarget& target, std::size_t property, const sim::Run& run);

@@ -35,7 +35,7 @@ enum class ColumnRank {
   owns_or_moves_slot,
   cause
 };
-using Causes = std::vector<ViolationSummary::Link>;
+using Causes = std::vector<Finding::Link>;
 
 bool is_data_command(const RunHistory& history, std::size_t position) {
   static const std::set<std::string> kNames = {"GET", "MGET", "SET", "MSET", "DEL", "ASKING"};
@@ -81,7 +81,7 @@ struct ViewColumns {
 // Returns the nodes whose config epochs a cause names or, without causes, that have a collision.
 std::set<std::size_t> select_epoch_nodes(const RunHistory& history, const Causes& causes) {
   std::vector<std::string> names;
-  for (const ViolationSummary::Link& cause : causes) append_range(names, cause.epoch_nodes);
+  for (const Finding::Link& cause : causes) append_range(names, cause.epoch_nodes);
   for (std::size_t position = 1; causes.empty() && position <= history.size(); ++position) {
     for (std::size_t node = 0; node < history.node_count(); ++node) {
       if (history.resolves_collision(position, node))
@@ -111,7 +111,7 @@ ViewColumns select_view_columns(const RunHistory& history, const Causes& causes)
   ViewColumns columns;
   std::multimap<ColumnRank, std::size_t, std::greater<>> ranked;
   for (std::size_t i = 0; i < history.node_count(); ++i) {
-    const bool is_cause = contains(causes, history.name(i), &ViolationSummary::Link::node);
+    const bool is_cause = contains(causes, history.name(i), &Finding::Link::node);
     ranked.emplace(is_cause ? ColumnRank::cause : rate_column(history, i), i);
   }
   for (const auto& [rank, node] : ranked) {
@@ -288,7 +288,7 @@ bool joins_row(const RunHistory& history, std::size_t position, const RowEvents&
   if (row.type == RowType::command && label.to == first.to &&
       !history.event(position).replies.empty())
     return true;
-  if (contains(causes, position, &ViolationSummary::Link::event)) return false;
+  if (contains(causes, position, &Finding::Link::event)) return false;
   if (!causes.empty()) {  // A row includes what its nodes tell the others.
     return contains(row.positions, label.from, [&](auto p) { return history.event(p).label.to; });
   }
@@ -309,7 +309,7 @@ std::vector<RowEvents> group_into_rows(const RunHistory& history, const ViewColu
     const RowType type = classify_row(history, position);
     const bool is_routine =
         type == RowType::message || type == RowType::query || type == RowType::timer;
-    if (is_routine && !contains(causes, position, &ViolationSummary::Link::event) &&
+    if (is_routine && !contains(causes, position, &Finding::Link::event) &&
         cells_at(position) == cells_at(position - 1))
       continue;
     if (rows.empty() || !joins_row(history, position, rows.back(), causes))

@@ -11,7 +11,6 @@ namespace slotlab {
 
 // Merges adjacent gossip, and omits events that change no cell, except commands and faults.
 // If there are `causes`, each has a row with its number, and the rows between them are folded.
-RunTable make_run_table(const RunHistory& history,
-                        const std::vector<ViolationSummary::Link>& causes);
+RunTable make_run_table(const RunHistory& history, const std::vector<Finding::Link>& causes);
 
 }  // namespace slotlab

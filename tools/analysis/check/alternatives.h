@@ -1,5 +1,5 @@
-// Asks the user's question of the other method of migration and of the other server, so that a
-// report can name one that does less damage.
+// Asks the user's question of the documented steps, of the other method of migration and of the
+// other server, so that a report can name one that does less damage.
 #pragma once
 
 #include <optional>
@@ -11,16 +11,23 @@
 namespace slotlab {
 
 struct Alternative {
-  std::string name, option;  // "Valkey 9", "--dialect valkey-9"
+  std::string name, option;    // "Valkey 9", "--dialect valkey-9"
+  bool is_documented = false;  // It has the steps of the manual, and no option.
   frequency::Estimate estimate = {};
-  // Its 95 % interval of damage is wholly lower, and not just because its window is longer.
-  bool is_safer = false;
+  // Whether its 95 % interval of `measure` is wholly lower, or higher, and not just because one
+  // window is longer. If neither is set, no difference was measured.
+  bool is_safer = false, is_riskier = false;
+  OutcomeKind measure = OutcomeKind::outage;  // See count_damage().
   bool can_hit_all_slots = false;  // It is safer, but a search finds damage to every moving slot.
 };
 
-// Returns the alternatives to which the question applies. Together, they get at most as many runs
-// as `own`, the estimate for `target`. With `varies_server`, the last get none if a share would be
-// too small to show that one is safer. REQUIRES: `own` has runs.
+// Counts the runs with at least this outcome. An unfinished one only counts if it fails.
+std::uint64_t count_damage(const frequency::Estimate& estimate, OutcomeKind least);
+
+// Returns the alternatives to which the question applies. The documented steps get runs until they
+// differ or have as many as `own`, the estimate for `target`. The others share that many. With
+// `varies_server`, the last get none if a share would be too small to show that one is safer.
+// REQUIRES: `own` has runs.
 std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
                                           const AlternativeRequest& request,
                                           const SearchOptions& search,

@@ -6,6 +6,7 @@
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/judge/step_coverage.h"
 #include "tools/analysis/judge/trace_replay.h"
 
@@ -20,25 +21,35 @@ frequency::RecordedRun record_timed_run(const CheckResult& result,
         record_ordinary(frequency::TimedScenario(result.target()), select_backend(result.question),
                         result.estimate->pilot, known, result.question.wants.plot);
   });
-  if (stop) run.causes = {fmt::format("The run was not recorded ({}).", format_stop_cause(*stop))};
+  if (stop)
+    run.story = {{{}, fmt::format("The run was not recorded ({}).", format_stop_cause(*stop))}};
   return run;
 }
 
-// Whether one operator moves slots, and the scenario has no recovery of its own.
+// Whether one operator moves slots or keys, and the scenario has no recovery of its own.
 bool has_one_migration(const scenario::Scenario& scenario) {
   const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
-  const auto migrates = [&](const auto& op) { return !list_planned_moves(scenario, op).empty(); };
+  const auto migrates = [&](const auto& op) {
+    const auto moves_keys = [](const oper::Step& step) { return step.move.has_value(); };
+    return !list_planned_moves(scenario, op).empty() || std::ranges::any_of(op.steps, moves_keys);
+  };
   return std::ranges::none_of(scenario.operators, recovers) &&
          std::ranges::count_if(scenario.operators, migrates) == 1;
 }
 
 // A counterexample has a target of its own, with its epochs, its node IDs and any added client.
 frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisContext& context) {
-  const frequency::Estimate& estimate = *result.estimate;
   const SearchOptions& options = result.question.search;
-  const auto shown = result.verdict.seed ? std::nullopt : find_reported_property(*result.search);
-  if (!shown || estimate.count([](auto& run) { return run.outcome.needs_recovery(); }) > 0)
-    return frequency::try_recoveries(result.target(), estimate, nullptr, options, context);
+  const Finding* const told = result.answer.told();
+  std::optional<std::size_t> shown = told ? told->property : std::nullopt;
+  if (!shown && !result.estimate) return {};
+  if (!shown && result.server) {  // The tools are tried on the model, after a run that ends alike.
+    const std::optional<std::size_t> found = find_reported_property(*result.search);
+    if (!found || !told || result.search->violations[*found]->kind() != told->kind()) return {};
+    shown = found;
+  }
+  if (!shown)
+    return frequency::try_recoveries(result.target(), *result.estimate, nullptr, options, context);
   return frequency::try_recoveries(find_run_target(result.target(), *result.search, *shown), {},
                                    &*result.search->search.properties[*shown].run, options,
                                    context);
@@ -52,18 +63,22 @@ CheckResult answer_question(Question given, const AnalysisContext& plain_context
   CheckResult result{make_verdict(question, jobs, plain_context), question, jobs};
 
   const AnalysisContext context =
-      result.verdict.answer == Answer::fail ? plain_context.after_failure() : plain_context;
+      result.answer.answer == Answer::fail ? plain_context.after_failure() : plain_context;
   const WantedEvidence& wants = question.wants;
   if (wants.comparison && result.search)
     result.comparison = compare_with_documented(result.target(), *result.search, question.search);
   const std::optional<frequency::OrdinaryRun>& run = result.timed_run;
-  if (run && (wants.any_example || (wants.example && result.verdict.seed)))
+  if (run && (wants.any_example || (wants.example && result.tells_timed_run())))
     result.example = record_timed_run(result, *run);
-  if (!run || question.servers) return result;
-  if (wants.recoveries && has_one_migration(result.target().whole()))
+  if (result.example && result.tells_timed_run()) {
+    Finding& told = result.answer.findings.front();
+    told.story = result.example->story;
+    add_causes(result.example->chain, result.target().dialect, told);
+  }
+  if (wants.recoveries && result.search && result.target().scenario &&
+      has_one_migration(result.target().whole()))
     result.recoveries = recover_runs(result, context);
-  if (wants.alternatives && (wants.alternatives->varies_server ? result.estimate->count_damaged()
-                                                               : result.estimate->runs.size()) > 0)
+  if (wants.alternatives && !question.servers && result.estimate && !result.estimate->runs.empty())
     result.alternatives = try_alternatives(result.target(), *result.estimate, *wants.alternatives,
                                            question.search, context);
   return result;
@@ -82,9 +97,11 @@ sim::Trace make_timed_trace(const CheckTarget& target, const frequency::Recorded
   };
   add("backend", server.empty() ? "the model of " + target.dialect : server);
   if (run.violation) {
-    BriefAnswer answer = make_timed_answer(run, !trace.property.empty());
-    answer.names_outcome = checks_outcome(target);
-    add("answer", answer_name(answer.answer));
+    Finding finding = make_timed_finding(run, !trace.property.empty());
+    finding.names_outcome = checks_outcome(target);
+    const CheckAnswer answer = make_answer(finding);
+    add("answer", answer_name(finding.is_failure ? Answer::fail
+                                                 : make_documented_answer(run.outcome.kind())));
     add("outcome",
         describe_headline(answer) +
             (answer.names_outcome ? ""
@@ -96,7 +113,7 @@ sim::Trace make_timed_trace(const CheckTarget& target, const frequency::Recorded
         fmt::format("{}{}", outcome_name(run.outcome.kind()),
                     extent.empty() ? stop : ", which the checked properties permit: " + extent));
   }
-  add("cause", join_with_spaces(run.causes));
+  add("cause", join_with_spaces(describe_chain(run.chain)));
   std::string unchecked = server.empty() ? describe_unhonoured(target) : "";
   if (unchecked.empty()) unchecked = run.lacks_fault ? "a fault could not occur" : run.unchecked;
   add("unchecked", unchecked);

@@ -18,8 +18,7 @@ struct CheckResult : CheckVerdict {
   Question question;  // see prepare_question()
   std::vector<JobResult> jobs;
 
-  // The worst timed run, if possible with the outcome of the verdict. It has no events if the
-  // budget ended before it.
+  // The record of `timed_run`. It has no events if the budget ended before it.
   std::optional<frequency::RecordedRun> example = {};
   ProcedureComparison comparison = {};
   frequency::Recoveries recoveries = {};

@@ -20,7 +20,8 @@ KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t p
   for (const JobResult& earlier : std::span(results.data(), &result)) {
     const Job& level = earlier.job;
     const bool would_find =
-        !level.is_sparse && level.max_faults >= count_faults(kept.run()) &&
+        !level.is_sparse && !level.has_brief_delays &&
+        level.max_faults >= count_faults(kept.run()) &&
         (!level.simplified_property || level.simplified_property == job.simplified_property);
     if (level.engine == Engine::level && level.variant == job.variant &&
         earlier.search.is_complete && would_find)
@@ -33,19 +34,25 @@ KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t p
   return kept;
 }
 
-std::vector<KeptRun> list_failing_runs(const Question& question, JobResults results) {
+std::vector<KeptRun> list_damaged_runs(const Question& question, JobResults results) {
   std::vector<KeptRun> runs;
   if (!has_default_checks(*question.target)) return runs;
   for (const JobResult& result : results) {
     if (result.job.variant.check != Variant::Check::asked) continue;
     for (std::size_t p = 0; p < result.search.properties.size(); ++p) {
       for (const FoundRun& found : result.search.properties[p].runs) {
-        if (found.result.severity == sim::Severity::permanent)
+        if (found.result.severity > sim::Severity::transient)
           runs.push_back(make_kept_run(results, result, p, found));
       }
     }
   }
   return runs;
+}
+
+std::vector<KeptRun> list_failing_runs(const Question& question, JobResults results) {
+  return filter_to_vector(list_damaged_runs(question, results), [](const KeptRun& run) {
+    return run.severity() == sim::Severity::permanent;
+  });
 }
 
 }  // namespace
@@ -112,14 +119,16 @@ std::optional<sim::StopCause> find_cancellation(JobResults results) {
 
 Failures list_failures(const Question& question, JobResults results) {
   // The greater is the better example. An outage of slots or keys says more than one of mere
-  // errors, and the first violation of an invariant names the event that does the damage.
+  // errors, a brief delay needs less than a long one, and the first violation of an invariant names
+  // the event that does the damage.
   const auto rank = [](const KeptRun& run) {
     const Classification& end = *run.found->end;
     const bool is_outage_of_data = run.kind() == OutcomeKind::outage &&
                                    end.outcome.kind() == run.kind() &&
                                    end.outcome.damages_slots_or_keys();
     return std::tuple(run.result->job.variant.added_command.empty(), is_outage_of_data,
-                      run.found->rank(), run.has_exact_delays, -std::int64_t{run.min_delays},
+                      run.found->rank(), run.result->job.has_brief_delays, run.has_exact_delays,
+                      -std::int64_t{run.min_delays},
                       run.property != find_end_property(*run.result->target),
                       run.found->result.modality == sim::Modality::always);
   };
@@ -136,6 +145,19 @@ std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults re
     if (has_unowned_slot(run.found->end->outcome)) return run;
   }
   return std::nullopt;
+}
+
+std::optional<KeptRun> find_worst_known_risk(const Question& question, JobResults results) {
+  const auto rank = [](const KeptRun& run) {
+    return std::pair(run.found->end->outcome.kind(), run.severity() < sim::Severity::permanent);
+  };
+  std::optional<KeptRun> worst;
+  for (const KeptRun& run : list_damaged_runs(question, results)) {
+    const OutcomeKind kind = run.found->end->outcome.kind();
+    if (kind >= OutcomeKind::outage && kind > run.kind() && (!worst || rank(run) > rank(*worst)))
+      worst = run;
+  }
+  return worst;
 }
 
 std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results,

@@ -80,6 +80,8 @@ using Failures = std::map<OutcomeKind, KeptRun>;
 Failures list_failures(const Question& question, JobResults results);
 // Returns a failure that leaves a slot without an owner, whether or not it is such an example.
 std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults results);
+// Returns the run with the worst outage or loss of data that Redis Cluster permits, if any.
+std::optional<KeptRun> find_worst_known_risk(const Question& question, JobResults results);
 
 // Returns the timed runs of the cluster with this size, or null.
 std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results, bool has_more_masters);

@@ -8,6 +8,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
 #include "tools/analysis/check/summary.h"
+#include "tools/analysis/judge/run_clock.h"
 #include "tools/analysis/target/client_probes.h"
 
 namespace slotlab {
@@ -105,7 +106,7 @@ class Planner {
 
   // The usual levels go on after a failure, since it need not be the worst or the clearest.
   std::optional<Job> search_levels() const {
-    if (!failures_.empty())
+    if (has_final_failure())
       return search_or_sample_levels(make_job_after_failure(), usual_delays());
     if (is_decided({})) return std::nullopt;
     if (bound_) return find_next_level({.is_required = true}, *bound_);
@@ -140,7 +141,7 @@ class Planner {
   std::optional<Job> prove_variant(const Variant& variant) const {
     constexpr std::uint64_t kTrialStates = 200'000;
     const Evidence evidence = gather(variant);
-    if (bound_ || evidence.exhaustive ||
+    if (bound_ || evidence.exhaustive || (expects_damage() && !failures_.empty()) ||
         (is_decided(variant) && target_.search != SearchKind::full))
       return std::nullopt;
     Job job{.engine = Engine::exhaustive, .variant = variant, .max_states = max_states()};
@@ -354,10 +355,16 @@ class Planner {
     return job;
   }
 
+  bool expects_damage() const { return find_expected_outcome(question_) >= OutcomeKind::outage; }
+  // Whether a failure has answered the question. If damage is expected, only the worst does.
+  bool has_final_failure() const {
+    return expects_damage() ? failures_.contains(OutcomeKind::data_loss) : !failures_.empty();
+  }
+
   // Whether no further run of the variant can change the verdict.
   bool is_decided(const Variant& variant) const {
     const std::vector<PropertyEvidence> known = gather(variant).properties;
-    return !failures_.empty() ||
+    return has_final_failure() ||
            (!known.empty() && std::ranges::all_of(known, &PropertyEvidence::is_final));
   }
 
@@ -422,6 +429,7 @@ class Planner {
       job.stop_at = sim::Severity::permanent;
       if (job.engine == Engine::walks || job.delays <= kUsualDelays)
         job.min_work = max_work_after_failure();
+      if (expects_damage()) job.min_work = job.max_work;
     }
     append_range(evidence.properties, evidence.goals);
     job.ignored_properties.clear();
@@ -441,6 +449,37 @@ class Planner {
   const std::uint64_t unit_;
   const Failures failures_;
 };
+
+// The first run of an outcome can hold a message back for as long as a failover takes, although a
+// race would do. If the report rests on such a run, a level without long delays looks for another.
+std::optional<Job> search_brief_delays(const Question& question, JobResults results) {
+  for (const auto& [kind, failure] : list_failures(question, results)) {
+    const Job& found = failure.result->job;
+    const auto is_repetition = [&](const JobResult& each) {
+      return each.job.has_brief_delays && each.job.variant == found.variant;
+    };
+    if ((found.engine == Engine::level && found.delays == 0) ||
+        count_failures(find_estimate(results, found.variant.has_more_masters).get())
+            .contains(kind) ||
+        find_requested_delays(question) == 0u || std::ranges::any_of(results, is_repetition))
+      continue;
+    const CheckTarget& target = *failure.found->target;
+    Continuation replay(target);
+    if (list_times(target, replay, failure.run().actions).back() < kMaxRaceTime) continue;
+    const std::uint64_t work = question.search.work / 16;
+    return Job{.engine = Engine::level,
+               .variant = found.variant,
+               .link_capacity = found.link_capacity,
+               .delays = kUsualDelays,
+               .max_faults = count_faults(failure.run()),
+               .has_brief_delays = true,
+               .max_work = work,
+               .min_work = work,
+               .stop_at = sim::Severity::permanent,
+               .orders = failure.result->search.orders};
+  }
+  return std::nullopt;
+}
 
 // The timed runs come first, so that a slow search cannot hide them. If the report is about a
 // larger cluster, that gets its own after the searches.
@@ -463,7 +502,11 @@ std::optional<Job> choose_job_on_model(const Question& question, JobResults resu
 
 std::optional<Job> choose_next_job(const Question& question, JobResults results) {
   if (!results.empty() && results.back().job.engine == Engine::binaries) return std::nullopt;
-  std::optional<Job> job = question.target ? choose_job_on_model(question, results) : std::nullopt;
+  const bool has_searched = !results.empty() && results.back().job.has_brief_delays;
+  std::optional<Job> job =
+      question.target && !has_searched ? choose_job_on_model(question, results) : std::nullopt;
+  if (!job && question.target && !find_cancellation(results))
+    job = search_brief_delays(question, results);
   if (!job && question.servers) job = Job{.engine = Engine::binaries, .is_required = true};
   return job;
 }

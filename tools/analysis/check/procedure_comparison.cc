@@ -6,14 +6,17 @@
 #include <stdexcept>
 
 #include "models/properties/names.h"
+#include "models/properties/predicates.h"
+#include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/cause/procedure_difference.h"
 #include "tools/analysis/check/verdict.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
 #include "tools/analysis/target/client_probes.h"
+#include "tools/analysis/target/variation.h"
 
 namespace slotlab {
 namespace {
@@ -82,6 +85,21 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
   return std::nullopt;
 }
 
+// Follows the run without faults and delays. Returns nothing unless its loop ends with a step.
+std::vector<std::string> list_loop_steps(const CheckTarget& target) {
+  std::vector<std::string> labels;
+  bool has_loop = false;
+  Continuation run(target);
+  run.finish(/*is_fair_only=*/false, [&](sim::Action) {
+    run.visit([&](const sim::SystemView& view) {
+      const oper::Operator& op = properties::get_operator(view, target.roles->operators.front());
+      has_loop = properties::find_redirection_loop(*target.roles, view).has_value();
+      if (has_loop && op.is_running()) append_if_absent(labels, op.plan()[op.phase()].base_label());
+    });
+  });
+  return has_loop ? std::vector<std::string>() : labels;
+}
+
 // Returns the scenario in which the first operator has the plan of `change`.
 scenario::Scenario change_plan(scenario::Scenario scenario, const PlanChange& change) {
   // The default of this setting depends on the plan, so keep the value of the original scenario.
@@ -119,9 +137,11 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
 
 // Whether `documented` violates `property` permanently in the conditions of its counterexample: as
 // many delays, the same clients (`check` may have added one), and faults only if it has any.
-bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
-                      const SearchResult& result, std::size_t property,
-                      const SearchOptions& options) {
+// Returns nullopt if the search is inconclusive.
+std::optional<bool> has_same_failure(scenario::Scenario documented, const CheckTarget& target,
+                                     const SearchResult& result, std::size_t property,
+                                     SearchOptions options) {
+  options.fail_on = sim::Severity::permanent;
   const sim::PropertyResult& violated = result.search.properties[property];
   documented.clients = find_run_target(target, result, property).scenario->clients;
   if (count_faults(*violated.run) == 0) documented.faults.clear();
@@ -134,7 +154,8 @@ bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
   const auto found = check_variant(documented, target, delays, options);
   const auto* const same =
       find_by(found.search.properties, &sim::PropertyResult::name, violated.name);
-  return same != nullptr && same->severity == sim::Severity::permanent;
+  if (same != nullptr && same->severity == sim::Severity::permanent) return true;
+  return found.status == Status::passed ? std::optional(false) : std::nullopt;
 }
 
 // ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError
@@ -143,24 +164,29 @@ ProcedureComparison compare_with_corrected(const CheckTarget& target, const Sear
                                            const SearchOptions& options) {
   scenario::Scenario documented = *target.scenario;
   const std::vector<std::string> differences = correct_procedure(documented);
-  if (differences.empty()) return {};
+  const std::optional<std::size_t> property = find_reported_property(result);
+  if (differences.empty()) {  // The steps may still have another form than the documented ones.
+    const auto other = property ? use_documented_steps(documented) : std::nullopt;
+    if (!other || has_same_steps(documented.operators[0].steps, other->operators[0].steps))
+      return {};
+    return {.shares_failure = has_same_failure(*other, target, result, *property, options)};
+  }
 
   if (const auto cause = options.budget.exhausted()) return {.cancelled_by = cause};
-  ProcedureComparison comparison;
-  if (const std::optional<std::size_t> property = find_reported_property(result)) {
+  ProcedureComparison comparison{differences};
+  if (property) {
     comparison.shares_failure = has_same_failure(documented, target, result, *property, options);
     const bool is_fault_free = count_faults(*result.search.properties[*property].run) == 0;
     // Such a failure already shows what only the user's steps cause.
-    if (is_fault_free && !comparison.shares_failure) return comparison;
+    if (is_fault_free && comparison.shares_failure != true) return comparison;
   }
   if (const auto own = find_own_violation(target, documented, options)) {
     // The usual headline would name the client that make_fault_free() has added, and its limit on
     // redirections. The user knows neither, so that case gets a general text.
     const bool is_loop = own->detected_by() == properties::kBoundedRedirects &&
                          target.scenario->clients.sessions.empty();
-    const std::string effect = is_loop ? "a client is redirected in a loop" : format_headline(*own);
-    comparison.effect = make_sentence(
-        fmt::format("because {}, {}, even without a fault", join_with_and(differences), effect));
+    comparison.effect = is_loop ? "clients are redirected in a loop" : format_headline(*own);
+    if (is_loop) comparison.loop_steps = list_loop_steps(target);
   }
   comparison.cancelled_by = options.budget.exhausted();
   return comparison;

@@ -8,8 +8,12 @@
 namespace slotlab {
 
 struct ProcedureComparison {
-  std::string effect = {};  // What only the user's steps cause, even without a fault; may be empty.
-  bool shares_failure = false;  // The documented steps have the reported failure too.
+  std::vector<std::string> differences = {};  // as clauses: "step 5 runs before step 4"
+  std::string effect = {};  // What only the user's steps cause, even without a fault, as a clause.
+  // If that is a loop of redirections: the labels of the steps that are pending while it lasts.
+  std::vector<std::string> loop_steps = {};
+  // Whether the documented steps have the search's failure too. Unset if that is unknown.
+  std::optional<bool> shares_failure = {};
   std::optional<sim::StopCause> cancelled_by = {};  // If set, an effect may have been missed.
 };
 

@@ -10,6 +10,7 @@
 #include "sim/base/printable.h"
 #include "sim/drive/run.h"
 #include "tools/analysis/judge/procedure_goals.h"
+#include "tools/analysis/judge/recovery.h"
 
 namespace slotlab {
 namespace {
@@ -42,17 +43,16 @@ std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept,
   rest.visit([&](const sim::SystemView& end) {
     open_slot = properties::find_violation(no_open_slots, end);
   });
-  std::optional<std::string> last_poll = op.excerpt_last_poll();
-  if (last_poll) last_poll = printable(*last_poll);
+  const std::string wait = describe_wait(op);
   const bool is_passed = with_faults && index(id) < with_faults->max_phase.size() &&
                          with_faults->max_phase[index(id)] > finished_steps;
   return ProcedureStop{.step = op.config().tool ? "" : op.plan().at(finished_steps).label.value,
                        .reply = printable(op.format_error()),
-                       .last_poll = last_poll,
+                       .wait = wait,
                        .open_slot = open_slot,
                        .needs_fault = count_faults(run) > 0,
                        .needs_delay = kept->min_delays > 0,
-                       .awaits_fault = is_passed && last_poll && op.format_error().empty()};
+                       .awaits_fault = is_passed && !wait.empty() && op.format_error().empty()};
 }
 
 // Returns a run without faults in which an operator never terminates, not even with an error.

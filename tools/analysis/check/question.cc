@@ -37,12 +37,22 @@ Question prepare_question(Question question) {
         fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
                     target.name));
   }
+  if ((question.search.fail_on || question.property) && find_expected_outcome(question)) {
+    throw InputError(fmt::format(
+        "{} would change what the scenario's 'expect' is compared with; remove one of them",
+        question.property ? "--property" : "--fail-on"));
+  }
   return question;
 }
 
 std::optional<std::uint32_t> find_requested_delays(const Question& question) {
   if (question.search.max_delays || !question.target->scenario) return question.search.max_delays;
   return question.target->scenario->max_delays;
+}
+
+std::optional<OutcomeKind> find_expected_outcome(const Question& question) {
+  if (!question.target || !has_default_checks(*question.target)) return std::nullopt;
+  return question.target->whole().expected_outcome;
 }
 
 }  // namespace slotlab

@@ -14,9 +14,9 @@ struct Question;
 struct ServerEvidence;  // see ../confirm/server_check.h
 
 struct ServerResult {
-  BriefAnswer verdict;  // It replaces that of the search.
+  CheckAnswer answer;  // It replaces that of the search.
   std::shared_ptr<const ServerEvidence> evidence;
-  bool shows_runs = false;    // The verdict is that of the runs with random timing.
+  bool shows_runs = false;    // The answer is that of the runs with random timing.
   bool has_diverged = false;  // The binary leaves a counterexample, so its other runs decide.
 };
 
@@ -53,13 +53,17 @@ struct AlternativeRequest {
 
 // The evidence that a caller wants. It takes time, but does not change the answer or the status.
 struct WantedEvidence {
-  bool causes = false;           // of the counterexamples, unless the check passes
+  // The causes and needs of a counterexample whose outcome no timed run has, unless the check
+  // passes.
+  bool causes = false;
   bool expected_causes = false;  // also if it passes
+  bool counted_causes = false;   // also if timed runs have its outcome
+  bool known_risks = false;      // that only the search finds, and that are worse than the failures
   bool comparison = false;       // of the steps with the documented ones
-  bool example = false;          // see CheckResult, if a timed run decides the verdict
-  bool any_example = false;      // also if none does
+  bool example = false;          // see CheckResult, if the answer tells a timed run
+  bool any_example = false;      // also if it does not
   bool plot = false;             // of the example
-  bool recoveries = false;       // only on the model
+  bool recoveries = false;
   std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
 
@@ -89,5 +93,7 @@ Question prepare_question(Question question);
 
 // Returns the bound that the command line or the scenario gives, if any.
 std::optional<std::uint32_t> find_requested_delays(const Question& question);
+// Returns the outcome that the scenario expects, if the question is that of its default checks.
+std::optional<OutcomeKind> find_expected_outcome(const Question& question);
 
 }  // namespace slotlab

@@ -6,6 +6,7 @@
 #include "models/scenario/involvement.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/procedure_stop.h"
 #include "tools/analysis/judge/run_verdicts.h"
 #include "tools/analysis/judge/step_coverage.h"
@@ -339,13 +340,19 @@ class ClusterSummarizer {
   // Gives a property whose violation is too mild to fail the verdict on worse violations alone.
   void tolerate_mild_violations(SearchSummary& summary) const {
     SearchResult& result = summary.result;
-    if (!question_.search.fail_on && !has_default_checks(*question_.target)) return;
+    const bool tolerates = question_.search.fail_on || has_default_checks(*question_.target);
     const sim::Severity fail_on = question_.search.fail_on.value_or(sim::Severity::permanent);
     for (std::size_t p = 0; p < main_.properties.size(); ++p) {
       const std::optional<KeptRun>& kept = main_.properties[p].kept;
-      if (!kept || !kept->severity() || kept->severity() >= fail_on) continue;
-      summary.tolerated_runs[p] = kept->run();
+      if (!kept || !kept->severity()) continue;
       const std::optional<Classification>& end = kept->found->end;
+      // A liveness property that comes true once the timers run is not violated. But a timeout only
+      // ends a procedure that hangs, and does not let it finish.
+      const bool has_come_true = end && end->is_dismissed && end->recovery &&
+                                 main_.properties[p].name != properties::kProcedureTerminates &&
+                                 main_.properties[p].modality != sim::Modality::always;
+      if (!has_come_true && (!tolerates || kept->severity() >= fail_on)) continue;
+      summary.tolerated_runs[p] = kept->run();
       const auto rank = [](auto& run) {
         return std::pair(run.outcome.rank(), run.violation.rank());
       };
@@ -362,6 +369,9 @@ class ClusterSummarizer {
       if (has_proved_recovery()) {
         property.verdict = sim::Verdict::holds;
         property.explanation = "apart from transient violations";
+      } else if (has_come_true && !result.completed_delays()) {
+        property.verdict = sim::Verdict::bounded;
+        property.explanation = "violated only in a run whose damage ends when the timers run";
       } else if (result.completed_delays()) {  // Only a level looks beyond the first violation.
         property.verdict = sim::Verdict::bounded;
         property.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);
@@ -571,7 +581,7 @@ SearchSummary summarize_search(const Question& question, JobResults results,
   return summary;
 }
 
-SearchResult replay_runs(SearchSummary summary, const sim::Budget& budget) {
+SearchResult replay_runs(SearchSummary summary, const sim::Budget& budget, bool finds_causes) {
   const CheckTarget& target = *summary.target;
   SearchResult result = summary.result;
   const auto stop = sim::finish_within(budget, [&] {
@@ -579,6 +589,7 @@ SearchResult replay_runs(SearchSummary summary, const sim::Budget& budget) {
       result.tolerated.push_back(
           select_reported_violation(find_run_target(target, result, p), p, run));
     shrink_counterexamples(target, budget.scale_time(kSearchShare), result);
+    if (finds_causes) explain_violations(target, budget, result);
     result.timelines.resize(result.search.properties.size());
     for (std::size_t p = 0; p < result.timelines.size(); ++p) {
       const sim::PropertyResult& property = result.search.properties[p];

@@ -20,6 +20,6 @@ SearchSummary summarize_search(const Question& question, JobResults results,
 
 // Returns the result with shrunk runs, their descriptions and the tolerated violations. It is
 // inconclusive if the budget ends before these runs have been replayed.
-SearchResult replay_runs(SearchSummary summary, const sim::Budget& budget);
+SearchResult replay_runs(SearchSummary summary, const sim::Budget& budget, bool finds_causes);
 
 }  // namespace slotlab

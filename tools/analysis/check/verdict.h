@@ -5,33 +5,31 @@
 
 namespace slotlab {
 
-// The first line, the exit status and every other output of a check are read from this.
+// The answer to a question, and the results from which it was made.
 struct CheckVerdict {
-  BriefAnswer verdict = {};          // of all jobs
-  BriefAnswer untimed_verdict = {};  // of all but the timed runs
+  CheckAnswer answer = {};
 
   // These two are unset for Question::file.
-  std::shared_ptr<const CheckTarget> searched = {};  // the cluster that the verdict is about
-  std::optional<SearchResult> search = {};           // with the run to explain
+  std::shared_ptr<const CheckTarget> searched = {};  // the cluster that the answer is about
+  std::optional<SearchResult> search = {};           // with its most relevant counterexample
 
-  std::map<OutcomeKind, BriefAnswer> counterexamples = {};  // by the outcome of their failure
-  std::optional<BriefAnswer> unowned_slot = {};             // a counterexample that ends with one
-  std::string unsearched = {};  // why the search may have missed a worse outcome, or ""
+  // By the outcome of their failure, even if timed runs stand for them in the answer.
+  std::map<OutcomeKind, Finding> counterexamples = {};
+  std::optional<Finding> unowned_slot = {};  // a counterexample that ends with one
   // Set if a timed run fails although the search had a proof, which is then withdrawn. It says how
   // that run leaves the assumptions of the proof. If it does not, Slotlab has a bug.
   std::optional<run::Departure> contradiction = {};
   std::optional<ServerResult> server = {};
   std::shared_ptr<const frequency::Estimate> estimate = {};  // may be null
-  // One that contradicts a proof, or else the worst, if possible with the most frequent failure.
+  // One that contradicts a proof, or else a typical one with the most frequent failure or damage.
   std::optional<frequency::OrdinaryRun> timed_run = {};
 
   const CheckTarget& target() const {
     SIM_ASSERT(searched != nullptr);
     return *searched;
   }
-  bool is_decided_by_timed_runs() const {
-    return verdict.seed || verdict.answer != untimed_verdict.answer ||
-           verdict.status != untimed_verdict.status;
+  bool tells_timed_run() const {
+    return answer.told() && answer.told()->source == Finding::Source::timed_run;
   }
 };
 
@@ -49,7 +47,7 @@ SearchResult search_target(CheckTarget target, const SearchOptions& options,
                            const AnalysisContext& context = {}, bool is_unreduced = false);
 
 // REQUIRES: the run has a violation.
-BriefAnswer make_timed_answer(const frequency::OrdinaryRun& run, bool has_failed);
+Finding make_timed_finding(const frequency::OrdinaryRun& run, bool is_failure);
 frequency::Backend select_backend(const Question& question);
 
 }  // namespace slotlab

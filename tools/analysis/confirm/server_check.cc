@@ -12,10 +12,11 @@
 #include "sim/parallel/batch.h"
 #include "sim/shrink.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/judge/classifier.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/replay/probes.h"
+#include "tools/analysis/server/reason_recorder.h"
 
 namespace slotlab {
 namespace {
@@ -326,21 +327,114 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
   return is_wanted && first.verdict == ReplayVerdict::confirmed && !first.is_old ? &first : nullptr;
 }
 
-BriefAnswer judge_servers(const ServerEvidence& found, const std::optional<SearchResult>& search) {
-  SearchResult model = search.value_or(SearchResult());
-  if (found.shown_replay) model.selected_property = found.replays[*found.shown_replay].index;
-  BriefAnswer verdict{.answer = found.shows_runs ? Answer::no_failure_found : Answer::pass,
-                      .scope = model.scope};
-  if (search && !found.shows_runs) verdict = make_brief_answer(model);
-  verdict.status = found.status();
-  verdict.unchecked.clear();
-  if (verdict.status == Status::inconclusive) verdict.answer = Answer::inconclusive;
-  if (verdict.status == Status::failed) verdict.answer = Answer::fail;
-  if (!found.shows_runs || verdict.status == Status::failed) return verdict;
-  verdict.violation = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
-  if (verdict.violation) verdict.answer = make_documented_answer(verdict.violation->outcome());
-  return verdict;
+// A random run has no extent, but its violation says what kind of damage it has.
+Finding make_random_finding(const properties::Violation& violation,
+                            const run::Occurrences& occurrences, const std::string& server,
+                            bool names_outcome) {
+  Finding finding{.source = Finding::Source::random_run,
+                  .violation = violation,
+                  .outcome = {.is_unfinished = true, .permanent = violation.outcome()},
+                  .headline = format_with_excuse(violation),
+                  .names_outcome = names_outcome,
+                  .runs = occurrences.runs,
+                  .seed = occurrences.seed,
+                  .server = server};
+  finding.reason = finding.headline;
+  return finding;
 }
+
+Finding make_random_finding(const run::ShrunkFailure& failure, const std::string& server) {
+  constexpr std::size_t kMaxEvents = 10;
+  Finding finding = make_random_finding(failure.violation, failure.occurrences, server,
+                                        scenario::has_default_checks(failure.scenario));
+  const run::Cause& cause = failure.violation.cause;
+  finding.violation.report_as(failure.signature.check);
+  finding.headline = format_with_excuse(failure);
+  finding.mechanism = cause.mechanism;
+  finding.workaround = cause.workaround;
+  if (!cause.introduction.empty()) finding.story = {{{}, cause.introduction}};
+  for (const std::string& sentence : cause.sentences) finding.story.push_back({{}, sentence});
+  const std::vector<sim::TraceEvent>& events = failure.trace.events;
+  for (std::size_t i = events.size() - std::min(events.size(), kMaxEvents);
+       i < events.size() && cause.mechanism.empty(); ++i) {
+    finding.story.push_back(
+        {sim::Duration{events[i].at.value_or(sim::Instant{}).us}, printable(events[i].text())});
+  }
+  return finding;
+}
+
+// `search` is the result on `target`, if there is one.
+CheckAnswer judge_servers(const ServerEvidence& found, const std::optional<CheckTarget>& target,
+                          std::optional<SearchResult> search) {
+  CheckAnswer answer{.answer = found.shows_runs ? Answer::no_failure_found : Answer::pass};
+  if (search && found.shown_replay)
+    search->selected_property = found.replays[*found.shown_replay].index;
+  if (search) {
+    const CheckAnswer model = make_answer(*target, *search);
+    if (!found.shows_runs) answer = model;
+    std::tie(answer.scope, answer.names_outcome) = std::tie(model.scope, model.names_outcome);
+    answer.is_expected = model.is_expected && found.shown_replay;
+    for (const sim::Property& each : target->properties) {
+      if (found.shows_runs && !is_goal(each)) answer.kept_properties.push_back(each.name);
+    }
+  }
+  answer.status = found.status();
+  answer.unchecked.clear();
+  answer.doubts.clear();
+  if (answer.status == Status::inconclusive) answer.answer = Answer::inconclusive;
+  if (answer.status == Status::failed) answer.answer = Answer::fail;
+  const std::string server = describe_binaries(found.binaries);
+  if (found.shows_runs) answer.server = server;
+  if (found.shown_replay && answer.told()) {
+    answer.findings.front().server = server;
+    answer.unmet.clear();
+  } else if (!is_documented(answer.answer)) {
+    answer.findings.clear();  // The binary has not confirmed them.
+    if (answer.answer == Answer::fail && answer.status == Status::passed)
+      answer.answer = Answer::no_failure_found;
+  }
+  if (!found.runs) return answer;
+  for (const run::ShrunkFailure& each : found.runs->findings)
+    answer.findings.push_back(make_random_finding(each, server));
+  if (!found.shows_runs || answer.status == Status::failed) return answer;
+  const auto damage = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
+  for (const auto& [signature, violation] : found.runs->tolerated_outcomes) {
+    if (violation != damage || answer.told()) continue;
+    answer.answer = make_documented_answer(violation.outcome());
+    answer.findings = {make_random_finding(violation, found.runs->tolerated.at(signature), server,
+                                           answer.names_outcome)};
+    answer.findings.front().is_failure = false;
+  }
+  return answer;
+}
+
+class ServerObserver final : public frequency::ReasonObserver {
+ public:
+  // REQUIRES: the cluster of `context` is one of binaries.
+  explicit ServerObserver(run::RunContext& context)
+      : recorder_(static_cast<cluster::ProcessCluster&>(context.cluster), context.scenario,
+                  context.monitor.history().keys()) {}
+
+  void update() override { recorder_.update(); }
+  void record_request(const std::string& node, const protocol::Args& args) override {
+    recorder_.record_request(node, args);
+  }
+  void record_reply(const cluster::Exchange& exchange) override {
+    const auto& [node, args, reply] = exchange;
+    recorder_.record_reply(node, args, reply && reply->is_error());
+  }
+  void record_write(const std::string& node, const std::string& key,
+                    const std::string& element) override {
+    recorder_.record_write(node, key, element);
+  }
+  void record_fault(const sim::Fault& fault) override { recorder_.record_fault(fault); }
+  cause::History make_history(const properties::Violation& violation) const override {
+    return recorder_.make_history(violation);
+  }
+
+ private:
+  run::ReasonRecorder recorder_;
+};
 
 class SimulatedServers final : public Servers {
  public:
@@ -378,8 +472,8 @@ class SimulatedServers final : public Servers {
     } else if (found.runs) {
       found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
     }
-    return {judge_servers(found, search), std::make_shared<const ServerEvidence>(found),
-            found.shows_runs,
+    return {judge_servers(found, question.target, search),
+            std::make_shared<const ServerEvidence>(found), found.shows_runs,
             found.shows_runs &&
                 contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }
@@ -401,7 +495,8 @@ class SimulatedServers final : public Servers {
         return *servers;
       };
     };
-    return {start, given_.binaries.at("").description()};
+    return {start, given_.binaries.at("").description(),
+            [](run::RunContext& context) { return std::make_unique<ServerObserver>(context); }};
   }
 
  private:
@@ -428,6 +523,12 @@ class SimulatedServers final : public Servers {
 };
 
 }  // namespace
+
+std::string describe_binaries(const cluster::ServerBinaries& binaries) {
+  std::vector<std::string> names;
+  for (const auto& [name, binary] : binaries) append_if_absent(names, binary.description());
+  return join_with_and(names);
+}
 
 const Confirmation* ServerEvidence::find_failure() const {
   const Confirmation* worst = nullptr;

@@ -50,6 +50,9 @@ struct ServerEvidence {
   Status status() const;
 };
 
+// Returns "redis 8.8.0", or with named binaries "redis 8.8.0 and redis 7.2.11".
+std::string describe_binaries(const cluster::ServerBinaries& binaries);
+
 // `binaries` supplies the new and the old binaries. Its breakpoint is in the run of a question with
 // one run, and otherwise in the first replay.
 std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries);

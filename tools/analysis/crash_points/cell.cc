@@ -44,31 +44,22 @@ std::vector<EndStateCount> count_timed_ends(const frequency::Estimate& estimate)
   return ends;
 }
 
-// Returns the runs whose damage `check` reports.
-std::vector<BriefAnswer> list_reported_runs(const CheckResult& result) {
-  std::vector<BriefAnswer> runs = {result.verdict};
-  for (const auto& [kind, found] : result.counterexamples) runs.push_back(found);
-  if (result.unowned_slot) runs.push_back(*result.unowned_slot);
-  for (const std::optional<ViolationSummary>& each : result.search->violations) {
-    if (each) runs.push_back(make_brief_answer(*each));
-  }
-  return filter_to_vector(runs, [](const BriefAnswer& run) { return run.violation.has_value(); });
-}
-
 // Of the search, a cell has only the worst outcome and any slot without an owner, since `check`
 // does not look for an outcome that is milder than a known one.
 std::vector<EndStateCount> list_ends(const CheckResult& result) {
   std::vector<EndStateCount> ends;
   if (result.estimate) ends = count_timed_ends(*result.estimate);
-  EndState worst = to_end_state(result.verdict.worst_failure);
-  for (const BriefAnswer& run : list_reported_runs(result)) {
-    worst = std::max(worst, to_end_state(run.kind()));
-    if (!run.outcome.unowned_slots.empty() &&
+  const Finding* worst = nullptr;
+  for (const Finding& each : result.answer.findings) {
+    if (worst == nullptr || each.worst_kind() > worst->worst_kind()) worst = &each;
+    if (!each.outcome.unowned_slots.empty() &&
         !contains(ends, EndState::no_owner, &EndStateCount::state))
-      ends.push_back({EndState::no_owner});
+      ends.push_back({EndState::no_owner, 0, each.needs});
   }
-  const auto is_milder = [&](const EndStateCount& each) { return each.state < worst; };
-  if (worst > EndState::done && std::ranges::all_of(ends, is_milder)) ends.push_back({worst});
+  const EndState state = worst ? to_end_state(worst->worst_kind()) : EndState::done;
+  const auto is_milder = [&](const EndStateCount& each) { return each.state < state; };
+  if (state > EndState::done && std::ranges::all_of(ends, is_milder))
+    ends.push_back({state, 0, worst->needs});
   return ends;
 }
 
@@ -84,12 +75,13 @@ Question make_cell_question(CheckTarget target, const SearchOptions& search, std
 Cell make_cell(const CheckResult& result) {
   SIM_ASSERT(result.search && !result.server);
   const SearchResult& search = *result.search;
-  Cell cell{.answer = result.verdict,
+  Cell cell{.answer = result.answer,
             .estimate = result.estimate ? *result.estimate : frequency::Estimate(),
             .ends = list_ends(result),
             .assumptions = search.assumptions};
-  for (const std::string& reason : {result.verdict.unchecked, result.untimed_verdict.unchecked,
-                                    cell.estimate.unchecked, result.unsearched}) {
+  for (const std::string& reason :
+       {result.answer.unchecked, make_answer(result.target(), search).unchecked,
+        cell.estimate.unchecked, result.answer.unsearched}) {
     if (cell.unchecked.empty()) cell.unchecked = reason;
   }
   const std::optional<std::size_t> shown = find_reported_property(search);
@@ -119,6 +111,7 @@ std::vector<Cell> check_cells(std::size_t count,
     }
     Question question = make_question(i);
     question.wants = options.wants;
+    question.wants.causes = true;  // A rare end says what it needs.
     if (workers.threads > 1) question.search.threads = 1;
     const CheckResult result =
         answer_question(std::move(question), {show_progress, show_progress, context.communicator});

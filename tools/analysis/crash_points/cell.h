@@ -18,10 +18,11 @@ enum class EndState : std::uint8_t { done, unfinished, outage, no_owner, data_lo
 struct EndStateCount {
   EndState state = EndState::done;
   std::uint64_t runs = 0;  // The timed runs that end in it; 0 if only the search has found it.
+  std::optional<std::vector<Need>> needs = {};  // of the search's run, if that is known
 };
 
 struct Cell {
-  BriefAnswer answer = {};            // of the search and the timed runs together
+  CheckAnswer answer = {};            // of the search and the timed runs together
   frequency::Estimate estimate = {};  // without runs if none were made
   // The most frequent outcome of the timed runs, if there are any. Then follow their worse ones,
   // and last what only the search has found.

@@ -89,7 +89,7 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
                        .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::usual,
                        .runs = runs});
   const SearchResult& check = *answer.search;
-  result.check = answer.verdict;
+  result.check = answer.answer;
   result.is_blocked = result.check.status == Status::inconclusive && !check.unreached_step.empty();
   if (result.check.answer != Answer::fail && !result.is_blocked)
     merge_assumptions(check.assumptions, analysis.assumptions);

@@ -180,6 +180,19 @@ std::string Estimate::describe_usual_stop() const {
                      times < stops.size() ? "for example " : "", usual);
 }
 
+std::optional<sim::Duration> Estimate::measure_steps(const std::vector<std::string>& labels) const {
+  std::uint64_t total = 0, count = 0;
+  for (const OrdinaryRun& run : runs) {
+    if (run.step_lengths.empty()) continue;
+    ++count;
+    const oper::Plan& steps = scenario.operators.front().steps;
+    for (std::size_t i = 0; i < std::min(steps.size(), run.step_lengths.size()); ++i)
+      total += contains(labels, steps[i].base_label()) ? run.step_lengths[i].us : 0;
+  }
+  if (total == 0) return std::nullopt;
+  return sim::Duration{total / count / size.slots_in_a_row};
+}
+
 sim::Duration Estimate::window() const {
   sim::Duration total;
   for (const OrdinaryRun& run : runs) total = total + run.window;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/frequency/ordinary_run.h"
 
@@ -55,6 +55,9 @@ struct Estimate {
   const OrdinaryRun* find_worst(OutcomeKind failure = OutcomeKind::data_loss) const;
   // Says that the procedure stops in most runs without a fault, as a clause, or returns "".
   std::string describe_usual_stop() const;
+  // Returns the mean time per slot of the first operator's steps with these labels, if it is known.
+  std::optional<sim::Duration> measure_steps(const std::vector<std::string>& labels) const;
+
   sim::Duration window() const;  // the mean; see OrdinaryRun
   // Returns the time per slot during which the fault does a damage that has this probability.
   sim::Duration scale_window(double probability) const;

@@ -15,6 +15,7 @@
 #include "sim/parallel/batch.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/model_history.h"
+#include "tools/analysis/frequency/run_story.h"
 #include "tools/analysis/judge/violation.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
@@ -155,9 +156,10 @@ struct SeedSetup {
 
 // A run from the initial cluster. It invalidates the previous one of `setup`.
 struct StartedRun {
-  explicit StartedRun(const SeedSetup& setup)
+  explicit StartedRun(const SeedSetup& setup, const Backend* observed = nullptr)
       : context(setup.scenario, setup.compiled, setup.prepare_cluster(), setup.request),
         execution(context, sim::World(setup.compiled.system)) {
+    if (observed && observed->make_observer) context.observer = observed->make_observer(context);
     execution.start();
   }
 
@@ -204,8 +206,10 @@ std::string describe_stop(const StartedRun& run) {
   std::string first;
   for (std::size_t i = 0; i < run.context.scenario.operators.size(); ++i) {
     const oper::Operator& op = run.get_operator(i);
-    if (op.is_refused()) return slotlab::describe_stop(op);
-    if (first.empty()) first = slotlab::describe_stop(op);
+    const std::string stop =
+        protocol::replace_addresses(slotlab::describe_stop(op), run.context.cluster.endpoints());
+    if (op.is_refused()) return stop;
+    if (first.empty()) first = stop;
   }
   return first;
 }
@@ -376,7 +380,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   OrdinaryRun run = plan_run(timed, pilot, setup);
   setup.request.records = records;
   setup.request.ordinary->has_plot = has_plot;
-  StartedRun started(setup);
+  StartedRun started(setup, records ? &backend : nullptr);
   PlotContext& context = started.context;
   run::Execution& execution = started.execution;
   execution.finish_work();
@@ -396,13 +400,21 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
       !is_done(outcome))
     run.stop_without_faults = run.stop;
   run.extent = measure_extent(started, outcome);
+  std::vector<sim::Duration> step_times;
+  if (!setup.scenario.operators.empty())
+    step_times = outcome.step_times.at(setup.scenario.operators.front().name.value);
+  if (setup.request.ordinary->faults.empty() && !step_times.empty())
+    run.step_lengths = timed.sum_step_lengths(step_times);
   RecordedRun result{add_verdict(std::move(run), context, outcome)};
   if (!records) return result;
   if (result.violation)
     context.trace({sim::EventKind::step, "monitor"},
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
-  result.events = context.events();
+  std::tie(result.events, result.injections, result.failovers, result.step_times) =
+      std::tie(context.events(), context.injections(), context.failovers(), step_times);
+  if (context.observer && result.violation)
+    result.reasons = context.observer->make_history(*result.violation);
   if (has_plot) {
     const cluster::KeyTable& keys = context.monitor.history().values.keys;
     result.plot =
@@ -483,6 +495,46 @@ std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backe
       return {};
   } while (runs.size() < std::min(kMaxSharedRuns, kMaxTotalSteps / steps));
   return runs;
+}
+
+// Adds the chain of reasons, and the story. `history` has all reasons of the run.
+RecordedRun explain_timed_run(const TimedScenario& timed, RecordedRun run,
+                              const cause::History& history) {
+  if (std::optional<properties::Violation> explained = run.violation) {
+    // If a whole shard is gone, the path of one of its keys does not matter.
+    if (explained->is_documented_damage() &&
+        contains_slot(run.outcome.lost_slots, cause::select_slot(*explained))) {
+      const protocol::Slot slot = cause::select_slot(*explained);
+      explained = {.property = properties::kNoLostWrites, .slots = {{slot, slot}}};
+    }
+    run.chain = cause::find_chain(history, *explained);
+  }
+  if (run.chain.kinds.empty()) {
+    run.chain = {};
+  } else {
+    const protocol::Slot slot = cause::select_slot(*run.violation);
+    append_range(run.chain.sentences,
+                 cause::explain_slot_damage(history, run.outcome, *run.violation, {slot, slot}));
+    append_range(run.chain.sentences, cause::explain_missing_failovers(history, slot));
+    run.chain.sentences = cause::select_sentences(run.chain.sentences);
+    run.chain.context = cause::explain_promotions(history, run.chain);
+  }
+  for (auto& [event, reasons, weight] : run.chain.sentences) {
+    const sim::Instant time = find_by(history, &cause::RecordedReason::event, event)->time;
+    run.plot.marks.push_back(
+        {std::max(time, run.start) - run.start, "cause", describe_reasons(reasons)});
+  }
+  // The chain follows one key, which stands for all that end in the same way.
+  RecordedRun told = run;
+  if (run.get(Measure::lost_keys) + run.outcome.count(&properties::SlotKeys::unreadable) > 1) {
+    for (cause::Chain::Sentence& sentence : told.chain.sentences) {
+      for (protocol::Reason& reason : sentence.reasons) {
+        if (reason.trigger != protocol::Trigger::command) reason.keys.clear();
+      }
+    }
+  }
+  run.story = tell_timed_run(timed.scenario(), told, history);
+  return run;
 }
 
 }  // namespace
@@ -599,7 +651,7 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   };
   if (!backend.server.empty()) {
     sim::run_pinned(repeat);
-    return run;
+    return explain_timed_run(timed, run, run.reasons);
   }
   // These belong to the last start of the nodes, which is the run with the faults.
   std::unique_ptr<cluster::SimulatedCluster> nodes;
@@ -612,6 +664,15 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
           each.keys.empty() || (known.violation && contains(each.keys, known.violation->key));
       if (is_needed || ++other_keys <= kMaxChangesOfOtherKeys)
         changes.emplace_back(each).time = step.at;
+      // A crashed master has taken with it all that it had not yet sent.
+      if (each.effect == protocol::Effect::promote && nodes &&
+          contains(nodes->endpoints(), each.peer, &cluster::Endpoint::name) &&
+          nodes->status(each.peer) >= sim::Status::down) {
+        changes.push_back(
+            {{protocol::Effect::miss_gossip, protocol::Trigger::timeout, each.node, each.peer},
+             events,
+             step.at});
+      }
     }
   };
   backend.start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
@@ -633,7 +694,9 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   for (const cause::RecordedReason& each : changes) {
     const bool is_other_key =
         !each.keys.empty() && (!run.violation || !contains(each.keys, run.violation->key));
-    const std::string text = is_other_key || each.time < run.start ? "" : describe_change(each);
+    const bool is_shown =
+        !is_other_key && each.time >= run.start && each.effect != protocol::Effect::miss_gossip;
+    const std::string text = is_shown ? describe_change(each) : "";
     const sim::Instant time{each.time.us - run.start.us};
     if (text.empty() || (!shown.empty() && shown.back().label == text))
       continue;  // as for each heartbeat
@@ -641,21 +704,8 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   }
   run.events.insert(run.events.end() - (run.violation ? 1 : 0), shown.begin(), shown.end());
   std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
-  if (!run.violation) return run;
   append_range(history, changes);
-  cause::Chain chain = cause::find_chain(history, *run.violation);
-  if (chain.kinds.empty()) return run;
-  append_range(chain.sentences,
-               cause::explain_missing_failovers(history, cause::select_slot(*run.violation)));
-  chain.sentences = cause::select_sentences(chain.sentences);
-  run.minority_replicas = list_minority_replicas(chain);
-  run.causes = describe_chain(chain);
-  for (const auto& [event, reasons, weight] : chain.sentences) {
-    const sim::Instant time = find_by(history, &cause::RecordedReason::event, event)->time;
-    run.plot.marks.push_back(
-        {std::max(time, run.start) - run.start, "cause", describe_reasons(reasons)});
-  }
-  return run;
+  return explain_timed_run(timed, std::move(run), history);
 }
 
 }  // namespace slotlab::frequency

@@ -11,8 +11,10 @@
 
 #include "models/properties/outcome.h"
 #include "sim/trace/trace.h"
+#include "tools/analysis/cause/chain.h"
 #include "tools/analysis/frequency/run_plot.h"
 #include "tools/analysis/frequency/timed_scenario.h"
+#include "tools/analysis/judge/finding.h"
 #include "tools/analysis/judge/recovery.h"
 #include "tools/cluster/run/traffic.h"
 
@@ -26,6 +28,8 @@ struct Backend {
   // REQUIRES: the scenario outlives the result.
   std::function<ClusterSource(const scenario::Scenario&, std::uint64_t seed)> start;
   std::string server = {};  // "redis 8.8.0"; empty for the model
+  // For a recorded run on binaries. The context outlives the result.
+  std::function<std::unique_ptr<ReasonObserver>(run::RunContext&)> make_observer = {};
 };
 Backend make_model_backend();
 
@@ -115,8 +119,12 @@ struct RecordedRun : OrdinaryRun {
   // Its commands, replies and faults, and last its violation. On the model, also what each node has
   // changed, except for the keys that the violation does not name.
   std::vector<sim::TraceEvent> events = {};
-  std::vector<std::string> causes = {};             // empty on a binary, and if no reason is known
-  std::vector<std::string> minority_replicas = {};  // see cause::list_minority_replicas()
+  std::vector<std::pair<sim::Duration, sim::Fault>> injections = {};  // of nodes, and recoveries
+  std::vector<RunPlot::Mark> failovers = {};
+  std::vector<sim::Duration> step_times = {};  // when the first operator has begun each step
+  cause::History reasons = {};  // of its ReasonObserver, if it has one and a violation
+  cause::Chain chain = {};      // empty if no reason is known
+  std::vector<StoryLine> story = {};
   RunPlot plot = {};
 };
 // Repeats and records a run. On a binary, `known` needs only its seed.

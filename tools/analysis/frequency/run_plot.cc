@@ -77,7 +77,8 @@ std::uint64_t count_moved_slots(const run::RunContext& context, bool has_ended) 
 }
 
 void PlotContext::update_reasons() {
-  if (!request.ordinary->has_plot) return;
+  if (!request.records) return;
+  if (observer) observer->update();
   const std::vector<cluster::Failover>& failovers = monitor.history().failovers();
   for (const cluster::Failover& each : std::span(failovers).subspan(plot_.marks.size())) {
     plot_.marks.push_back({elapsed(), "failover", each.successor + " replaces " + each.master});

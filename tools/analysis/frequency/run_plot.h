@@ -2,9 +2,11 @@
 #pragma once
 
 #include <array>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "tools/analysis/cause/history.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::frequency {
@@ -30,23 +32,61 @@ struct RunPlot {
 // that is down counts until it is replaced.
 std::uint64_t count_moved_slots(const run::RunContext& context, bool has_ended = true);
 
+// Finds the reasons for what binaries do in a run. The nodes of the model state their own.
+class ReasonObserver {
+ public:
+  virtual ~ReasonObserver() = default;
+  virtual void update() = 0;  // after each event
+  virtual void record_request(const std::string& node, const protocol::Args& args) = 0;
+  virtual void record_reply(const cluster::Exchange& exchange) = 0;
+  virtual void record_write(const std::string& node, const std::string& key,
+                            const std::string& element) = 0;
+  virtual void record_fault(const sim::Fault& fault) = 0;
+  virtual cause::History make_history(const properties::Violation& violation) const = 0;
+};
+
 // Samples the moved slots if the request has a plot. That is costly on binaries, so there it
 // samples only after a reply or a failover.
 class PlotContext final : public run::RunContext {
  public:
   using RunContext::RunContext;
   void update_reasons() override;
+  // These two are filled only if the request records the run.
+  const std::vector<std::pair<sim::Duration, sim::Fault>>& injections() const {
+    return injections_;
+  }
+  const std::vector<RunPlot::Mark>& failovers() const { return plot_.marks; }
 
   // `duration` is that of the procedure. REQUIRES: the run has ended, and has been recorded.
   RunPlot make_plot(const run::Traffic& traffic, sim::Duration duration,
                     const std::vector<std::string>& lost_writes) const;
 
+  std::unique_ptr<ReasonObserver> observer;  // may be null
+
  private:
-  void on_reply(const cluster::Exchange&) override { sample_slots(); }
+  void on_request(const std::string& node, const protocol::Args& args) override {
+    if (observer) observer->record_request(node, args);
+  }
+  void on_reply(const cluster::Exchange& exchange) override {
+    if (observer) observer->record_reply(exchange);
+    sample_slots();
+  }
+  void on_write(const std::string& node, const std::string& key,
+                const std::string& element) override {
+    if (observer) observer->record_write(node, key, element);
+  }
+  void on_injection(const sim::Fault& fault) override {
+    if (observer) observer->record_fault(fault);
+    if (!request.records) return;
+    // On the model, an injection takes a moment. The trace has its start.
+    const sim::Duration length = cluster.now() - *events().back().at;
+    injections_.emplace_back(sim::Duration{elapsed().us - length.us}, fault);
+  }
   void sample_slots();
   bool is_model() const { return request.ordinary->is_model; }
 
   RunPlot plot_;
+  std::vector<std::pair<sim::Duration, sim::Fault>> injections_;
   sim::Duration next_sample_ = {};
 };
 

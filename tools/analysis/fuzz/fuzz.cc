@@ -102,8 +102,9 @@ WalkSummary summarize_walks(const CheckTarget& target, const SearchFindings& wal
 }
 
 // Presents the run as a result of `check`, so that its functions can shrink and explain the run.
-Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const RunOptions& options) {
-  Finding finding;
+FailureGroup make_finding(CheckTarget scenario, const ViolatingRun& failure,
+                          const RunOptions& options) {
+  FailureGroup finding;
   CheckTarget& target = finding.target = std::move(scenario);
   target.has_expectations = false;
   SearchResult& result = finding.result;
@@ -206,14 +207,14 @@ std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<Violatin
 }
 
 // Makes one finding for a group of failures, from the shortest of its most severe runs.
-Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::string& dialect,
-                           const RunOptions& options) {
+FailureGroup make_group_finding(const std::vector<ViolatingRun>& group, const std::string& dialect,
+                                const RunOptions& options) {
   const ViolatingRun& example = *std::ranges::min_element(group, {}, [](const ViolatingRun& each) {
     return std::pair(-static_cast<int>(each.severity), each.run.actions.size());
   });
   scenario::Scenario scenario =
       make_scenario(generate_scenario(example.scenario_seed, dialect, example.has_fault));
-  Finding finding = make_finding(make_target(scenario), example, options);
+  FailureGroup finding = make_finding(make_target(scenario), example, options);
   finding.seed = example.scenario_seed;
   for (const ViolatingRun& each : group) {
     finding.occurrences[each.scenario_seed] = describe_procedure_kinds(
@@ -272,12 +273,12 @@ FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t co
   FuzzResult result = make_generator_result(dialect);
   const sim::BudgetScope for_all(options.budget, sim::kGraceSeconds);
   auto findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
-    std::optional<Finding> finding;
+    std::optional<FailureGroup> finding;
     sim::finish_within(options.budget,
                        [&] { finding = make_group_finding(groups[i], dialect, options); });
     return finding;
   });
-  for (std::optional<Finding>& each : findings) {
+  for (std::optional<FailureGroup>& each : findings) {
     if (each) result.findings.push_back(std::move(*each));
   }
   finish_result(total, options, result);

@@ -24,7 +24,7 @@ struct RunOptions {
 };
 
 // A violation of at least the severity RunOptions::fail_on.
-struct Finding {
+struct FailureGroup {
   CheckTarget target;      // The scenario, with its expected verdicts removed.
   SearchResult result;     // Has a verdict only for its `selected_property`.
   std::uint64_t seed = 0;  // Pass it as RunOptions::seed to find the violation again.
@@ -48,7 +48,7 @@ struct FuzzResult {
   // If not empty, why the runs may have missed a violation.
   std::string coverage_gap = {};
   std::string title = {}, dialect = {};
-  std::vector<Finding> findings = {};
+  std::vector<FailureGroup> findings = {};
   std::vector<properties::Violation> tolerated = {};  // Below fail_on; property and severity only.
   RunStatistics statistics = {};
   std::optional<sim::StopCause> stopped_by = {};

@@ -195,10 +195,11 @@ std::vector<Damage> Classifier::select_damage(const sim::Property& property,
 // Sets `violation`, `outcome`, `damage` and `shown_at` of a violating run whose last state is
 // `end`.
 void Classifier::set_outcome(const sim::Property& property, const RunObserver& observer,
-                             const sim::SystemView& end, Classification& result) const {
+                             const cluster::ModelRun& run, const sim::SystemView& end,
+                             Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
   const cluster::Judgement judgement =
-      observer.judge(lasting ? std::vector{*lasting} : std::vector<Violation>());
+      run.judge(end, lasting ? std::vector{*lasting} : std::vector<Violation>());
   const std::vector<Damage> all = select_damage(property, judgement.damage);
   const Damage* const damage = all.empty() ? nullptr : &all.front();
   const std::size_t promotion = find_last_promotion(result, end);
@@ -221,10 +222,10 @@ void Classifier::set_outcome(const sim::Property& property, const RunObserver& o
 }
 
 // Classifies a run for the end property, which any lasting damage violates.
-void Classifier::set_worst_damage(const RunObserver& observer, const sim::SystemView& end,
-                                  Classification& result) const {
+void Classifier::set_worst_damage(const RunObserver& observer, const cluster::ModelRun& run,
+                                  const sim::SystemView& end, Classification& result) const {
   const cluster::Judgement judgement =
-      observer.judge(list_lasting_violations(target_.properties, *target_.roles, end));
+      run.judge(end, list_lasting_violations(target_.properties, *target_.roles, end));
   if (judgement.damage.empty()) return;
   const Damage& worst = judgement.damage.front();
   result.is_violation = true;
@@ -250,25 +251,61 @@ bool Classifier::exhausts_budget(const sim::Run& run) {
   return is_exhausted;
 }
 
-// Whether a ban of CLUSTER FORGET expires in the cycle, and so is renewed by gossip forever. A
-// search has no clock, but servers gossip the remaining time of a ban, so that all its copies end
-// together. SOURCE: Redis 7.2, clusterMsgPingExtForgottenNode.
-bool Classifier::renews_ban(const sim::Run& run) {
-  if (!target_.roles->can_lose_members) return false;
-  continuation_.restart();
-  for (std::size_t i = 0; i < run.actions.size(); ++i) {
-    const sim::EventId id =
-        continuation_.space().describe(continuation_.state().components, run.actions[i]).id;
-    if (i >= run.cycle_start && contains(id.args, "blacklist-timeout")) return true;
-    continuation_.take(run.actions[i]);
+// Returns `result` as it would be if the run ended in `end`. A violation that has ended there is
+// transient, even if the property is about liveness.
+Classification Classifier::rate_timed_end(std::size_t property, const RunObserver& observer,
+                                          const TimedEnd& end, Classification result) const {
+  const sim::Property& checked = target_.properties[property];
+  result.damage.reset();
+  result.outcome = {};
+  if (is_end_property(checked)) {
+    result.is_violation = false;
+    set_worst_damage(observer, end.run, *end.state, result);
+  } else {
+    const bool is_true = checked.modality == sim::Modality::leads_to ? checked.then(*end.state)
+                                                                     : checked.holds(*end.state);
+    result.recovery =
+        is_true ? std::optional(result.recovery.value_or(result.actions.size())) : std::nullopt;
+    set_outcome(checked, observer, end.run, *end.state, result);
   }
-  return false;
+  result.severity = result.violation.severity;
+  result.is_dismissed = !result.is_violation || result.severity != sim::Severity::permanent;
+  return result;
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
+  constexpr std::size_t kSeeds = 4, kMaxCachedEnds = 256;
+  const Classification untimed = evaluate_untimed(property, run);
+  if (!untimed.is_violation || untimed.severity != sim::Severity::permanent) return untimed;
+  continuation_.restart();
+  RunObserver observer(*target_.roles, continuation_);
+  for (const sim::Action action : untimed.actions) {
+    continuation_.take(action);
+    observer.observe();
+  }
+  sim::Encoder history;
+  observer.recorded().encode(history);
+  if (ends_.size() == kMaxCachedEnds) ends_.clear();
+  auto& ends = ends_[{continuation_.state().fingerprint, std::string(history.str())}];
+  const auto rank = [](const Classification& each) {
+    return std::tuple(each.is_violation, each.severity, each.outcome.permanent);
+  };
+  std::optional<Classification> worst;
+  for (std::size_t seed = 0; seed < kSeeds; ++seed) {
+    if (seed == ends.size()) {
+      ends.push_back(continue_with_clocks(target_, continuation_.system(), untimed.actions,
+                                          observer.recorded(), seed));
+    }
+    if (!ends[seed]) return untimed;  // Nothing is known about a cluster that keeps changing.
+    const Classification timed = rate_timed_end(property, observer, *ends[seed], untimed);
+    if (rank(timed) >= rank(untimed)) return untimed;
+    if (!worst || rank(timed) > rank(*worst)) worst = timed;
+  }
+  return *worst;
+}
+
+Classification Classifier::evaluate_untimed(std::size_t property, const sim::Run& run) {
   const bool has_cycle = run.cycle_start != SIZE_MAX;
-  if (has_cycle && renews_ban(run))  // On servers, the cycle ends.
-    return classify(property, {.actions = run.actions}, /*allows_recovery=*/false);
   // An invariant must hold in every state, but a liveness property only in the end.
   const bool allows_recovery = target_.properties[property].modality != sim::Modality::always;
   // A bound may be all that keeps a cycle from recovering, so look at what remains without it.
@@ -313,8 +350,8 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
                         .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else {
     continuation_.visit([&](const sim::SystemView& end) {
-      if (result.is_violation) set_outcome(checked, observer, end, result);
-      if (is_end_property(checked)) set_worst_damage(observer, end, result);
+      if (result.is_violation) set_outcome(checked, observer, observer.recorded(), end, result);
+      if (is_end_property(checked)) set_worst_damage(observer, observer.recorded(), end, result);
     });
     result.severity = result.violation.severity;
   }

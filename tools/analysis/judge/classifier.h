@@ -1,5 +1,6 @@
 // Determines the severity of a violation: continues its run without further faults until the
-// cluster is quiescent, and inspects the damage that remains. See docs/reference/results.md.
+// cluster is quiescent, and inspects the damage that remains. Permanent damage must also outlast
+// the timers of the servers. See docs/reference/results.md.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +13,7 @@
 #include "sim/bounded/predicate_cache.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/judge/run_observer.h"
+#include "tools/analysis/judge/timed_continuation.h"
 
 namespace slotlab {
 
@@ -23,6 +25,8 @@ struct Classification {
   std::optional<Damage::Kind> damage = {};  // The damage that decides the severity.
   properties::Violation violation = {};     // The reason for `severity`.
   Outcome outcome = {};  // With the damage of any severity. `done` if the run never becomes stable.
+  // Without clocks, its damage is permanent. With them, it is not in any of several continuations.
+  bool is_dismissed = false;
   std::vector<sim::Action> actions = {};   // The run, continued until it is quiescent.
   std::vector<Milestone> milestones = {};  // Notable events, such as promotions.
   std::size_t first_violation = 0;
@@ -65,24 +69,30 @@ class Classifier {
   // REQUIRES: `run` is a path of the unreduced system. If it has a cycle, it violates the property.
   // The property is not a `sometimes` property.
   Classification evaluate(std::size_t property, const sim::Run& run);
+  // Omits the continuations with clocks, which take far longer. It is for variants of a known run.
+  Classification evaluate_untimed(std::size_t property, const sim::Run& run);
 
   Continuation& continuation() { return continuation_; }
 
  private:
   bool holds(std::size_t property) const;
   bool exhausts_budget(const sim::Run& run);
-  bool renews_ban(const sim::Run& run);
   Classification classify(std::size_t property, const sim::Run& run, bool allows_recovery);
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
   std::vector<Damage> select_damage(const sim::Property& property, std::vector<Damage> list) const;
   void set_outcome(const sim::Property& property, const RunObserver& observer,
-                   const sim::SystemView& end, Classification& result) const;
-  void set_worst_damage(const RunObserver& observer, const sim::SystemView& end,
-                        Classification& result) const;
+                   const cluster::ModelRun& run, const sim::SystemView& end,
+                   Classification& result) const;
+  void set_worst_damage(const RunObserver& observer, const cluster::ModelRun& run,
+                        const sim::SystemView& end, Classification& result) const;
+  Classification rate_timed_end(std::size_t property, const RunObserver& observer,
+                                const TimedEnd& end, Classification result) const;
 
   const CheckTarget& target_;
   Continuation continuation_;  // extends a run without faults until it is quiescent
   mutable sim::PredicateCache predicates_{continuation_.scheduler().stepper().tables()};
+  // The latest ends with clocks, by the state and history from which they start, and by seed.
+  std::map<std::pair<sim::Fingerprint, std::string>, std::vector<std::optional<TimedEnd>>> ends_;
   std::vector<Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "models/operator/plan.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -12,8 +13,9 @@ namespace slotlab {
 
 std::string format_operator_step(const sim::EventLabel& label) {
   // "operator" is the default name of a scenario's only operator.
-  return label.from == "operator" ? "step " + label.step
-                                  : fmt::format("{}'s step {}", label.from, label.step);
+  const std::string step = "step " + oper::quote_label(label.step);
+  return label.from == "operator" || label.step.starts_with(label.from) ? step
+                                                                        : label.from + "'s " + step;
 }
 
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind) {
@@ -35,9 +37,10 @@ std::string make_sentence(std::string clause) {
   // Only these first words are capitalized. Any other may be the name of a node, key or command.
   static const auto kWords = split_whitespace(
       "a add after all an at because both client clients commands data documented done every for "
-      "gossip if in incomplete interrupted it its keys memory messages neither no nothing of on "
+      "gossip if in incomplete interrupted it its keys memory messages migration neither no "
+      "nothing of on "
       "only operator outage read replaced replica replication run send slot slots start step steps "
-      "the they time traffic two unaware undocumented unfinished unmodified use wait when with");
+      "the they time two unaware undocumented unfinished unmodified use wait when with");
   if (contains(kWords, clause.substr(0, clause.find_first_of(" :")))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }

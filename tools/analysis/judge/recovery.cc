@@ -1,6 +1,8 @@
 #include "tools/analysis/judge/recovery.h"
 
+#include <fmt/format.h>
 #include "models/scenario/ranges.h"
+
 #include "sim/base/printable.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/run_observer.h"
@@ -35,13 +37,24 @@ bool RecoveredRun::loses_data() const {
          });
 }
 
+std::string describe_wait(const oper::Operator& op) {
+  const std::optional<std::string> reply = op.excerpt_last_poll();
+  if (!reply) return {};
+  const oper::Step& step = op.plan()[op.phase()];
+  // An excerpt of CLUSTER NODES says less than the condition that it fails.
+  return printable(step.until->tests_view()
+                       ? fmt::format("{} does not show \"{}\"", step.to.value,
+                                     oper::format_condition(*step.until))
+                       : fmt::format("{} keeps replying: {}", step.to.value, *reply));
+}
+
 std::string describe_stop(const oper::Operator& op) {
   if (op.is_done()) return {};
   std::string place = "before its first step";
   if (op.phase() < op.plan().size()) {  // A user does not know the numbers of a tool's steps.
     const oper::Step& step = op.plan()[op.phase()];
     place =
-        !op.config().tool ? "at step " + step.base_label()
+        !op.config().tool ? "at step " + oper::quote_label(step.base_label())
         : step.move
             ? "at MIGRATE"
             : "at " + abbreviate_command(map_to_vector(step.send->args, &oper::CommandArg::text));
@@ -49,8 +62,8 @@ std::string describe_stop(const oper::Operator& op) {
   if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
   if (op.is_refused()) return place + ", after an unexpected reply";
   place += op.is_running() ? ", where it waits forever" : ", where it gives up";
-  const std::optional<std::string> reply = op.excerpt_last_poll();
-  return reply ? place + " (last reply: " + printable(*reply) + ")" : place;
+  const std::string wait = describe_wait(op);
+  return wait.empty() ? place : place + ", because " + wait;
 }
 
 CheckTarget add_recovery_actor(const CheckTarget& target, const scenario::OperatorSpec& recovery) {

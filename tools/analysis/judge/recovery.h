@@ -28,6 +28,8 @@ struct RecoveredRun {
   auto members() { return std::tie(before, after, has_outcome, lacks_master, stop, commands); }
 };
 
+// Returns why the operator's poll has not ended, as a clause, or "" if it has had no reply to one.
+std::string describe_wait(const oper::Operator& op);
 // Returns where the operator has stopped, as in "at step 5: ERR ...", or "" if it is done.
 std::string describe_stop(const oper::Operator& op);
 

@@ -30,6 +30,7 @@ class RunObserver {
   cluster::Judgement judge(std::vector<properties::Violation> violations = {}) const;
   // Returns the number of events after which the damage is visible.
   std::size_t locate(const Damage& damage) const;
+  const cluster::ModelRun& recorded() const { return recorded_; }
   const std::vector<Milestone>& milestones() const { return milestones_; }
 
  private:

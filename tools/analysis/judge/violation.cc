@@ -9,6 +9,7 @@
 #include "models/protocol/key_slot.h"
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
+#include "tools/analysis/judge/run_clock.h"
 
 namespace slotlab {
 namespace {
@@ -34,8 +35,9 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
     if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
     sim::World world(target.system);
     const auto steps = sim::execute_actions(world, {next.actions.begin(), moved_fault});
-    const bool command_sends_message = !steps.back().event.sent_on.empty();
-    if (command_sends_message) return run;
+    if (!steps.back().event.sent_on.empty()) return run;
+    // A message that the fault loses would then have to be on its way for longer.
+    if (!world.take(*moved_fault).lost_on.empty()) return run;
     run = std::move(next);
   }
 }
@@ -44,7 +46,7 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
 // any further command or recovery.
 Classification classify_with_extent(const CheckTarget& target, Classifier& classifier,
                                     std::size_t property, const sim::Run& run) {
-  Classification result = classifier.evaluate(property, run);
+  Classification result = classifier.evaluate_untimed(property, run);
   Continuation& replay = classifier.continuation();
   replay.restart();
   for (std::size_t i = 0; i < result.actions.size() && result.is_violation; ++i) {
@@ -99,7 +101,7 @@ std::set<sim::LinkId> list_delayed_links(const CheckTarget& target, Continuation
 sim::Run remove_incidental_delays(const CheckTarget& target, Classifier& classifier,
                                   std::size_t property, sim::Run run) {
   Continuation& replay = classifier.continuation();
-  Classification known = classifier.evaluate(property, run);
+  Classification known = classifier.evaluate_untimed(property, run);
   for (const sim::LinkId link : list_delayed_links(target, replay, run)) {
     sim::Run prompt;
     const auto try_take = [&](sim::Action action) {
@@ -112,7 +114,7 @@ sim::Run remove_incidental_delays(const CheckTarget& target, Classifier& classif
       try_take(action);
       while (try_take(sim::Action::make(sim::ActionKind::deliver, link))) continue;
     }
-    Classification other = classifier.evaluate(property, prompt);
+    Classification other = classifier.evaluate_untimed(property, prompt);
     if (other.is_violation && other.violation == known.violation &&
         other.outcome.permanent == known.outcome.permanent &&
         other.outcome.rank() < known.outcome.rank() &&
@@ -137,34 +139,17 @@ sim::Run extend_to_outcome(const CheckTarget& target, const sim::Run& run,
   return fits_scenario(target, extended) ? extended : run;
 }
 
-// Returns a short run with the same outcome as the counterexample in `found`, and no new delay.
-sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
-                          const sim::PropertyResult& found, const sim::Budget& budget) {
-  const Classification original = classify_with_extent(target, classifier, property, *found.run);
-  const bool is_invariant = found.modality == sim::Modality::always;
-  sim::Run run = is_invariant ? extend_to_outcome(target, *found.run, original) : *found.run;
-  // A run of the breadth-first search is already the shortest, unless it was extended.
-  if (found.found_by == sim::SearchStage::exhaustive && run == *found.run) return run;
-  const bool must_show_outcome = is_invariant && shows_outcome(run, original);
-  const auto delayed = list_delayed_links(target, classifier.continuation(), run);
-  const auto keeps_outcome = [&](const sim::Run& candidate) {
-    if (!std::ranges::includes(delayed,
-                               list_delayed_links(target, classifier.continuation(), candidate)))
-      return false;
-    const Classification classified = classify_with_extent(target, classifier, property, candidate);
-    if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
-    if (is_invariant && classified.first_violation > candidate.actions.size()) return false;
-    return classified.has_same_outcome(original) && fits_scenario(target, candidate);
-  };
-  sim::Property refuted = target.properties[property];
-  if (is_end_property(refuted)) refuted.holds = [](const sim::SystemView&) { return false; };
-  const sim::SystemSpace space(target.system, {refuted});
-  run = sim::shrink(space, run,
-                    {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
-  // Reordering is safe only in a finite run that contains its outcome.
-  if (must_show_outcome)
-    sim::run_within(budget, [&] { run = postpone_fault(target, run, keeps_outcome); });
-  return run;
+// Returns the sum of the times of all commands of the operators, in units of kMaxRaceTime.
+std::uint64_t sum_command_times(const CheckTarget& target, Continuation& replay,
+                                const std::vector<sim::Action>& actions) {
+  const std::vector<sim::Duration> times = list_times(target, replay, actions);
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; i < actions.size(); ++i) {
+    if (actions[i].kind() == sim::ActionKind::step &&
+        contains(target.roles->operators, actions[i].actor()))
+      sum += times[i + 1].us / kMaxRaceTime.us;
+  }
+  return sum;
 }
 
 // Returns why `property` is false in `state`, the first violating one of a run with `outcome`.
@@ -181,33 +166,95 @@ std::string explain_state(const sim::Property& property, const sim::World& state
   return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
 }
 
-}  // namespace
-
-ViolationSummary summarize_outcome(const CheckTarget& target, const Classification& run) {
-  return {.reason = format_with_excuse(run),
-          .headline = describe_lasting_damage(target, run).value_or(format_headline(run.violation)),
-          .outcome = run.outcome,
-          .names_outcome = checks_outcome(target),
-          .violation = run.violation};
+Outcome select_loss(const Outcome& outcome) {
+  Outcome loss{.keys = outcome.keys};
+  loss.lost_slots = outcome.lost_slots;
+  loss.lost_masters = outcome.lost_masters;
+  for (properties::SlotKeys& each : loss.keys) each.unreadable = 0;
+  return loss;
 }
 
-ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t property,
-                                      const sim::Budget& budget, sim::PropertyResult& result) {
-  Classifier classifier(target);
-  if (result.modality == sim::Modality::always && result.found_by != sim::SearchStage::exhaustive)
-    result.run = remove_incidental_delays(target, classifier, property, *result.run);
-  result.run = shrink_violation(target, classifier, property, result, budget);
-  const sim::Run& run = *result.run;
+}  // namespace
+
+Finding summarize_known_risk(const CheckTarget& target, const Classification& run) {
+  Finding finding = summarize_outcome(target, run);
+  finding.is_failure = false;
+  if (run.severity != sim::Severity::permanent) return finding;
+  if (run.outcome.kind() == OutcomeKind::data_loss) finding.outcome = select_loss(run.outcome);
+  finding.headline = describe_extent(finding.outcome, target.has_fewer_keys);
+  return finding;
+}
+
+Finding summarize_outcome(const CheckTarget& target, const Classification& run) {
+  return {.violation = run.violation,
+          .outcome = run.outcome,
+          .headline = describe_lasting_damage(target, run).value_or(format_headline(run.violation)),
+          .reason = format_with_excuse(run),
+          .names_outcome = checks_outcome(target),
+          .faults = sim::count_faults({.actions = run.actions}),
+          .has_client = !target.scenario->clients.sessions.empty()};
+}
+
+sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
+                          const sim::Run& given, const sim::Budget& budget) {
+  Continuation& replay = classifier.continuation();
+  const Classification original = classify_with_extent(target, classifier, property, given);
+  const bool is_invariant = target.properties[property].modality == sim::Modality::always;
+  sim::Run run = is_invariant ? extend_to_outcome(target, given, original) : given;
+  const bool must_show_outcome = is_invariant && shows_outcome(run, original);
+  const auto delayed = list_delayed_links(target, replay, run);
+  const std::uint64_t command_times = sum_command_times(target, replay, original.actions);
+  const auto keeps_outcome = [&](const sim::Run& candidate) {
+    if (!std::ranges::includes(delayed, list_delayed_links(target, replay, candidate)))
+      return false;
+    const Classification classified = classify_with_extent(target, classifier, property, candidate);
+    if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
+    if (is_invariant && classified.first_violation > candidate.actions.size()) return false;
+    return classified.has_same_outcome(original) && fits_scenario(target, candidate) &&
+           (command_times > 0 || sum_command_times(target, replay, classified.actions) == 0);
+  };
+  sim::Property refuted = target.properties[property];
+  if (is_end_property(refuted)) refuted.holds = [](const sim::SystemView&) { return false; };
+  const sim::SystemSpace space(target.system, {refuted});
+  run = sim::shrink(space, run,
+                    {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
+  // Reordering is safe only in a finite run that contains its outcome.
+  if (must_show_outcome)
+    sim::run_within(budget, [&] { run = postpone_fault(target, run, keeps_outcome); });
+  return run;
+}
+
+Classification set_counterexample(const CheckTarget& target, Classifier& classifier,
+                                  std::size_t property, sim::Run run, sim::PropertyResult& result) {
   const Classification classification = classifier.evaluate(property, run);
   const bool is_invariant = result.modality == sim::Modality::always;
   const std::size_t depth = is_invariant ? classification.first_violation : run.stem().size();
-  result.depth = static_cast<std::uint32_t>(depth);
-  sim::World world(target.system);
-  for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
+  sim::World world(classifier.continuation().system());
+  for (std::size_t i = 0; i < depth; ++i)
+    world.take(classification.actions[i], sim::TraceLevel::none);
   result.explanation = explain_state(target.properties[property], world, classification.violation,
                                      result.explanation);
+  result.depth = static_cast<std::uint32_t>(depth);
   result.severity = classification.severity;
-  return summarize_outcome(target, classification);
+  result.run = std::move(run);
+  return classification;
+}
+
+Finding shrink_and_summarize(const CheckTarget& target, std::size_t property,
+                             const sim::Budget& budget, sim::PropertyResult& result) {
+  Classifier classifier(target);
+  const bool is_invariant = result.modality == sim::Modality::always;
+  const bool is_shortest = result.found_by == sim::SearchStage::exhaustive;
+  sim::Run run = *result.run;
+  if (is_invariant && !is_shortest)
+    run = remove_incidental_delays(target, classifier, property, run);
+  // A run of the breadth-first search is already the shortest, unless it must be extended.
+  if (!is_shortest || (is_invariant && !shows_outcome(run, classify_with_extent(target, classifier,
+                                                                                property, run))))
+    run = shrink_violation(target, classifier, property, run, budget);
+  // The variants were compared without clocks.
+  if (classifier.evaluate(property, run).severity < result.severity) run = *result.run;
+  return summarize_outcome(target, set_counterexample(target, classifier, property, run, result));
 }
 
 std::optional<properties::Violation> find_violation_at(Classifier& classifier,
@@ -237,7 +284,10 @@ properties::Violation select_reported_violation(Classifier& classifier,
   const bool has_violating_state = property.modality != sim::Modality::leads_to;
   properties::Violation reported = at_end;
   if (prefers_first && has_violating_state) {
-    reported = find_violation_at(classifier, property, classified, classified.first_violation)
+    // A dismissed run is at its worst where the timers take over.
+    reported = find_violation_at(
+                   classifier, property, classified,
+                   classified.is_dismissed ? classified.actions.size() : classified.first_violation)
                    .value_or(at_end);
     reported.set_rating({classified.severity, at_end.excuse});  // Only the end shows the severity.
     reported.key_outcome = at_end.key_outcome;
@@ -279,17 +329,16 @@ std::string describe_end(const Outcome& outcome, const properties::Violation& vi
                          bool fewer_keys) {
   const std::string extent = describe_extent(outcome, fewer_keys);
   if (extent.empty()) return format_headline(violation);
-  constexpr const char* kExcused = "; also, in a documented way, ";
+  constexpr const char* kExcused = "; also, as a known risk of Redis Cluster, ";
   if (outcome.permanent == OutcomeKind::unfinished)
     return format_headline(violation) + kExcused + extent;
   if (outcome.permanent == OutcomeKind::outage && outcome.kind() > outcome.permanent) {
-    Outcome outage = outcome, loss{.keys = outcome.keys};
-    std::swap(outage.lost_slots, loss.lost_slots);
-    std::swap(outage.lost_masters, loss.lost_masters);
+    Outcome outage = outcome;
+    outage.lost_slots.clear();
+    outage.lost_masters.clear();
     for (properties::SlotKeys& each : outage.keys) each.lost = each.lost_writes = 0;
-    for (properties::SlotKeys& each : loss.keys) each.unreadable = 0;
     return describe_end(outage, violation, fewer_keys) + kExcused +
-           describe_extent(loss, fewer_keys);
+           describe_extent(select_loss(outcome), fewer_keys);
   }
   const bool is_evident = violation.outcome() >= OutcomeKind::outage ||
                           violation.detected_by() == properties::kViewsAgree ||

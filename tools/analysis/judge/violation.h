@@ -7,43 +7,29 @@
 #include <optional>
 
 #include "tools/analysis/judge/classifier.h"
-#include "tools/analysis/judge/run_table.h"
+#include "tools/analysis/judge/finding.h"
 
 namespace slotlab {
 
-// The description of a counterexample. Its severity is in sim::PropertyResult.
-// shrink_and_summarize() sets what the run has done, and explain_violations() adds why.
-struct ViolationSummary {
-  // One sentence of the chain of reasons (see ../cause/chain.h).
-  struct Link {
-    std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state
-    std::string node = {}, kind = {}, text = {};
-    std::vector<std::string> epoch_nodes = {};  // those whose config epochs it concerns
-  };
-  std::string reason = {};    // For the severity.
-  std::string headline = {};  // The worst lasting damage, as a clause for a user.
-  Outcome outcome = {};
-  bool names_outcome = false;            // See checks_outcome().
-  std::uint32_t line = 0;                // The line of the scenario file that has the cause, or 0.
-  std::vector<std::string> delays = {};  // The late messages and timers that the outcome needs.
-  RunTable table = {};
-  properties::Violation violation = {};  // The structured form of `reason`.
-  std::vector<Link> chain = {};          // Why it happens, in the order of time.
-  std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
-  std::optional<int> finding = {};  // The finding of docs/findings.md that has this chain.
-  std::vector<std::string> minority_replicas = {};  // See cause::list_minority_replicas().
-
-  std::vector<std::string> list_causes() const { return map_to_vector(chain, &Link::text); }
-};
-
 // Describes how a classified run ends. REQUIRES: it is a violation.
-ViolationSummary summarize_outcome(const CheckTarget& target, const Classification& run);
+Finding summarize_outcome(const CheckTarget& target, const Classification& run);
+// Describes only the damage that Redis Cluster permits. REQUIRES: that is the worst of the run.
+Finding summarize_known_risk(const CheckTarget& target, const Classification& run);
 
 // Extends the counterexample of target.properties[property] until it shows its outcome, and shrinks
 // it without changing that outcome. Sets the severity, depth and explanation of `result` to match
 // the new run. If `budget` runs out, shrinking stops early.
-ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t property,
-                                      const sim::Budget& budget, sim::PropertyResult& result);
+Finding shrink_and_summarize(const CheckTarget& target, std::size_t property,
+                             const sim::Budget& budget, sim::PropertyResult& result);
+
+// Returns a short run with the same outcome as `run`, in which nothing is later than in that.
+// REQUIRES: `run` is a counterexample of target.properties[property].
+sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
+                          const sim::Run& run, const sim::Budget& budget);
+
+// Makes `run` the counterexample of `result`, with its severity, depth and explanation.
+Classification set_counterexample(const CheckTarget& target, Classifier& classifier,
+                                  std::size_t property, sim::Run run, sim::PropertyResult& result);
 
 // Returns the violation to report. For lasting damage, that is the one at the end of the run. A
 // transient violation or documented loss of data is reported as it first appeared.

@@ -12,7 +12,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/search/engines.h"
@@ -101,10 +101,9 @@ ProcedureResult add_outcome(ProcedureResult result, scenario::Scenario scenario,
   scenario.expects.clear();
   const CheckTarget target = make_target(scenario);
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
-    const std::optional<ViolationSummary> summary =
-        summarize_run(target, i, {.actions = run.actions});
+    const std::optional<Finding> summary = summarize_run(target, i, {.actions = run.actions});
     if (!summary || summary->outcome.kind() < OutcomeKind::outage) continue;
-    result.reason = describe_headline(make_brief_answer(*summary));
+    result.reason = describe_headline(make_answer(*summary));
     result.causes = summary->list_causes();
     break;
   }

@@ -28,6 +28,7 @@ struct Job {
   std::uint32_t delays = 0;
   std::uint32_t max_faults = UINT32_MAX;  // per run
   bool is_sparse = false;                 // see sim::BoundedOptions
+  bool has_brief_delays = false;          // No delay outlasts a timer of more than a cron tick.
   // The job only looks for a simpler run than the known one of the property with this index.
   std::optional<std::size_t> simplified_property = {};
 
@@ -46,7 +47,7 @@ struct Job {
 
   bool is_search() const { return engine != Engine::timed_runs && engine != Engine::binaries; }
   bool is_restricted() const {
-    return max_faults != UINT32_MAX || is_sparse || simplified_property;
+    return max_faults != UINT32_MAX || is_sparse || has_brief_delays || simplified_property;
   }
 };
 

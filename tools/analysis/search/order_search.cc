@@ -173,6 +173,8 @@ class OrderSearch {
                                 .communicator = context_.communicator,
                                 .progress = show_progress};
     options.min_delays = options.max_delays = job_.delays;
+    // A timer that waits for a tick of clusterCron can take two periods.
+    if (job_.has_brief_delays) options.max_suspension = sim::milliseconds(200);
     if (job_.engine == Engine::walks) {
       options.max_level_work = 0;
       options.max_total_work = std::max(work, kMinUsefulWork);
@@ -258,7 +260,9 @@ class OrderSearch {
     };
     const std::optional<sim::Severity> severity = run.result.severity;  // if the engine knows it
     const bool is_violation = run.result.verdict == sim::Verdict::violated;
-    if (is_violation && (!severity || (severity != sim::Severity::transient && is_better()))) {
+    const bool needs_end =
+        severity != sim::Severity::transient || run.result.modality != sim::Modality::always;
+    if (is_violation && (!severity || (needs_end && is_better()))) {
       if (severity == sim::Severity::permanent) record_.unconfirmed_property = run.result.name;
       if (!classifier) classifier.emplace(*run.target);
       run.end = classifier->evaluate(property, *run.result.run);
@@ -287,7 +291,9 @@ class OrderSearch {
           found.end->outcome.kind() < OutcomeKind::outage)
         return false;
       const sim::Run prefix = make_prefix(run.actions, depth);
-      if (classifier.evaluate(property, prefix).has_same_outcome(*found.end)) run = prefix;
+      if (classifier.evaluate_untimed(property, prefix).has_same_outcome(*found.end) &&
+          classifier.evaluate(property, prefix).has_same_outcome(*found.end))
+        run = prefix;
       found.result = {.name = target_.properties[property].name,
                       .modality = sim::Modality::always,
                       .verdict = sim::Verdict::violated,

@@ -454,9 +454,19 @@ SharedView ReasonRecorder::read_view(Node& node) {
   }
 }
 
+// Valkey also saves in the background, so an older file can replace that of a promotion for a
+// moment. A master with slots only follows a master with a greater epoch, and logs that.
+bool ReasonRecorder::is_outdated(const Node& node, const properties::LocalView& view) {
+  const Evidence& evidence = get_server(node).evidence;
+  if (!node.view || node.view->myself().slots.empty() || evidence.role || evidence.is_from_disk)
+    return false;
+  const protocol::NodeLine* const master = view.find_node(view.myself().master_id);
+  return master && master->epoch < node.view->myself().epoch;
+}
+
 void ReasonRecorder::record_view_changes(Node& node, bool is_edit) {
   const SharedView view = read_view(node);
-  if (!view) return;
+  if (!view || (!is_edit && is_outdated(node, *view))) return;
   const SharedView before = set_view(node, view);
   if (!before) return;                                    // this is the node's first view
   if (!get_server(node).evidence.is_from_disk) ++event_;  // It belongs to the crash.

@@ -116,6 +116,7 @@ class ReasonRecorder {
   static void read_evidence(std::string_view line, Evidence& evidence);
   void read_log_line(Node& node, std::string_view line);
   SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
+  bool is_outdated(const Node& node, const properties::LocalView& view);
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
   void record_merges(const Node& node, const SharedView& before, bool is_edit);
   void record_restart(Node& node);

@@ -14,7 +14,7 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/judge/violation.h"
@@ -72,11 +72,11 @@ sim::Verdict judge_absence_of_violation(const CheckResult& check) {
   if (const std::optional<std::size_t> selected = check.search->selected_property) {
     const sim::Verdict own = check.search->search.properties[*selected].verdict;
     if (own != bounded) return own == inconclusive ? inconclusive : holds;
-  } else if (check.verdict.answer == Answer::fail) {
+  } else if (check.answer.answer == Answer::fail) {
     return violated;
   }
-  if (check.verdict.status == Status::inconclusive) return inconclusive;
-  return check.verdict.answer <= Answer::pass ? holds : bounded;
+  if (check.answer.status == Status::inconclusive) return inconclusive;
+  return check.answer.answer <= Answer::pass ? holds : bounded;
 }
 
 // Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
@@ -88,7 +88,7 @@ std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
     return fmt::format("'{}' is {}", property.name, is_goal(property) ? label : "not violated");
   }
-  const BriefAnswer& brief = check.verdict;
+  const CheckAnswer& brief = check.answer;
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
 }
 
@@ -146,7 +146,7 @@ SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& r
 
 SelectedRun select_checked_run(const CheckResult& result) {
   SIM_ASSERT(result.target().scenario.has_value());
-  if (result.verdict.seed && !find_reported_property(*result.search))
+  if (result.tells_timed_run() && !find_reported_property(*result.search))
     return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
                              result.question.search.fail_on)};
   SelectedRun run = select_searched_run(result.target(), *result.search);
@@ -179,8 +179,7 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
   return selected;
 }
 
-std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target,
-                                                       const SelectedRun& run) {
+std::optional<Finding> summarize_selected_run(const CheckTarget& target, const SelectedRun& run) {
   if (run.trace.property.empty()) return std::nullopt;
   const std::unique_ptr<sim::Space> full = target.full_space();
   const std::size_t property = find_property_index(*full, run.trace.property, "property");

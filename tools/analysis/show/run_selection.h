@@ -41,8 +41,7 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
 
 // Finds the severity and the cause of the run, if it is a counterexample for run.trace.property.
 // REQUIRES: `target` is a scenario, and `run` was selected for it.
-std::optional<ViolationSummary> summarize_selected_run(const CheckTarget& target,
-                                                       const SelectedRun& run);
+std::optional<Finding> summarize_selected_run(const CheckTarget& target, const SelectedRun& run);
 
 // Continues a counterexample to the state of its headline, if the scenario's bounds allow that.
 sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace);

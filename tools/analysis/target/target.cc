@@ -237,6 +237,7 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
   set_properties({reached}, target);
   target.scenario->checks.clear();
   target.scenario->expects.clear();
+  target.scenario->expected_outcome.reset();
   target.has_expectations = false;
 }
 

@@ -467,6 +467,89 @@ scenario::Scenario make_default_scenario(const Variation& variation, const std::
   return scenario;
 }
 
+namespace {
+
+bool has_same_command(const oper::Step& step, const oper::Step& other) {
+  const auto list_words = [](const oper::Step& each) {
+    if (each.move) return std::vector{std::to_string(each.move->slot.value), each.move->to.value};
+    return map_to_vector(each.send->args, [](auto& arg) { return to_upper(arg.text); });
+  };
+  return step.to == other.to && list_words(step) == list_words(other);
+}
+
+// Returns the documented step that corresponds to the first of `own` that has one.
+std::optional<Sourced<std::string>> find_documented_label(const auto& own,
+                                                          const oper::Plan& documented) {
+  for (const oper::Step& step : own) {
+    if (const auto* same = find_first_if(documented, std::bind_front(has_same_command, step)))
+      return same->label;
+  }
+  return std::nullopt;
+}
+
+void map_window(const oper::Plan& own, const oper::Plan& documented, scenario::WindowSpec& window) {
+  const auto find = [](const oper::Plan& plan, const auto& label) {
+    return label ? std::ranges::find(plan, *label, &oper::Step::label) : plan.end();
+  };
+  if (const auto after = find(own, window.after); after != own.end()) {
+    window.after = find_documented_label(
+        std::ranges::subrange(own.begin(), after + 1) | std::views::reverse, documented);
+  }
+  window.before =
+      find_documented_label(std::ranges::subrange(find(own, window.before), own.end()), documented);
+  if (window.after && find(documented, window.after) > find(documented, window.before))
+    std::swap(window.after, window.before);  // The own steps have these in reverse order.
+}
+
+}  // namespace
+
+bool has_same_steps(const oper::Plan& plan, const oper::Plan& other) {
+  return std::ranges::equal(plan, other, [](const oper::Step& a, const oper::Step& b) {
+    return has_same_command(a, b) && a.error_policy == b.error_policy && a.until == b.until &&
+           a.only_if == b.only_if && a.range == b.range &&
+           (!a.move || a.move->replace == b.move->replace);
+  });
+}
+
+std::optional<scenario::Scenario> use_documented_steps(scenario::Scenario scenario) {
+  if (scenario.operators.size() != 1 || scenario.operators[0].tool ||
+      scenario::starts_atomic_migration(scenario))
+    return std::nullopt;
+  scenario::OperatorSpec& op = scenario.operators[0];
+  std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
+  if (moves.empty()) return std::nullopt;
+  // The default of this setting depends on the steps.
+  scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
+  const oper::Plan own = std::exchange(op.steps, {});
+  const protocol::SlotRange all{moves.front().slot, moves.back().slot};
+  const auto is_like_first = [&](const oper::SlotMove& each) { return each.to == moves[0].to; };
+  const bool is_range =
+      moves.size() > 1 && all.first < all.last && all.size() == moves.size() &&
+      std::ranges::all_of(moves, is_like_first) &&
+      (op.slots || std::ranges::any_of(own, [](auto& step) { return step.range.has_value(); }));
+  op.slots = is_range ? std::optional(Sourced<protocol::SlotRange>{all}) : std::nullopt;
+  if (is_range) moves.resize(1);
+  const oper::Step* const own_move =
+      find_first_if(own, [](auto& step) { return step.move.has_value(); });
+  for (const auto& [slot, from, to] : moves) {
+    for (oper::Step step : make_documented_steps(scenario, slot, scenario.nodes[from].name.value,
+                                                 scenario.nodes[to].name.value)) {
+      if (moves.size() > 1) scenario::qualify_label(step, fmt::format("slot {}", slot));
+      if (step.move && own_move) step.move->batch = own_move->move->batch;
+      op.steps.push_back(std::move(step));
+    }
+  }
+  for (scenario::FaultSpec& fault : scenario.faults) {
+    if (!fault.window) continue;
+    for (scenario::WindowSpec* window : list_windows(*fault.window))
+      map_window(own, op.steps, *window);
+    if (!fault.window->after && !fault.window->before) fault.window.reset();
+  }
+  scenario.checks.clear();
+  drop_expectations(scenario);
+  return scenario;
+}
+
 bool has_atomic_migration(const std::string& dialect) {
   const protocol::Dialect rules = protocol::find_dialect(dialect).value();
   return rules.descends_from(protocol::Release::redis_8) ||
@@ -482,6 +565,7 @@ oper::ToolVersion select_tool_version(const std::string& dialect) {
 
 void drop_expectations(scenario::Scenario& scenario) {
   scenario.expects.clear();
+  scenario.expected_outcome.reset();
   std::erase_if(scenario.checks, is_goal);
   if (scenario.checks.empty()) scenario.checks = scenario::make_default_checks(scenario);
 }

@@ -55,6 +55,13 @@ scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters
 // MIGRATE that it refuses. Returns nullopt if none does, or if the scenario has that fault.
 std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario);
 
+// Returns the scenario in which the documented steps move the slots that its only operator moves,
+// and the faults occur at the corresponding steps. Returns nullopt if that is a tool, starts an
+// atomic migration, or completes no move.
+std::optional<scenario::Scenario> use_documented_steps(scenario::Scenario scenario);
+// Whether two plans send the same commands, and react to their replies in the same way.
+bool has_same_steps(const oper::Plan& plan, const oper::Plan& other);
+
 bool has_atomic_migration(const std::string& dialect);  // REQUIRES: it is known.
 
 // Returns the modelled tool version that is closest to the one shipped with `dialect`.

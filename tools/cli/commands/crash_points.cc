@@ -9,9 +9,9 @@
 #include "tools/cli/commands/report/order_report.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
-#include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
+#include "tools/cli/report/question_text.h"
 #include "tools/cli/web/server/browser.h"
 #include "tools/cli/web/server/render_page.h"
 
@@ -105,7 +105,12 @@ crash_points::CellOptions make_cell_options(const CrashPointsOptions& options,
   crash_points::CellOptions cells{options.search, options.runs.value_or(frequency::kUsualRuns)};
   cells.search.max_delays = delays.value_or(kUsualDelays);
   if (!options.open) return cells;
-  cells.wants = {.causes = true, .expected_causes = true, .any_example = true, .plot = true};
+  cells.wants = {.causes = true,
+                 .expected_causes = true,
+                 .counted_causes = true,
+                 .example = true,
+                 .any_example = true,
+                 .plot = true};
   cells.on_result = [&pages](std::size_t i, const CheckResult& result) {
     pages.at(i) = serialize_answer(result);
   };

@@ -12,7 +12,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/cause/chain.h"
 #include "tools/analysis/fuzz/script_generator.h"
 #include "tools/analysis/judge/event_clause.h"
@@ -23,6 +23,7 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -146,7 +147,7 @@ std::string summarize_failures(const std::vector<FoundFailure>& failures, const 
 }
 
 // Saves the finding if --out is given, and returns the report of `check` on it.
-ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
+ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::FailureGroup& finding) {
   const std::size_t property = *finding.result.selected_property;
   Report check = summarize_check(finding.target, finding.result);
   ReportedFinding reported = check.findings.front();
@@ -158,9 +159,9 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
                                           make_trace(finding.target, finding.result, property));
     reported.commands.reproduce = "slotlab check " + shell_quote(stem + ".yaml");
   }
-  reported.text = format_answer(finding.target, finding.result, {});
-  if (const auto number = finding.result.violations[property]->finding)
-    reported.text += format_answer_line("Safer", cause::describe_workaround(*number));
+  reported.text =
+      format_answer_text(word_answer(finding.target, make_answer(finding.target, finding.result))) +
+      format_answer_line("Avoid", finding.result.violations[property]->workaround);
   reported.text += format_answer_line("Setting", finding.target.title) + "Repeat     " +
                    reported.commands.reproduce + "\n";
   reported.details["scenario"] = finding.scenario;
@@ -224,7 +225,7 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<FoundFailure> failures;
   std::vector<std::string> checks;  // the JUnit cases
-  for (const fuzz::Finding& finding : result.findings) {
+  for (const fuzz::FailureGroup& finding : result.findings) {
     const ReportedFinding reported = report_fuzz_finding(options, finding);
     report.findings.push_back(reported);
     report.text += reported.text + "\n";
@@ -232,10 +233,10 @@ Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context
     const std::size_t shown = *finding.result.selected_property;
     const bool has_fault = count_faults(*finding.result.search.properties[shown].run) > 0;
     const auto seeds = std::views::keys(finding.occurrences);
-    const BriefAnswer brief = make_brief_answer(*finding.result.violations[shown]);
-    failures.push_back({*brief.violation,
-                        std::max(brief.kind(), OutcomeKind::unfinished),
-                        brief.headline,
+    const Finding& example = *finding.result.violations[shown];
+    failures.push_back({example.violation,
+                        std::max(example.kind(), OutcomeKind::unfinished),
+                        example.headline,
                         has_fault ? "" : " (no fault)",
                         finding.seed,
                         {seeds.begin(), seeds.end()}});
@@ -265,7 +266,7 @@ std::string format_run_command(const FuzzOptions& options, const std::string& wo
 }
 
 // Saves the finding if --out is given, and returns the commands that repeat and show its run.
-FindingCommands save_server_finding(const FuzzOptions& options, const run::Finding& finding) {
+FindingCommands save_server_finding(const FuzzOptions& options, const run::ShrunkFailure& finding) {
   if (!options.out) return {format_run_command(options, "fuzz", finding.occurrences.seed)};
   const std::string stem =
       save_finding(*options.out, finding.trace.scenario_text, finding.trace, finding.logs);
@@ -286,7 +287,7 @@ Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& contex
   Report report = make_campaign_report(
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
   if (result.findings.size() < 2 || campaign.runs == 1) return report;
-  const auto failures = map_to_vector(result.findings, [](const run::Finding& each) {
+  const auto failures = map_to_vector(result.findings, [](const run::ShrunkFailure& each) {
     return FoundFailure{
         each.violation,        each.violation.outcome(), format_violation(each.violation), "",
         each.occurrences.seed, {each.occurrences.seed},  each.occurrences.runs - 1};

@@ -18,7 +18,7 @@
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
-#include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/layout.h"
@@ -72,8 +72,7 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
   if (const auto summary =
           target.scenario ? show::summarize_selected_run(target, run) : std::nullopt;
       summary && replayed.verdict == sim::Verdict::violated)
-    text = format_banner(red("FAIL"), describe_violation(target, make_brief_answer(*summary))) +
-           format_causes(summary->list_causes()) + "\n";
+    text = format_answer_text(word_answer(target, make_answer(*summary)));
   text += target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
   if (const std::string kept = describe_reductions(target); !kept.empty())
     text += wrap_text("", kept);
@@ -290,7 +289,7 @@ void declare(CLI::App& command, ShowOptions& options) {
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
   CLI::Option* const seed =
       add_count(command, "--seed", options.seed, {.min = 0},
-                "Show the timed run with this seed, as named by slotlab check --verbose");
+                "Show the timed run with this seed, as named by slotlab check");
   add_property(command, options.property,
                "Property to show and explain (default: as for slotlab check)")
       ->excludes(seed);

@@ -1,6 +1,4 @@
-// A report opens with a banner (the PASS or FAIL paragraph) and the table of a run, both of which
-// come from answer_banner.h. This file adds the labelled lines, such as "Searched". A
-// target without a scenario is a textbook model, which has nothing to do with Redis.
+// A target without a scenario is a textbook model, which has nothing to do with Redis.
 #include "tools/cli/report/answer_report.h"
 
 #include <fmt/format.h>
@@ -15,11 +13,11 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
+#include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/answer/search_result.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
-#include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
@@ -88,9 +86,13 @@ std::string format_run_section(const SearchResult& result) {
   const std::string events = format_counterexample(result);
   const auto reported = find_reported_property(result);
   if (!reported || !result.violations[*reported]) return events;
-  const ViolationSummary& violation = *result.violations[*reported];
+  const Finding& violation = *result.violations[*reported];
   const sim::Severity severity = *result.search.properties[*reported].severity;
-  const std::string delays = join(violation.delays, ";\n");
+  std::vector<std::string> needs;
+  for (const Need& need : violation.needs.value_or(std::vector<Need>()))
+    needs.push_back((need.since.empty() ? "" : "From when " + need.since + ": ") +
+                    describe_need(need));
+  const std::string delays = violation.needs ? join(needs, "\n") : "not analyzed";
   return events + "\n" +
          format_labelled_paragraph(
              "In the end:", fmt::format("{} ({})", violation.reason, severity_name(severity))) +
@@ -122,37 +124,25 @@ std::vector<std::string> list_modified_rules(
   return lines;
 }
 
-// A scenario can expect a violation. This says whether it expects the one that is shown.
-std::string compare_with_expectation(const CheckTarget& target, const SearchResult& result,
-                                     const AnswerParts& parts) {
-  if (!shows_violation(result) || !target.has_expectations) return {};
-  if (parts.is_confirmed_failure) {
-    return shows_unexpected_violation(target, result)
-               ? ""
-               : "this result, but damage on a binary has exit status 1";
-  }
-  if (result.status == Status::passed) return "this result, so the exit status is 0";
-  return shows_unexpected_violation(target, result) ? list_unexpected_verdicts(target, result) : "";
-}
-
 // Says how many delays (deviations from the default schedule) the run of a property needs, and with
 // which order of config epochs and node IDs it starts.
 std::string format_run_origin(const SearchResult& result, std::size_t property) {
   if (result.origins.empty()) return {};
   const RunOrigin& origin = result.origins[property];
   std::string needs;
-  if (shows_violation(result) && origin.delays > 0) {
+  const bool is_violation = result.violations[property].has_value();
+  if (is_violation && origin.delays > 0) {
     needs = fmt::format("{}{}. {}", origin.has_exact_delays ? "" : "at least ",
                         format_count(origin.delays, "delay"), explain_delay_bound(origin.delays));
-  } else if (shows_violation(result) && origin.has_exact_delays) {
+  } else if (is_violation && origin.has_exact_delays) {
     needs = "0 delays. No link, timer or node has to be held back.";
   }
-  return format_answer_line("Needs", needs) + format_answer_line("Start", origin.order_text);
+  return format_answer_line("Found with", needs) + format_answer_line("Start", origin.order_text);
 }
 
-// Lists the results that no banner has. An outcome that several properties share is said once.
-std::string list_other_results(const CheckTarget& target, const SearchResult& result,
-                               bool verbose) {
+// Lists the results that the default report lacks. An outcome that several properties share is said
+// once.
+std::string list_other_results(const CheckTarget& target, const SearchResult& result) {
   std::set<std::string> said;
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   if (shown && result.violations[*shown]) said.insert(result.violations[*shown]->headline);
@@ -162,8 +152,7 @@ std::string list_other_results(const CheckTarget& target, const SearchResult& re
   };
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     const sim::PropertyResult& property = result.search.properties[i];
-    if (const auto& violation = result.violations[i];
-        violation && (verbose || !has_default_checks(target)))
+    if (const auto& violation = result.violations[i]; violation && has_default_checks(target))
       add(violation->headline, property.name + ", " + severity_name(*property.severity));
     if (!target.has_expectations || property.verdict == sim::Verdict::inconclusive) continue;
     // The scenario expects a violation in another release, and this release does not have it.
@@ -172,7 +161,7 @@ std::string list_other_results(const CheckTarget& target, const SearchResult& re
   }
   // Violations that are too mild to fail the check deserve no mention next to one that does.
   for (const properties::Violation& mild : result.tolerated) {
-    if (verbose && !shows_violation(result) && !is_mentioned_in_banner(result, mild))
+    if (result.verdict != sim::Verdict::violated && !mild.is_documented_damage())
       add(format_headline(mild), severity_name(mild.severity));
   }
   return join_answer_parts(lines);
@@ -209,41 +198,19 @@ bool is_about_input(const scenario::Assumption& assumption) {
   return kNames.contains(assumption.name);
 }
 
-std::string format_labelled_lines(const CheckTarget& target, const SearchResult& result,
-                                  const AnswerParts& parts) {
-  std::string text;
-  // The name of a default property is omitted, because the user did not choose that property.
-  if (shows_violation(result) && !has_default_checks(target))
-    text += format_answer_line("Violates",
-                               result.search.properties[*find_reported_property(result)].name);
-  text += format_answer_line("Also", list_other_results(target, result, parts.verbose));
-  text += format_answer_line("Modified", describe_modified_rules(target));
-  if (const auto cause = parts.comparison.cancelled_by) {
-    text += format_answer_line("Steps", "They were not compared with the documented ones (" +
-                                            format_stop_cause(*cause) + ").");
-  }
-  // A counterexample is valid whatever the bounds are.
-  if (!shows_violation(result) || result.status == Status::inconclusive) {
-    text += format_answer_line("Searched", describe_scope(result.scope));
-    if (!parts.verbose) text += format_unchecked_assumptions(result.assumptions);
-  }
-  return text + format_answer_line("Expected", compare_with_expectation(target, result, parts));
-}
-
-std::string format_verdicts_and_run(const CheckTarget& target, const SearchResult& result) {
-  return join_answer_parts({format_verdict_table(target, result), format_severity_search(result),
-                            format_run_section(result)});
-}
-
 }  // namespace
 
 std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10} ", label), text);
 }
 
-std::string format_unchecked_assumptions(const std::vector<scenario::Assumption>& assumptions) {
-  return format_answer_line("Assumes",
-                            join_assumptions(filter_to_vector(assumptions, is_about_input)));
+std::string join_unusual_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+  return join_assumptions(filter_to_vector(assumptions, is_about_input));
+}
+
+std::string join_answer_parts(std::vector<std::string> parts) {
+  std::erase(parts, "");
+  return join(parts, "\n");
 }
 
 std::string format_banner(const std::string& word, const std::string& text) {
@@ -254,18 +221,17 @@ std::string format_banner(const std::string& word, const std::string& text) {
   return wrap_text(std::string(kIndent, ' '), padded).replace(0, plain.size() + 2, word + "  ");
 }
 
-std::string format_answer(const CheckTarget& target, const SearchResult& result,
-                          const AnswerParts& parts) {
-  const std::string text = format_banners(target, result, parts) + "\n";
-  // A textbook model has no other summary of its properties, and no table of its run.
-  return text + (target.scenario ? "" : format_verdicts_and_run(target, result) + "\n") +
-         parts.server + format_labelled_lines(target, result, parts);
+std::string format_verdicts_and_run(const CheckTarget& target, const SearchResult& result) {
+  return join_answer_parts({format_verdict_table(target, result), format_severity_search(result),
+                            format_run_section(result)});
 }
 
 std::string format_search_details(const CheckTarget& target, const SearchResult& result) {
   if (!target.scenario) return "\n" + format_search_section(target, result);
   const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  std::string text = shown ? format_run_origin(result, *shown) : "";
+  std::string text = format_answer_line("Others", list_other_results(target, result)) +
+                     format_answer_line("Method", describe_scope(result.scope)) +
+                     (shown ? format_run_origin(result, *shown) : "");
   std::vector<std::string> checked;
   if (result.bounded && !result.scope.all_states)
     checked = {describe_bounded_search(*result.bounded)};
@@ -280,6 +246,10 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
                        ? ""
                        : std::string("\n") + explain_delay_bound(*result.completed_delays())));
   text += format_answer_line("Assumes", join_assumptions(result.assumptions));
+  if (const auto& run = shown ? result.violations[*shown] : std::nullopt;
+      run && !run->chain.empty())
+    text += "\nThe run of the search:" + format_causes(run->list_causes()) +
+            format_run_table(run->table);
   return join_answer_parts(
       {text, format_verdicts_and_run(target, result), format_search_section(target, result)});
 }
@@ -287,6 +257,11 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
 std::string describe_modified_rules(const CheckTarget& target) {
   if (!target.scenario) return {};
   return join_answer_parts(list_modified_rules(target.dialect, target.scenario->rules));
+}
+
+std::string name_server(const CheckTarget& target) {
+  const std::string release = format_dialect(protocol::strip_switches(target.dialect));
+  return describe_modified_rules(target).empty() ? release : "modified " + release;
 }
 
 std::string format_stand_in(const std::string& dialect) {

@@ -15,16 +15,16 @@
 
 namespace slotlab::cli {
 
-std::string colour_answer(const BriefAnswer& brief, std::string_view text) {
+std::string colour_answer(const CheckAnswer& brief, std::string_view text) {
   if (brief.answer == Answer::fail) return red(text);
-  if (brief.violation || brief.status == Status::inconclusive) return yellow(text);
+  if (brief.told() || brief.status == Status::inconclusive) return yellow(text);
   return brief.answer == Answer::pass ? green(text) : std::string(text);
 }
 
-Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
-  if (brief.violation) {
-    report.findings.push_back({.property = brief.violation->property,
-                               .severity = brief.violation->severity,
+Json add_brief_answer(const CheckAnswer& brief, Json question, Report& report) {
+  if (const Finding* const told = brief.told()) {
+    report.findings.push_back({.property = told->violation.property,
+                               .severity = told->violation.severity,
                                .outcome = describe_headline(brief),
                                .details = question});
   }
@@ -32,28 +32,28 @@ Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
   question["answer"] = answer_name(brief.answer);
   question["status"] = result_status_name(brief.status);
   question["outcome"] = describe_answer(brief);
-  question["delays"] = value_or_null(brief.delays);
+  question["delays"] = value_or_null(brief.count_delays());
   question["masters"] = sizes_to_json(brief.scope);
   return question;
 }
 
-void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
+void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
                       const std::string& subject, Report& report) {
-  BriefAnswer worst = answers[find_worst_answer(answers)];
+  CheckAnswer worst = answers[find_worst_answer(answers)];
   // Without a failure, anything unchecked gives the default answer, which is INCONCLUSIVE.
-  if (worst.status != Status::failed && !report.unchecked.empty()) worst = BriefAnswer();
+  if (worst.status != Status::failed && !report.unchecked.empty()) worst = CheckAnswer();
   std::string scope = format_count(answers.size(), noun);
   if (worst.answer == Answer::fail || is_documented(worst.answer)) {
-    const auto count = std::ranges::count(answers, worst.answer, &BriefAnswer::answer);
+    const auto count = std::ranges::count(answers, worst.answer, &CheckAnswer::answer);
     scope = fmt::format("{} of {}", count, scope);
   }
   std::string text = fmt::format("In {} {}.", scope, subject);
   if (worst.answer <= Answer::no_failure_found)
     text =
-        fmt::format("On {}, in {} {}.", describe_sizes(worst.scope, worst.delays), scope, subject);
+        fmt::format("On {}, in {} {}.", describe_sizes(worst.scope, worst.bound), scope, subject);
   worst.scope = {};  // It has been said.
   if (worst.answer == Answer::no_failure_found) text += " " + make_sentence(describe_answer(worst));
-  const auto unknown = std::ranges::count(answers, Status::inconclusive, &BriefAnswer::status);
+  const auto unknown = std::ranges::count(answers, Status::inconclusive, &CheckAnswer::status);
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
   for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
   const std::string word = answer_name(worst.answer);
@@ -64,10 +64,10 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
 
 Report make_dialects_report(std::span<const CaseReport> cases) {
   Report report{.format = "slotlab-dialects/2"};
-  std::vector<BriefAnswer> answers;
+  std::vector<CheckAnswer> answers;
   std::vector<TableRow> lines;
   for (const CaseReport& each : cases) {
-    const BriefAnswer& brief = answers.emplace_back(each.brief);
+    const CheckAnswer& brief = answers.emplace_back(each.brief);
     report.details["dialects"].push_back(
         add_brief_answer(brief, {{"dialect", each.dialect}}, report));
     report.details["dialects"].back()["timed_runs"] =
@@ -76,8 +76,8 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
         each.result->details.value("alternatives", Json());
     merge_assumptions(each.result->assumptions, report.assumptions);
     std::string text = describe_answer(brief);
-    if (brief.answer == Answer::fail && brief.violation && !brief.names_outcome)
-      text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
+    if (brief.answer == Answer::fail && brief.told() && !brief.names_outcome)
+      text = fmt::format("{}: {}", severity_name(brief.told()->violation.severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
     if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;
     if (!each.frequency.empty()) text += "\n" + each.frequency;

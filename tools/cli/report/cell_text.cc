@@ -1,5 +1,7 @@
 #include "tools/cli/report/cell_text.h"
 
+#include "tools/analysis/answer/need_text.h"
+
 #include <fmt/format.h>
 
 #include "sim/base/ranges.h"
@@ -15,17 +17,27 @@ std::string describe_end_state(const Cell& cell, const EndStateCount& end) {
   if (end.runs == 0) return (can_show_rarity(cell) ? "rarely " : "possibly ") + name;
   const std::uint64_t runs = cell.estimate.runs.size();
   if (end.state < EndState::outage && end.state == cell.ends.front().state) return name;
-  if (runs < kMinRunsForPercentage) return fmt::format("{} {} of {}", name, end.runs, runs);
+  constexpr std::uint64_t kFewRuns = 5;
+  if (runs < kMinRunsForPercentage || end.runs < kFewRuns)
+    return fmt::format("{} {} of {}", name, end.runs, runs);
   return name + " " + format_percentage(end.runs, runs);
+}
+
+std::string label_needs(const std::vector<Need>& needs) {
+  const Need first = needs.empty() ? Need() : needs.front();
+  if (first.kind == Need::Kind::race) return "race";
+  if (first.kind == Need::Kind::lost_packets) return "lost packets";
+  if (first.kind == Need::Kind::no_times) return "no timing";
+  return format_time(first.least) + (first.kind == Need::Kind::slow_operator ? " wait" : " late");
 }
 
 // Names a failure that the ends of the cell do not reveal, or returns "".
 std::string describe_hidden_failure(const Cell& cell) {
-  const BriefAnswer& answer = cell.answer;
-  if (answer.answer != Answer::fail || !answer.violation) return {};
-  if (!answer.names_outcome) return "violates " + answer.violation->detected_by();
+  const CheckAnswer& answer = cell.answer;
+  if (answer.answer != Answer::fail || !answer.find_failure()) return {};
+  if (!answer.names_outcome) return "violates " + answer.find_failure()->violation.detected_by();
   const bool looks_harmless = cell.ends.size() == 1 && cell.ends[0].state < EndState::outage;
-  return looks_harmless ? "can have a defect" : "";
+  return looks_harmless ? "can fail" : "";
 }
 
 }  // namespace
@@ -41,7 +53,8 @@ bool can_show_rarity(const Cell& cell) {
 
 std::vector<CellLine> list_cell_lines(const Cell& cell) {
   std::vector<CellLine> lines;
-  for (const EndStateCount& end : cell.ends) lines.push_back({describe_end_state(cell, end), end});
+  for (const EndStateCount& end : cell.ends)
+    lines.push_back({describe_end_state(cell, end), end, end.needs ? label_needs(*end.needs) : ""});
   if (const std::string failure = describe_hidden_failure(cell); !failure.empty())
     lines.push_back({failure});
   const AnswerScope& scope = cell.answer.scope;

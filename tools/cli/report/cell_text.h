@@ -15,6 +15,7 @@ const char* end_state_name(crash_points::EndState state);  // "no owner"
 struct CellLine {
   std::string text;  // "done", "outage 32 %" or "rarely no owner"
   std::optional<crash_points::EndStateCount> end = {};  // unset for a remark
+  std::string needs = {};  // of an end that only the search has found: "race" or "15 s late"
 };
 
 // Returns a line for each of Cell::ends, and then the remarks. The result is not empty.

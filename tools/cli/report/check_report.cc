@@ -7,15 +7,19 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "sim/trace/trace_keywords.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/judge/violation.h"
-#include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/advice_text.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/job_report.h"
+#include "tools/cli/report/question_text.h"
+#include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
@@ -25,28 +29,6 @@ std::size_t count_cases(const std::vector<CaseReport>& reports, ExitStatus statu
   return static_cast<std::size_t>(std::ranges::count(reports, status, &CaseReport::status));
 }
 
-// Returns a summary such as "'slot-has-owner' violated; expected holds".
-std::string describe_unexpected_result(const CheckTarget& target, const SearchResult& result) {
-  const auto& properties = result.search.properties;
-  for (std::size_t i = 0; i < properties.size(); ++i) {
-    if (!is_unexpected_verdict(target, result, i)) continue;
-    const bool names_severity =
-        target.has_expectations && target.expected_severity[i] && properties[i].severity;
-    std::string actual = to_lower(verdict_label(properties[i].modality, properties[i].verdict));
-    if (names_severity) actual = sim::severity_name(*properties[i].severity);
-    return fmt::format("'{}' {}; expected {}", properties[i].name, actual,
-                       describe_expectation(target, i));
-  }
-  // No verdict contradicts the scenario, so the case is inconclusive. Name the reason.
-  for (std::size_t i = 0; i < properties.size(); ++i) {
-    if (meets_expectation(target, result, i)) continue;
-    return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
-                       properties[i].explanation);
-  }
-  SIM_ASSERT(!result.ignored_input.empty(), "a case that did not pass meets all expectations");
-  return result.ignored_input;  // the part of the scenario that the model ignores
-}
-
 std::string indent_details(const std::string& text) {
   std::string indented;
   for (const char c : text) {
@@ -54,18 +36,6 @@ std::string indent_details(const std::string& text) {
     indented += c;
   }
   return indented;
-}
-
-void summarize_failing_property(const SearchResult& check, std::size_t index, CaseReport& report) {
-  if (const auto& violation = check.violations[index]) {
-    report.summary = make_sentence(describe_headline(make_brief_answer(*violation)));
-    for (const std::string& cause : violation->list_causes()) report.summary += " " + cause;
-    report.line = violation->line;
-  }
-  report.severity = check.search.properties[index].severity;
-  if (report.severity) {
-    report.summary = fmt::format("{}: {}", severity_name(*report.severity), report.summary);
-  }
 }
 
 const char* case_label(const CaseReport& report) {
@@ -110,7 +80,8 @@ void add_case_result(const CaseReport& report, Report& summary) {
   }
 }
 
-CaseReport make_search_report(const CheckResult& answer, const AnswerParts& parts) {
+// The JSON of the search, the saved run, and the notes for a suite.
+CaseReport make_search_report(const CheckResult& answer) {
   const CheckTarget& target = answer.target();
   const SearchResult& check = *answer.search;
   CaseReport report;
@@ -119,118 +90,117 @@ CaseReport make_search_report(const CheckResult& answer, const AnswerParts& part
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
-  report.result->text = answer.question.wants.comparison ? format_answer(target, check, parts)
-                                                         : format_verdicts(target, check);
   if (check.bounded &&
       (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
     report.note = extent + "\n";
   }
-  const auto reported = find_reported_property(check);  // the property whose run is printed
-  if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
-  const bool passed = check.status == Status::passed;
-  report.text =
-      passed ? format_assumptions(check.assumptions) : format_answer(target, check, parts);
-  if (passed) return report;
-  report.text += parts.verbose ? format_jobs(answer.jobs) + format_search_details(target, check)
-                               : format_answer_line("Setting", describe_setting(target));
-  report.summary = describe_unexpected_result(target, check);
-  // The printed violation explains the failure only if the scenario does not expect it.
-  if (reported && is_unexpected_verdict(target, check, *reported))
-    summarize_failing_property(check, *reported, report);
+  if (check.bounded || find_reported_property(check))
+    report.note += strip_colours(format_verdicts(target, check));
   return report;
 }
 
-// REQUIRES: the check has a contradiction.
-std::string describe_contradiction(const CheckResult& check) {
-  const run::Departure departure = check.contradiction.value();
-  constexpr std::array kDepartures = {
-      "",
-      "more keys or client commands",
-      "another order of the keys",
-      "a node that is silent long enough to be suspected",
-      "a command that times out",
-      "a crash during a save of nodes.conf",
-      "a master that replies CLUSTERDOWN, as each does for some seconds when it starts or rejoins"};
-  if (departure == run::Departure::none && check.server)
-    return "Slotlab's search has missed this failure, although it has tried all its runs. Either "
-           "the binary differs from the model, or that is a bug in Slotlab.";
-  if (departure == run::Departure::none)
-    return "Slotlab's search has missed this failure, although it has tried all its runs. That is "
-           "a bug in Slotlab; please report it with this scenario.";
-  return fmt::format("Slotlab's search has missed this failure. Unlike its runs, that one has {}.",
-                     kDepartures.at(static_cast<std::size_t>(departure)));
+// Sets the line that a suite has for a case that does not pass.
+void summarize_case(const CheckResult& check, CaseReport& report) {
+  const CheckAnswer& answer = check.answer;
+  const Finding* const failure = answer.find_failure();
+  report.summary = !answer.unmet.empty()   ? answer.unmet.front()
+                   : answer.doubts.empty() ? answer.unchecked
+                                           : answer.doubts.front();
+  if (answer.status != Status::failed || failure == nullptr) return;
+  // A violation that the scenario expects does not explain why it fails.
+  if (failure->property && check.target().has_expectations &&
+      !is_unexpected_verdict(check.target(), *check.search, *failure->property))
+    return;
+  report.severity = failure->violation.severity;
+  report.line = failure->line;
+  std::string text = make_sentence(describe_headline(make_answer(*failure)));
+  for (const StoryLine& line : failure->story) text += " " + line.text;
+  report.summary = fmt::format("{}{}: {}", answer.unmet.empty() ? "" : report.summary + "; ",
+                               severity_name(*report.severity), text);
 }
 
-// The timed runs have decided. Of the search, the report has only a line and the JSON.
-CaseReport make_timed_report(const CheckResult& check, const CaseReport& earlier) {
-  const BriefAnswer& verdict = check.verdict;
-  CaseReport report{{.summary = verdict.unchecked, .note = earlier.note}, earlier.statistics};
-  Report& result = report.result.emplace(*earlier.result);
-  std::string banner = format_banner(yellow("INCONCLUSIVE"), make_sentence(verdict.unchecked));
-  if (verdict.answer != Answer::inconclusive) {
-    report.summary = describe_headline(verdict);
-    std::string text = describe_violation(check.target(), verdict);
-    if (verdict.seed) {
-      const auto faults = check.example ? check.example->faults : std::vector<std::string>();
-      text += fmt::format("\nThe example is the timed run with --seed {}{}.", *verdict.seed,
-                          faults.empty() ? "" : ", which has the " + join(faults, ", and the "));
-    }
-    if (check.contradiction) text += "\n" + describe_contradiction(check);
-    banner = format_banner(colour_answer(verdict, answer_name(verdict.answer)), text) +
-             (verdict.unchecked.empty() ? "" : banner);
+// A timed run that fails comes before the findings of the search.
+void add_timed_run(const CheckResult& check, CaseReport& report) {
+  const Finding& told = *check.answer.told();
+  std::vector<ReportedFinding>& findings = report.result->findings;
+  if (told.is_failure) {
+    findings.insert(findings.begin(),
+                    {.property = told.violation.property,
+                     .severity = told.violation.severity,
+                     .outcome = describe_headline(check.answer),
+                     .cause = join_with_spaces(map_to_vector(told.story, &StoryLine::text)),
+                     .seed = told.seed});
   }
-  if (verdict.seed && check.example) banner += format_causes(check.example->causes);
-  result.text = banner + "\n";
-  if (verdict.answer != Answer::fail && !check.server) {
-    result.text += format_answer_line("Searched", describe_scope(check.search->scope));
-  } else if (check.counterexamples.empty() && !check.untimed_verdict.violation && !check.server &&
-             !check.contradiction) {
-    result.text +=
-        format_answer_line("Search", make_sentence(describe_answer(check.untimed_verdict)));
+  // Only a run of the search can be replayed event by event, so it is the better one to save.
+  if (check.example && !check.example->events.empty() &&
+      (!report.trace || !check.counterexamples.contains(told.kind()))) {
+    report.trace = make_timed_trace(check.target(), *check.example, check.estimate->server,
+                                    check.question.search.fail_on);
   }
-  report.text = verdict.status == Status::passed ? earlier.text : result.text;
-  if (!verdict.unchecked.empty()) append_if_absent(result.unchecked, verdict.unchecked);
-  if (verdict.status == Status::failed) {
-    report.severity = verdict.violation->severity;
-    result.findings.insert(result.findings.begin(), {.property = verdict.violation->property,
-                                                     .severity = report.severity,
-                                                     .outcome = report.summary,
-                                                     .seed = verdict.seed});
-  }
-  report.trace = verdict.seed && check.example && !check.example->events.empty()
-                     ? make_timed_trace(check.target(), *check.example, check.estimate->server,
-                                        check.question.search.fail_on)
-                     : earlier.trace;
-  return report;
 }
 
-// The answer of a binary that has left a counterexample says nothing about that run, so the first
-// line has that. `report` starts with a banner, whose text moves to the next line.
-std::string announce_divergence(std::string report, const CheckResult& check) {
-  return report.insert(report.find("  ") + 2,
-                       fmt::format("On {}, the binary diverges from the model's failure.\n      ",
-                                   format_count(check.search->scope.masters, "master")));
+std::string format_details(const CheckResult& check, const TextOptions& options) {
+  std::string text = "\n";
+  if (check.target().scenario)
+    text += format_answer_line("Setting", describe_setting(check.target(), check.estimate.get()));
+  if (!check.answer.runs.empty()) text += format_estimate_details(check, options.show_command);
+  return text + format_jobs(check.jobs) + format_search_details(check.target(), *check.search);
+}
+
+std::string format_check(const CheckResult& check, const TextOptions& options,
+                         const CaseReport& report) {
+  const CheckTarget& target = check.target();
+  AnswerText answer =
+      word_check(check, check.server ? word_servers(check, options.check_command, options.verbose)
+                                     : ServerText());
+  if (options.quiet) {
+    // The properties that a scenario names have verdicts of their own.
+    const bool has_table = !has_default_checks(target) && !check.server;
+    return format_banners(answer) +
+           (has_table ? "\n" + format_verdicts(target, *check.search)
+                      : format_answer_line("Expected", describe_expected_result(check)));
+  }
+  // A textbook model has no other summary of its properties, and no story.
+  if (!target.scenario) {
+    return format_answer_text(answer) + "\n" + format_verdicts_and_run(target, *check.search) +
+           (options.verbose ? format_details(check, options) : "");
+  }
+  std::string text = format_answer_text(answer);
+  if (!options.trace.empty() && report.trace && report.trace->driver != sim::kServerDriver &&
+      report.trace->driver != sim::kTimedRunDriver) {
+    text += fmt::format("Watch      slotlab show {} --open{}\n", shell_quote(options.trace),
+                        check.tells_timed_run() ? "  # a run of the search that ends alike" : "");
+  }
+  return options.verbose ? text + format_details(check, options) : text;
 }
 
 }  // namespace
 
-CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
-  parts.comparison = check.comparison;
-  parts.verdict = check.verdict;
-  const CaseReport untimed =
-      check.server ? make_server_report(check, parts) : make_search_report(check, parts);
-  CaseReport report =
-      check.is_decided_by_timed_runs() ? make_timed_report(check, untimed) : untimed;
-  if (check.search && check.server && check.server->has_diverged)
-    report.result->text = announce_divergence(report.result->text, check);
-  report.brief = check.verdict;
-  report.status = to_exit_status(check.verdict.status);
-  report.result->status = check.verdict.status;
-  report.result->details["answer"] = answer_name(check.verdict.answer);
-  report.result->details["headline"] =
-      check.verdict.violation ? Json(describe_headline(check.verdict)) : Json();
+CaseReport make_case_report(const CheckResult& check, const TextOptions& options) {
+  CaseReport report = check.server ? make_server_report(check, options) : make_search_report(check);
+  const CheckAnswer& answer = check.answer;
+  if (check.tells_timed_run()) add_timed_run(check, report);
+  if (!answer.unchecked.empty() && report.result->status != Status::inconclusive)
+    append_if_absent(report.result->unchecked, answer.unchecked);
+  if (check.search) {
+    report.result->text.insert(0, format_check(check, options, report));
+    report.text = answer.status == Status::passed ? format_assumptions(check.search->assumptions)
+                                                  : report.result->text;
+    if (answer.status != Status::passed && (!check.server || check.tells_timed_run()))
+      summarize_case(check, report);
+    if (check.target().scenario) {
+      report.result->details["question"] = describe_question(check.target(), answer.scope);
+      if (find_expected_outcome(check.question))
+        report.result->details["as_expected"] = answer.is_expected;
+    }
+  }
+  report.brief = answer;
+  report.status = to_exit_status(answer.status);
+  report.result->status = answer.status;
+  report.result->details["answer"] = answer_name(answer.answer);
+  report.result->details["headline"] = answer.told() ? Json(describe_headline(answer)) : Json();
   report.result->details.update(outcomes_to_json(check));
   report.result->details["contradiction"] =
       check.contradiction
@@ -238,8 +208,7 @@ CaseReport make_case_report(const CheckResult& check, AnswerParts parts) {
                  {"text", describe_contradiction(check)}}
           : Json();
   report.result->details["searched"] = text_or_null(
-      check.search && check.verdict.answer != Answer::fail ? describe_scope(check.search->scope)
-                                                           : "");
+      check.search && answer.answer != Answer::fail ? describe_scope(check.search->scope) : "");
   report.result->details["client_error"] =
       text_or_null(check.search ? check.search->client_error : "");
   report.result->details["jobs"] = jobs_to_json(check.jobs);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/target/suite.h"
 #include "tools/cli/report/answer_report.h"
@@ -20,17 +20,25 @@ namespace slotlab::cli {
 struct CaseReport : TestReportCase {
   std::string statistics = {};                   // State count and time; empty if no search ran.
   std::optional<Report> result = {};             // Unset if the case has no answer.
-  BriefAnswer brief = {};                        // For a list of dialects.
+  CheckAnswer brief = {};                        // For a list of dialects.
   std::string frequency = {};                    // Likewise: the outcomes of the timed runs.
   std::optional<sim::Trace> trace = {};          // Of the run that is shown.
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-// The text lacks the lines of list_closing_lines().
+struct TextOptions {
+  bool verbose = false;    // Appends every verdict, event and bound.
+  bool quiet = false;      // Prints only the first paragraph, and the verdicts of named properties.
+  std::string trace = {};  // The file to which the run is saved.
+  // The commands to which a report adds a seed: they repeat a random run, and show a timed run.
+  std::string check_command = {}, show_command = {};
+};
+
 // REQUIRES: the question has asked for the causes that the text has.
-CaseReport make_case_report(const CheckResult& check, AnswerParts parts);
-// Its part for a check with binaries, which is defined in ../commands/report.
-CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts);
+CaseReport make_case_report(const CheckResult& check, const TextOptions& options);
+// Its part for a check with binaries, which is defined in ../commands/report. If there is a model,
+// its text is only what follows the answer. A script and a trace have none.
+CaseReport make_server_report(const CheckResult& check, const TextOptions& options);
 // For a case that is invalid or was cancelled. `line` locates the `reason` in the file.
 CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,
                                std::uint32_t line = 0);

@@ -12,14 +12,14 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/cause/chain.h"
 #include "tools/analysis/frequency/estimate.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/analysis/judge/violation.h"
-#include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/advice_text.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/layout.h"
-#include "tools/cli/report/recovery_report.h"
 #include "tools/cli/report/verdicts.h"
 #include "tools/cluster/run/random_faults.h"
 
@@ -46,24 +46,26 @@ std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind)
 
 // Says what has left a run unfinished.
 std::string describe_remaining_work(const OrdinaryRun& run) {
-  if (!run.stop.empty()) return "stopped " + run.stop;
-  if (run.outcome.has_open_slot) return "with an open slot";
-  return run.violation ? "violating " + run.violation->detected_by() : "without a failed step";
+  if (!run.stop.empty()) return "the procedure stops " + run.stop;
+  if (run.outcome.has_open_slot) return "a slot stays open";
+  return run.violation ? run.violation->detected_by() + " is violated" : "no step fails";
 }
 
-std::string describe_stops(const Estimate& estimate, std::uint64_t unfinished) {
+// REQUIRES: some run is unfinished.
+std::string describe_stops(const Estimate& estimate, const auto& is_unfinished) {
+  const std::uint64_t unfinished = estimate.count(is_unfinished);
   std::map<std::string, std::uint64_t> stops;
   for (const OrdinaryRun& run : estimate.runs) {
-    if (run.outcome.kind() == OutcomeKind::unfinished) ++stops[describe_remaining_work(run)];
+    if (is_unfinished(run)) ++stops[describe_remaining_work(run)];
   }
   const auto [stop, count] =
       *std::ranges::max_element(stops, {}, [](auto& each) { return each.second; });
-  return (count == unfinished ? "" : 2 * count > unfinished ? "mostly " : "some ") + stop;
+  return (count == unfinished ? "" : 2 * count > unfinished ? "in most, " : "in some, ") + stop;
 }
 
 std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
   const Estimate& estimate = *check.estimate;
-  const BriefAnswer& verdict = check.verdict;
+  const CheckAnswer& verdict = check.answer;
   const std::uint64_t runs = find_or_default(verdict.runs, kind);
   const std::uint64_t failed = estimate.count([&](const OrdinaryRun& run) {
     return run.outcome.kind() == kind && run.outcome.permanent == kind;
@@ -75,29 +77,22 @@ std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
       parts.push_back(std::string("a documented risk") +
                       (failed == 0 ? "" : " in " + format_number(runs - failed)));
   } else if (runs > 0 && kind == OutcomeKind::unfinished) {
-    parts = {describe_stops(estimate, runs)};
-    if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " with a defect");
+    parts = {describe_stops(estimate, [&](auto& run) { return run.outcome.kind() == kind; })};
+    if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " of them fail the check");
   } else if (runs > 0 && !estimate.scenario.operators.empty()) {
     parts = {"typically takes " + format_time({estimate.median(Measure::duration, kind)})};
     const std::uint64_t stopped = estimate.count(
         [&](const OrdinaryRun& run) { return run.outcome.kind() == kind && !run.stop.empty(); });
     if (stopped > 0)
-      parts.push_back(fmt::format("in {}, the procedure stops, but has nothing left to do",
-                                  format_number(stopped)));
+      parts.push_back(
+          fmt::format("in {}, a step fails that is no longer needed", format_number(stopped)));
   }
   const std::uint64_t above = estimate.count(
       [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });
   if (above > 0 && kind != OutcomeKind::done)
     parts.push_back("also in " + format_number(above) + " of the runs above");
-  const BriefAnswer* const found = find_or_null(check.counterexamples, kind);
-  if (verdict.violation && verdict.names_outcome && kind != OutcomeKind::done && !verdict.seed &&
-      kind == verdict.kind() && runs == 0 && !verdict.failed_runs.contains(kind)) {
-    parts.emplace_back("the search found the run above");
-  } else if (found && kind != verdict.kind() && !verdict.failed_runs.contains(kind) &&
-             (kind != OutcomeKind::unfinished || found->outcome.kind() <= kind)) {
-    parts.push_back((check.server ? "in a run of the model, " : "in a run of the search, ") +
-                    found->headline);
-  }
+  if (check.counterexamples.contains(kind) && !verdict.failed_runs.contains(kind))
+    parts.emplace_back("the search has found it");
   return join(parts, "; ");
 }
 
@@ -144,52 +139,6 @@ std::string describe_fault_counts(const std::map<std::uint64_t, RunCount>& count
   return join_with_and(parts);
 }
 
-// Says what the counts of the timed runs do not show.
-std::string describe_timed_runs(const CheckResult& check) {
-  const Estimate& estimate = *check.estimate;
-  const BriefAnswer& verdict = check.verdict;
-  const std::optional<std::size_t> shown =
-      verdict.seed ? std::nullopt : find_reported_property(*check.search);
-  std::vector<std::string> notes;
-  constexpr std::size_t kFewRuns = 20;
-  if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
-    notes.push_back(fmt::format(
-        "they are too few to rule out an outcome with a share of up to {}; use --runs for more",
-        format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
-                          Rounding::up)));
-  if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
-    notes.push_back(describe_slow_command(estimate));
-  if (!verdict.names_outcome && !estimate.runs.empty())
-    notes.push_back(
-        fmt::format("in {} of them, a checked property stays violated",
-                    estimate.count([](auto& run) { return run.violation.has_value(); })));
-  if (const auto counts = count_runs_by_faults(estimate); !counts.empty())
-    notes.push_back(describe_fault_counts(counts));
-  if (estimate.scenario.servers.require_full_coverage &&
-      !cluster::needs_full_coverage(estimate.scenario))
-    notes.emplace_back(
-        "they miss the outages of cluster-require-full-coverage, since the file leaves slots "
-        "unassigned");
-  if (verdict.scope.needs_refusal) {
-    notes.emplace_back("they have no refusal; list the fault 'out-of-memory' to measure it");
-  } else if (!verdict.is_measurable) {
-    notes.emplace_back("they have no client, which the failure needs; see --traffic");
-  } else if (shown && count_faults(*check.search->search.properties[*shown].run) == 0 &&
-             estimate.window().us > 0) {
-    notes.emplace_back("the run above needs no fault, but these have one; --crash none omits it");
-  }
-  if (const std::string stop = estimate.describe_usual_stop();
-      !stop.empty() && stop != verdict.unchecked)
-    notes.push_back(stop);
-  const auto without_fault = std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked);
-  if (without_fault > 0)
-    notes.push_back(fmt::format("in {} more, a fault could not occur", without_fault));
-  if (const auto unknown = std::ssize(estimate.other_runs) - without_fault)
-    notes.push_back(fmt::format("{} more have no outcome", unknown));
-  if (!estimate.unchecked.empty()) notes.push_back("incomplete: " + estimate.unchecked);
-  return join_with_spaces(map_to_vector(notes, make_sentence));
-}
-
 std::uint64_t count_failed_commands(const OrdinaryRun& run) {
   return std::accumulate(run.extent.begin() + static_cast<int>(Measure::failed_commands),
                          run.extent.end(), std::uint64_t{0});
@@ -198,7 +147,7 @@ std::uint64_t count_failed_commands(const OrdinaryRun& run) {
 constexpr std::uint64_t kFewCommands = 20;  // Fewer are given as a number, and not as a share.
 
 // With `has_recovery`, it may be the scenario's operator that ends the errors.
-std::string describe_errors(const OrdinaryRun& run, bool has_recovery) {
+std::string describe_errors(const OrdinaryRun& run, bool has_recovery, const char* scope) {
   const std::uint64_t time = run.get(Measure::error_time), wait = run.get(Measure::longest_wait);
   const bool is_lasting = time == frequency::kForever;
   const std::uint64_t failed =
@@ -207,17 +156,19 @@ std::string describe_errors(const OrdinaryRun& run, bool has_recovery) {
       run.get(is_lasting ? Measure::final_commands : Measure::error_time_commands);
   const std::uint64_t down = run.get(Measure::down_slots),
                       redirected = run.get(Measure::redirected_commands);
-  const std::string some = failed < kFewCommands ? "some commands"
-                           : 100 * failed > 99 * total
-                               ? "all commands"
-                               : format_percentage(failed, total) + " of the commands";
+  std::string some = failed < kFewCommands ? "some commands"
+                     : 100 * failed > 99 * total
+                         ? "all commands"
+                         : format_percentage(failed, total) + " of the commands";
+  some += scope;
   if (wait == frequency::kForever) return some + " fail until someone acts";
   if (time == frequency::kForever) return some + " fail, and the lost keys stay missing";
   std::string text = fmt::format("{} fail for {}{}", some, format_time({time}),
                                  has_recovery ? "" : ", which ends by itself");
   if (failed < kFewCommands)
-    text = failed == 0 ? "no command fails"
-                       : format_count(failed, "command") + (failed == 1 ? " fails" : " fail");
+    text = failed == 0
+               ? fmt::format("no command{} fails", scope)
+               : format_count(failed, "command") + scope + (failed == 1 ? " fails" : " fail");
   const bool is_long = wait >= sim::milliseconds(100).us;
   if (!is_long && redirected >= kFewCommands)
     text +=
@@ -227,57 +178,11 @@ std::string describe_errors(const OrdinaryRun& run, bool has_recovery) {
   return down == 0 ? text : text + ", but other slots stay down until someone acts";
 }
 
-// Describes the median run, and the worst if that differs much.
-std::string describe_clients(const Estimate& estimate) {
-  if (estimate.max(Measure::commands) == 0) return {};
-  auto runs = map_to_vector(estimate.runs, [](const OrdinaryRun& run) { return &run; });
-  const auto is_lasting = [](auto* run) {
-    return run->get(Measure::down_slots) + run->get(Measure::lost_keys) > 0;
-  };
-  std::ranges::stable_sort(runs, {}, [&](auto* run) {
-    return std::tuple(is_lasting(run), run->get(Measure::error_time) == frequency::kForever,
-                      count_failed_commands(*run));
-  });
-  const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
-  const bool has_recovery = std::ranges::any_of(estimate.scenario.operators, recovers) ||
-                            std::ranges::any_of(estimate.runs, &OrdinaryRun::has_awaited_fault);
-  const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
-  std::string text = (estimate.size.slots > 0 ? "In the moving slots, typically " : "Typically, ") +
-                     describe_errors(*median, has_recovery);
-  if (!is_lasting(median) &&
-      (is_lasting(worst) ||
-       count_failed_commands(*worst) > 3 * count_failed_commands(*median) + kFewCommands))
-    text += ". In the worst run, " + describe_errors(*worst, has_recovery);
-  if (const std::uint64_t writes = estimate.max(Measure::unreplicated_writes))
-    text += fmt::format(". Not counted above: a failover drops up to {}",
-                        format_count(writes, "unreplicated write"));
-  return text + ".";
-}
-
-std::string describe_takeover(const CheckResult& check) {
-  std::vector<std::string> replicas;
-  if (check.verdict.seed) {
-    if (check.example) replicas = check.example->minority_replicas;
-  } else if (const auto shown = find_reported_property(*check.search)) {
-    if (const auto& summary = check.search->violations[*shown])
-      replicas = summary->minority_replicas;
-  }
-  if (replicas.empty()) return {};
-  return fmt::format(
-      "Without a majority of the masters, only CLUSTER FAILOVER TAKEOVER can promote {}. Send it "
-      "to one replica per shard. It asks no other node, so if an old master still serves clients, "
-      "their writes are lost.",
-      join_with_and(replicas));
-}
-
-// Returns "" unless the search has a slot without an owner that the report would not show.
-std::string describe_unowned_slot(const CheckResult& check) {
-  if (!check.unowned_slot || !check.verdict.outcome.unowned_slots.empty() ||
-      (check.estimate && check.estimate->max(Measure::unowned_slots) > 0))
-    return {};
-  return make_sentence(fmt::format("in another run of the {}, {}",
-                                   check.server ? "model" : "search",
-                                   check.unowned_slot->headline));
+// The first paragraph of any other answer has this.
+std::string describe_dropped_writes(const CheckResult& check) {
+  if (check.answer.dropped_writes == 0 || check.answer.answer != Answer::fail) return {};
+  return fmt::format("A failover drops up to {} that had not reached the replica.",
+                     format_count(check.answer.dropped_writes, "write"));
 }
 
 // A single case has only one of the dialects that its file lists.
@@ -289,63 +194,6 @@ std::string describe_other_dialects(const CheckResult& check) {
   if (names.empty()) return {};
   return fmt::format("The file also lists {}. To check {}, use --dialect {}.", join_with_and(names),
                      names.size() == 1 ? "it" : "them", join(names, ","));
-}
-
-std::string describe_safer_choice(const CheckResult& check) {
-  std::vector<std::string> lines;
-  const auto shown = check.verdict.seed ? std::nullopt : find_reported_property(*check.search);
-  if (shown && check.search->violations[*shown] && check.search->violations[*shown]->finding)
-    lines.push_back(cause::describe_workaround(*check.search->violations[*shown]->finding));
-  const Alternative* best = nullptr;
-  for (const Alternative& each : check.alternatives) {
-    if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
-      best = &each;
-  }
-  for (const Alternative& each : check.alternatives) {
-    if (each.estimate.is_stopped)
-      lines.push_back(fmt::format("The comparison with {} is incomplete: {}.", each.name,
-                                  each.estimate.unchecked));
-  }
-  if (!best) return join(lines, "\n");
-  std::string price = "Rare failures can remain.";
-  if (best->estimate.max(Measure::lost_keys) > check.estimate->max(Measure::lost_keys))
-    price = "But it has " + describe_greatest_extent(best->estimate, OutcomeKind::data_loss) + ".";
-  if (best->can_hit_all_slots)
-    price = fmt::format("Its damage is rarer, but can hit all {} at once.",
-                        format_count(best->estimate.size.slots, "slot"));
-  lines.push_back("Use " + describe_alternative(*best) + ". " + price);
-  return join(lines, "\n");
-}
-
-// Returns "100 slots move from A to B", or "" if the operator is not meant to move any.
-std::string describe_moves(const scenario::Scenario& scenario, const scenario::OperatorSpec& op) {
-  const std::vector<oper::SlotMove> moves = list_planned_moves(scenario, op);
-  if (moves.empty()) return {};
-  const auto name_masters = [&](std::uint8_t oper::SlotMove::* side) {
-    std::set<std::uint8_t> nodes;
-    for (const oper::SlotMove& move : moves) nodes.insert(move.*side);
-    if (nodes.size() > 3) return format_count(nodes.size(), "master");
-    return join_with_and(
-        map_to_vector(nodes, [&](auto i) { return scenario.nodes[i].name.value; }));
-  };
-  return fmt::format("{} from {} to {}",
-                     moves.size() == 1 ? fmt::format("slot {} moves", moves.front().slot)
-                                       : format_number(moves.size()) + " slots move",
-                     name_masters(&oper::SlotMove::from), name_masters(&oper::SlotMove::to));
-}
-
-// Returns "with the steps 1,2,3,5,4,6" if numbered steps are swapped or omitted, and otherwise "".
-std::string describe_unusual_order(const scenario::Scenario& scenario) {
-  if (scenario.operators.size() != 1) return {};
-  std::vector<std::string> labels;
-  for (const oper::Step& step : scenario.operators.front().steps)
-    append_if_absent(labels, step.base_label());
-  const auto is_digit = [](const std::string& label) {
-    return label.size() == 1 && read_digits<unsigned>(label);
-  };
-  const std::string order = join(labels, ",");
-  const bool is_usual = std::string_view("1,2,3,4,5,6,7,8,9").starts_with(order);
-  return is_usual || !std::ranges::all_of(labels, is_digit) ? "" : "with the steps " + order;
 }
 
 struct MeasureText {
@@ -431,47 +279,134 @@ std::string describe_node_timeout(const Estimate& estimate) {
 
 }  // namespace
 
-std::string describe_setting(const CheckTarget& target, const Estimate* estimate) {
-  if (target.is_textbook()) return target.title;
-  const scenario::Scenario& whole = target.whole();
-  std::vector<std::string> parts;
-  for (const scenario::OperatorSpec& op : whole.operators) {
-    if (!target.idle_tools.contains(op.name.value)) parts.push_back(describe_moves(whole, op));
-  }
-  std::erase(parts, "");
-  if (!parts.empty() && scenario::starts_atomic_migration(whole))
-    parts.emplace_back("with atomic migration");
-  if (const std::string order = describe_unusual_order(whole); !order.empty())
-    parts.push_back(order);
-  const std::size_t masters = whole.master_names().size();
-  parts.push_back(fmt::format("{}{} and {}", parts.empty() ? "" : "on ",
-                              format_count(masters, "master"),
-                              format_count(whole.nodes.size() - masters, "replica")));
-  std::string text = join(parts, ", ") + "; " + format_count(count_all_keys(whole), "key");
-  if (estimate && estimate->size.traffic > 0)
-    text += fmt::format(", {} commands/s", format_number(estimate->size.traffic));
-  const auto faults = run::list_fault_rules(whole);  // A single one is that of the question.
-  if (estimate && (faults.size() > 1 || std::ranges::any_of(faults, &scenario::FaultSpec::any)))
-    text += "; " + join_with_and(map_to_vector(faults, scenario::format_fault_name));
-  if (estimate && !estimate->server.empty()) text += "; timed on " + estimate->server;
-  const std::string reductions = describe_reductions(target);
-  return make_sentence(text) + (reductions.empty() ? "" : " " + reductions);
+std::string describe_timed_runs(const CheckResult& check) {
+  const Estimate& estimate = *check.estimate;
+  const CheckAnswer& verdict = check.answer;
+  std::vector<std::string> notes;
+  constexpr std::size_t kFewRuns = 20;
+  if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
+    notes.push_back(fmt::format(
+        "they are too few to rule out an outcome with a share of up to {}; use --runs for more",
+        format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
+                          Rounding::up)));
+  if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
+    notes.push_back(describe_slow_command(estimate));
+  if (!verdict.names_outcome && !estimate.runs.empty())
+    notes.push_back(
+        fmt::format("in {} of them, a checked property stays violated",
+                    estimate.count([](auto& run) { return run.violation.has_value(); })));
+  if (const auto counts = count_runs_by_faults(estimate); !counts.empty())
+    notes.push_back(describe_fault_counts(counts));
+  if (estimate.scenario.servers.require_full_coverage &&
+      !cluster::needs_full_coverage(estimate.scenario))
+    notes.emplace_back(
+        "they miss the outages of cluster-require-full-coverage, since the file leaves slots "
+        "unassigned");
+  if (const std::string stop = estimate.describe_usual_stop();
+      !stop.empty() && stop != verdict.unchecked)
+    notes.push_back(stop);
+  const auto without_fault = std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked);
+  if (without_fault > 0)
+    notes.push_back(fmt::format("in {}{}, a fault could not occur", without_fault,
+                                estimate.runs.empty() ? " of them" : " more"));
+  if (const auto unknown = std::ssize(estimate.other_runs) - without_fault)
+    notes.push_back(fmt::format("{} more have no outcome", unknown));
+  if (!estimate.unchecked.empty() && estimate.unchecked != verdict.unchecked)
+    notes.push_back("incomplete: " + estimate.unchecked);
+  return join_with_spaces(map_to_vector(notes, make_sentence));
 }
 
-std::string describe_real_nodes(const scenario::Scenario& scenario) {
-  if (scenario.nodes.front().real_address.empty()) return {};
-  std::vector<std::string> lines;
-  for (const std::string& master : scenario.master_names()) {
-    std::vector<std::string> members;
-    for (const scenario::NodeSpec& node : scenario.nodes) {
-      if (node.replica_of.value_or(node.name).value == master)
-        members.push_back(node.name.value + " is " + node.real_address);
-    }
-    lines.push_back(join(members, ", "));
+std::string describe_clients(const CheckResult& check) {
+  const Estimate& estimate = *check.estimate;
+  if (estimate.max(Measure::commands) == 0) return {};
+  auto runs = map_to_vector(estimate.runs, [](const OrdinaryRun& run) { return &run; });
+  const auto is_lasting = [](auto* run) {
+    return run->get(Measure::down_slots) + run->get(Measure::lost_keys) > 0;
+  };
+  std::ranges::stable_sort(runs, {}, [&](auto* run) {
+    return std::tuple(is_lasting(run), run->get(Measure::error_time) == frequency::kForever,
+                      count_failed_commands(*run));
+  });
+  const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
+  const bool has_recovery = std::ranges::any_of(estimate.scenario.operators, recovers) ||
+                            std::ranges::any_of(estimate.runs, &OrdinaryRun::has_awaited_fault);
+  const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
+  // An outage has been told with its run, and so has that it lasts.
+  if (is_lasting(median) && check.answer.told()) return describe_dropped_writes(check);
+  std::string text =
+      (is_lasting(worst)                                       ? "in the other runs, typically "
+       : check.answer.told() && check.answer.told()->runs == 0 ? "in the timed runs, typically "
+                                                               : "typically, ") +
+      describe_errors(*median, has_recovery, estimate.size.slots > 0 ? " to the moving slots" : "");
+  if (!estimate.scenario.clients.sessions.empty())
+    text.insert(0, "for a correct client, which is not that of the scenario: ");
+  if (!check.comparison.loop_steps.empty() && count_failed_commands(*median) == 0)
+    text.insert(0, "a client outlasts so short a loop: ");
+  if (!is_lasting(worst) &&
+      count_failed_commands(*worst) > 3 * count_failed_commands(*median) + kFewCommands)
+    text += ". In the worst run, " + describe_errors(*worst, has_recovery, "");
+  text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  const std::string writes = describe_dropped_writes(check);
+  return text + "." + (writes.empty() ? "" : " " + writes);
+}
+
+std::string describe_unchecked(const CheckResult& check) {
+  std::vector<std::string> sentences;
+  if (!check.answer.unsearched.empty() && check.answer.status != Status::inconclusive)
+    sentences.push_back(make_sentence(check.answer.unsearched));
+  if (const auto cause = check.comparison.cancelled_by) {
+    sentences.push_back(fmt::format("The steps were not compared with the documented ones ({}).",
+                                    format_stop_cause(*cause)));
   }
-  return join(lines, "\n") +
-         "\nCLUSTER NODES does not show the version, the settings or the keys, so these are "
-         "Slotlab's. The current epoch is taken to be the greatest epoch in the file.";
+  if (check.target().scenario) sentences.push_back(describe_other_dialects(check));
+  return join_answer_parts(sentences);
+}
+
+std::string describe_clear_runs(const Estimate& estimate) {
+  const std::uint64_t total = estimate.runs.size();
+  if (total == 0) return {};
+  const std::uint64_t unfinished =
+      find_or_default(estimate.count_outcomes(), OutcomeKind::unfinished);
+  const std::uint64_t count = unfinished == total ? total : total - unfinished;
+  const std::string runs = format_share_of_runs(count, total) +
+                           (estimate.server.empty() ? "" : " on " + estimate.server);
+  if (estimate.scenario.operators.empty() && unfinished == 0)
+    return "all keys are served in the end of " + runs;
+  if (unfinished == total) return "the work stays unfinished in " + runs;
+  const std::uint64_t stopped = estimate.count([](const OrdinaryRun& run) {
+    return run.outcome.kind() == OutcomeKind::done && !run.stop.empty();
+  });
+  std::string text = "the work gets done in " + runs;
+  if (unfinished > 0) return text + ", and stays unfinished in " + format_number(unfinished);
+  if (stopped == 0) return text;
+  return fmt::format("{}, although in {} a step fails that is no longer needed", text,
+                     stopped == total ? "each" : format_number(stopped));
+}
+
+LabelledLine describe_remaining_runs(const Estimate& estimate, const CheckAnswer& answer) {
+  const auto is_unfinished = [](const OrdinaryRun& run) {
+    return run.outcome.kind() == OutcomeKind::unfinished && run.failure == OutcomeKind::done;
+  };
+  const std::uint64_t unfinished = estimate.count(is_unfinished),
+                      done = find_or_default(answer.runs, OutcomeKind::done);
+  const std::string stops = unfinished == 0 ? "" : describe_stops(estimate, is_unfinished);
+  if (!answer.told() && answer.status != Status::inconclusive && answer.names_outcome)
+    return {"Unfinished", stops.empty() ? "" : make_sentence("all keys are served; " + stops)};
+  if (!answer.told() || !answer.names_outcome)
+    return {"Outcomes", estimate.runs.empty() ? "" : make_sentence(describe_outcomes(estimate))};
+  std::vector<std::string> sentences;
+  if (done > 1 && done == estimate.runs.size() && estimate.other_runs.empty()) {
+    sentences.push_back(fmt::format("All {} end well.", format_count(done, "timed run")));
+  } else if (done > 0) {
+    sentences.push_back(
+        fmt::format("{} {} well.", format_count(done, "run"), done == 1 ? "ends" : "end"));
+  }
+  if (unfinished > 0) {
+    sentences.push_back(make_sentence(fmt::format(
+        "in {}, all keys are served, but the work is unfinished; {}",
+        done > 0 ? format_number(unfinished) : format_count(unfinished, "run"), stops)));
+  }
+  return {"Otherwise", join_with_spaces(sentences)};
 }
 
 std::string describe_size(const frequency::OperationSize& size) {
@@ -479,13 +414,6 @@ std::string describe_size(const frequency::OperationSize& size) {
       "{}{} and {}", size.slots == 0 ? "" : format_count(size.slots, "moving slot") + ", ",
       format_count(size.keys, "key"),
       size.traffic == 0 ? "no traffic" : format_count(size.traffic, "command") + " per second");
-}
-
-std::string format_time(sim::Duration time) {
-  const bool is_long = time >= sim::seconds(1);
-  const double number = static_cast<double>(time.us) / (is_long ? 1e6 : 1e3);
-  const int decimals = number >= 10 ? 0 : number >= 0.1 ? 1 : 2;
-  return fmt::format("{:.{}f} {}", number, decimals, is_long ? "s" : "ms");
 }
 
 std::string describe_conditions(const Estimate& estimate) {
@@ -534,17 +462,12 @@ std::string describe_outcomes(const Estimate& estimate) {
   return join_with_and(parts) + " of " + format_count(estimate.runs.size(), "run");
 }
 
-std::string describe_alternative(const Alternative& alternative) {
-  return fmt::format("{} ({}): {}", alternative.name, alternative.option,
-                     describe_outcomes(alternative.estimate));
-}
-
 std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
-  if (check.verdict.runs.empty()) return {};
-  const std::string total = format_count(check.verdict.count_runs(), "run");
+  if (check.answer.runs.empty()) return {};
+  const std::string total = format_count(check.answer.count_runs(), "run");
   std::vector<TableRow> rows;
   for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
-    const std::uint64_t runs = find_or_default(check.verdict.runs, kind);
+    const std::uint64_t runs = find_or_default(check.answer.runs, kind);
     const std::string remark = describe_outcome(check, kind);
     if (runs == 0 && remark.empty() && kind != OutcomeKind::data_loss) continue;
     const std::string count = (runs == 0 ? "none in " : format_number(runs) + " of ") + total;
@@ -553,30 +476,19 @@ std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
   return rows;
 }
 
-std::vector<std::pair<const char*, std::string>> list_closing_lines(const CheckResult& check) {
-  if (check.target().is_textbook()) return {{"Model", check.target().title}};
-  return {{"No owner", describe_unowned_slot(check)},
-          {"Timed runs", check.estimate ? describe_timed_runs(check) : ""},
-          {"Unchecked",
-           join_answer_parts({check.unsearched.empty() ? "" : make_sentence(check.unsearched),
-                              describe_other_dialects(check)})},
-          {"Clients", check.estimate ? describe_clients(*check.estimate) : ""},
-          {"Recovery",
-           join_answer_parts({describe_takeover(check), describe_recoveries(check.recoveries)})},
-          {"Safer", describe_safer_choice(check)},
-          {"Setting", describe_setting(check.target(), check.estimate.get())},
-          {"Nodes", describe_real_nodes(check.target().whole())}};
-}
-
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {
   const Estimate& estimate = *check.estimate;
-  std::string text = format_extent(estimate);
-  if (const auto& run = check.example; run && run->violation) {
+  std::string text =
+      format_table(list_outcome_rows(check), /*indent=*/11).replace(0, 8, "Outcomes") +
+      format_extent(estimate);
+  if (const auto& run = check.example; run && run->violation && check.tells_timed_run()) {
+    text += fmt::format("Example    {} --seed {}\n", show_command, run->seed);
+  } else if (run && run->violation) {
     text += format_answer_line(
-        "Example",
-        fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
-                    run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
-                    describe_end(run->outcome, *run->violation), join_with_spaces(run->causes)));
+        "Example", fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
+                               run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
+                               describe_end(run->outcome, *run->violation),
+                               join_with_spaces(describe_chain(run->chain))));
     text += fmt::format("{:11}{} --seed {}\n", "", show_command, run->seed);
   }
   return text + format_recovery_commands(check.recoveries) +
@@ -639,25 +551,28 @@ Json estimate_to_json(const Estimate& estimate) {
 }
 
 Json outcomes_to_json(const CheckResult& check) {
-  const BriefAnswer& verdict = check.verdict;
-  const bool has_run = verdict.outcome.kind() != OutcomeKind::done;
+  const CheckAnswer& answer = check.answer;
+  const Finding* const told = answer.told();
+  const bool has_extent = told && told->source != Finding::Source::random_run &&
+                          told->outcome.kind() != OutcomeKind::done;
+  const bool is_clear = answer.status == Status::passed && !told && !answer.runs.empty();
   Json json = {
-      {"outcome",
-       has_run || (verdict.status == Status::passed && !verdict.violation && !verdict.runs.empty())
-           ? Json(outcome_name(verdict.kind()))
-           : Json()},
-      {"extent", has_run ? extent_to_json(verdict.outcome) : Json()},
+      {"outcome", has_extent || is_clear ? Json(outcome_name(answer.kind())) : Json()},
+      {"extent", has_extent ? extent_to_json(told->outcome) : Json()},
+      {"examples", map_to_vector(answer.findings, finding_to_json)},
       {"counterexamples", Json::object()},
       {"unowned_slot", check.unowned_slot ? extent_to_json(check.unowned_slot->outcome) : Json()},
-      {"unsearched", text_or_null(check.unsearched)}};
+      {"unsearched", text_or_null(answer.unsearched)}};
   for (const auto& [kind, found] : check.counterexamples)
     json["counterexamples"][outcome_name(kind)] = extent_to_json(found.outcome);
   if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);
   json["recovery"] = recoveries_to_json(check.recoveries);
   for (const Alternative& each : check.alternatives)
     json["alternatives"].push_back(
-        {{"option", each.option},
+        {{"option", text_or_null(each.option)},
+         {"documented_steps", each.is_documented},
          {"safer", each.is_safer},
+         {"riskier", each.is_riskier},
          {"runs", each.estimate.runs.size()},
          {"outcomes", estimate_to_json(each.estimate).value("outcomes", Json())}});
   return json;

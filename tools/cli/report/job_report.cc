@@ -40,6 +40,7 @@ std::string describe_job_scope(const JobResult& result) {
                                         : "up to " + format_count(job.max_faults, "fault"));
   if (job.variant.check == Variant::Check::termination)
     parts.emplace_back("no fault, to see if the procedure ends");
+  if (job.has_brief_delays) parts.emplace_back("only brief delays");
   if (job.simplified_property) parts.emplace_back("to find a simpler run");
   return join(parts, ", ");
 }
@@ -55,7 +56,7 @@ std::optional<sim::Severity> find_worst_severity(const JobResult& result) {
 
 bool is_complete(const JobResult& result) {
   if (result.estimate) return result.estimate->unchecked.empty();
-  if (result.server) return result.server->verdict.status != Status::inconclusive;
+  if (result.server) return result.server->answer.status != Status::inconclusive;
   return result.search.is_complete;
 }
 

@@ -98,18 +98,17 @@ void save_run(const std::string& path, const sim::Trace& trace,
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases) {
   const std::vector<std::string> all(phrases.begin(), phrases.end());
   if (!all.empty()) report.unchecked.push_back("keys: " + join(all, ", "));
-  return format_unchecked_keys(phrases);
+  return all.empty() ? "" : describe_unchecked_keys(phrases) + "\n";
 }
 
-std::string format_unchecked_keys(const std::set<std::string>& phrases) {
+std::string describe_unchecked_keys(const std::set<std::string>& phrases) {
   constexpr std::size_t kMaxShown = 5;
-  if (phrases.empty()) return "";
   std::vector<std::string> shown(phrases.begin(), phrases.end());
   if (shown.size() > kMaxShown) {
     shown.resize(kMaxShown);
     shown.push_back(fmt::format("and {} more", phrases.size() - kMaxShown));
   }
-  return "Unchecked keys: " + join(shown, ", ") + "\n";
+  return "Unchecked keys: " + join(shown, ", ");
 }
 
 std::string format_early_stop(std::optional<sim::StopCause> cause) {

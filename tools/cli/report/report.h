@@ -82,7 +82,8 @@ std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const ch
 // Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
 // Returns the line that names them below the verdict, or "" if there are none.
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases);
-std::string format_unchecked_keys(const std::set<std::string>& phrases);  // only that line
+// Returns only that line, without its newline. REQUIRES: there are some.
+std::string describe_unchecked_keys(const std::set<std::string>& phrases);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 

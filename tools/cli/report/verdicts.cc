@@ -10,6 +10,7 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/answer/verdict_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -50,6 +51,17 @@ const char* search_stage_name(sim::SearchStage stage) {
   return stage == sim::SearchStage::level ? "level" : "walk";
 }
 
+Json needs_to_json(const std::optional<std::vector<Need>>& needs) {
+  if (!needs) return {};
+  return map_to_vector(*needs, [](const Need& need) {
+    return Json{{"kind", need_kind_name(need.kind)}, {"subject", need_subject_name(need.subject)},
+                {"from", text_or_null(need.from)},   {"to", need.to},
+                {"since", text_or_null(need.since)}, {"until", text_or_null(need.until)},
+                {"least_us", need.least.us},         {"enough_us", need.enough.us},
+                {"text", describe_need(need)}};
+  });
+}
+
 Json bounded_search_to_json(const SearchResult& result) {
   if (!result.bounded) return Json();
   return {{"requested_delays", value_or_null(result.max_delays)},
@@ -76,7 +88,7 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
   json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
   json["depth"] = value_or_null(property.depth);
   json["explanation"] = property.explanation;
-  const std::optional<ViolationSummary>& violation = result.violations[index];
+  const std::optional<Finding>& violation = result.violations[index];
   const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
   json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
@@ -91,8 +103,8 @@ Json property_result_to_json(const CheckTarget& target, const SearchResult& resu
         {{"event", event}, {"row", row}, {"node", node}, {"reason", kind}, {"text", text}});
   }
   json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
-  json["finding"] = violation ? value_or_null(violation->finding) : Json();  // in docs/findings.md
-  json["delays"] = violation ? Json(violation->delays) : Json();
+  json["finding"] = violation ? value_or_null(violation->entry) : Json();  // in docs/findings.md
+  json["needs"] = violation ? needs_to_json(violation->needs) : Json();
   // An origin has the fewest delays that a run needs, and its order of config epochs and node IDs.
   const bool has_origin = property.run && !result.origins.empty();
   json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
@@ -113,7 +125,7 @@ void add_property_finding(const CheckTarget& target, const SearchResult& result,
   const bool is_violated =
       property.verdict == sim::Verdict::violated && (!target.is_textbook() || !is_goal(property));
   if (!is_violated && !result.unexpected[index]) return;
-  const std::optional<ViolationSummary>& violation = result.violations[index];
+  const std::optional<Finding>& violation = result.violations[index];
   report.findings.push_back(
       {.property = property.name,
        .severity = property.severity,
@@ -202,6 +214,25 @@ Json extent_to_json(const Outcome& outcome) {
           {"keys_lost", outcome.count(&SlotKeys::lost)},
           {"keys_unreadable", outcome.count_unreadable_keys()},
           {"writes_lost", outcome.count(&SlotKeys::lost_writes)}};
+}
+
+Json finding_to_json(const Finding& finding) {
+  constexpr std::array kSources = {"search", "timed-run", "random-run"};
+  const auto line_to_json = [](const StoryLine& line) {
+    return Json{{"at_us", line.time ? Json(line.time->us) : Json()}, {"text", line.text}};
+  };
+  const bool has_extent = finding.source != Finding::Source::random_run;
+  return {{"source", kSources.at(static_cast<std::size_t>(finding.source))},
+          {"server", text_or_null(finding.server)},
+          {"property", text_or_null(finding.violation.property)},
+          {"failure", finding.is_failure},
+          {"outcome", outcome_name(finding.worst_kind())},
+          {"damage", finding.headline},
+          {"extent", has_extent ? extent_to_json(finding.outcome) : Json()},
+          {"runs", finding.runs},
+          {"seed", value_or_null(finding.seed)},
+          {"needs", needs_to_json(finding.needs)},
+          {"story", map_to_vector(finding.story, line_to_json)}};
 }
 
 Json sizes_to_json(const AnswerScope& scope) {

@@ -15,7 +15,7 @@ namespace slotlab::cli {
 std::string format_verdict_table(const CheckTarget& target, const SearchResult& result);
 // Says how far the search for worse violations went. Empty if all violations are permanent.
 std::string format_severity_search(const SearchResult& result);
-// The report of `check --quiet`: the table, the line above and the assumptions.
+// The table, the line above and the assumptions.
 std::string format_verdicts(const CheckTarget& target, const SearchResult& result);
 
 // Formats one line per property of a run.
@@ -24,7 +24,7 @@ Json run_verdict_to_json(const RunVerdict& verdict);
 
 // The result of `slotlab check` on one target, in the form that all commands share.
 
-inline constexpr const char* kCheckFormat = "slotlab-check/5";
+inline constexpr const char* kCheckFormat = "slotlab-check/6";
 
 // Returns a report without text. It has a finding for each property that is
 // violated or contradicts its expectation.
@@ -34,5 +34,6 @@ Report summarize_check(const CheckTarget& target, const SearchResult& result);
 Json sizes_to_json(const AnswerScope& scope);
 
 Json extent_to_json(const Outcome& outcome);
+Json finding_to_json(const Finding& finding);
 
 }  // namespace slotlab::cli

@@ -3,6 +3,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/web/server/browser.h"
 
@@ -24,6 +25,7 @@ const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions&) { return nullptr; }
 void open_answer_page(const CheckResult&) { throw InputError("--open: this build has no page"); }
-CaseReport make_server_report(const CheckResult&, const AnswerParts&) { return {}; }
+CaseReport make_server_report(const CheckResult&, const TextOptions&) { return {}; }
+ServerText word_servers(const CheckResult&, const std::string&, bool) { return {}; }
 
 }  // namespace slotlab::cli

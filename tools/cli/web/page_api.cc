@@ -137,16 +137,16 @@ Json answer_crashes(const Json& request) {
   const std::optional<std::size_t> violated = find_reported_property(*result.search);
   const sim::Trace trace =
       violated ? make_trace(result.target(), *result.search, *violated) : sim::Trace{};
-  const BriefAnswer& brief = result.verdict;
+  const CheckAnswer& brief = result.answer;
   // The map has room for one line of a cell, which is the last and worst.
   return {{"kind", crash_kind_name(kind)},
           {"last", !is_on_map(cell + 1)},
           {"answer", answer_name(brief.answer)},
           {"label", list_cell_lines(crash_points::make_cell(result)).back().text},
-          {"meaning", brief.violation                  ? describe_headline(brief)
+          {"meaning", brief.told()                     ? describe_headline(brief)
                       : brief.status == Status::passed ? "no outage or data loss was found"
                                                        : describe_answer(brief)},
-          {"delays", value_or_null(brief.delays)},
+          {"delays", value_or_null(brief.count_delays())},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};
 }
@@ -418,11 +418,11 @@ Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRu
   json["origin"] = run.origin;
   json["violation"] = json["severity"] = "";
   json["causes"] = Json::array();
-  const std::optional<ViolationSummary> summary = show::summarize_selected_run(target, run);
+  const std::optional<Finding> summary = show::summarize_selected_run(target, run);
   if (!summary) return json;
-  json["violation"] = describe_headline(make_brief_answer(*summary));
+  json["violation"] = describe_headline(make_answer(*summary));
   if (!summary->names_outcome) json["severity"] = severity_name(summary->violation.severity);
-  for (const ViolationSummary::Link& link : summary->chain)
+  for (const Finding::Link& link : summary->chain)
     json["causes"].push_back({{"event", link.event}, {"text", link.text}});
   json["lines"] = learn::list_trace_lines(show::extend_trace(target, run.trace));
   return json;

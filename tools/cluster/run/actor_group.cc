@@ -111,8 +111,10 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
                                std::function<void()> take) {
   if (!step.fair && !context_.request.takes_optional_steps) return;
   Member& member = members_.at(id);
-  if (const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
-      op != nullptr && !op->state().tied_nodes.empty()) {  // The shortest pause decides the tie.
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  // Only a search needs that step. Here, each reply takes time, and a partition drops it.
+  if (op != nullptr && step.code == oper::Operator::kDelayReply) return;
+  if (op != nullptr && !op->state().tied_nodes.empty()) {  // The shortest pause decides the tie.
     context_.loop.schedule({random_.below(kMaxTiePause.us)}, std::move(take));
     return;
   }

@@ -41,8 +41,15 @@ std::vector<TableRow> list_table_lines(const CellTable& table, std::span<const C
     const std::size_t first = lines.size();
     lines.emplace_back(row.labels).resize(table.headings.size());
     for (std::size_t column = 0; column < row.cells.size(); ++column) {
-      auto parts = map_to_vector(list_cell_lines(cells[row.cells[column]]), colour_cell_line);
-      if ((wide_columns >> column & 1) != 0 && parts.size() > table.lines_per_row) {
+      const bool is_wide = (wide_columns >> column & 1) != 0;
+      std::vector<std::string> parts;
+      for (const CellLine& line : list_cell_lines(cells[row.cells[column]])) {
+        parts.push_back(colour_cell_line(line));
+        if (line.needs.empty()) continue;
+        if (!is_wide) parts.emplace_back();
+        parts.back() += yellow(" (" + line.needs + ")");
+      }
+      if (is_wide && parts.size() > table.lines_per_row) {
         parts[0] += "; " + parts[1];
         parts.erase(parts.begin() + 1);
       }
@@ -65,11 +72,11 @@ std::string format_cell_table(const CellTable& table, std::span<const Cell> cell
   return format_table(best);
 }
 
-BriefAnswer select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
-  const std::vector<BriefAnswer> answers = map_to_vector(cells, &Cell::answer);
-  const BriefAnswer& worst = answers[find_worst_answer(answers)];
+CheckAnswer select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
+  const std::vector<CheckAnswer> answers = map_to_vector(cells, &Cell::answer);
+  const CheckAnswer& worst = answers[find_worst_answer(answers)];
   const bool is_complete = worst.status == Status::passed && layout.unchecked.empty();
-  return worst.status == Status::failed || is_complete ? worst : BriefAnswer();
+  return worst.status == Status::failed || is_complete ? worst : CheckAnswer();
 }
 
 // Without a verdict, the reason for that comes first.
@@ -97,7 +104,8 @@ std::string describe_table_verdict(const CellLayout& layout, std::span<const Cel
 Json cell_line_to_json(const CellLine& line) {
   return {{"text", line.text},
           {"end", line.end ? Json(end_state_name(line.end->state)) : Json()},
-          {"runs", line.end ? Json(line.end->runs) : Json()}};
+          {"runs", line.end ? Json(line.end->runs) : Json()},
+          {"needs", text_or_null(line.needs)}};
 }
 
 Json cell_table_to_json(const CellTable& table) {
@@ -139,7 +147,7 @@ std::size_t select_example_cell(std::span<const Cell> cells) {
 
 Report add_cell_tables(Report report, const CellLayout& layout, std::span<const Cell> cells) {
   SIM_ASSERT(layout.captions.size() == cells.size());
-  const BriefAnswer verdict = select_table_verdict(layout, cells);
+  const CheckAnswer verdict = select_table_verdict(layout, cells);
   report.status = verdict.status;
   report.unchecked = layout.unchecked;
   report.details["answer"] = answer_name(verdict.answer);
@@ -149,7 +157,7 @@ Report add_cell_tables(Report report, const CellLayout& layout, std::span<const 
     json["label"] = label_cell(cell);
     json["lines"] = map_to_vector(list_cell_lines(cell), cell_line_to_json);
     json["command"] = text_or_null(join_with_spaces(layout.captions[i].command));
-    json["extent"] = cell.answer.violation ? extent_to_json(cell.answer.outcome) : Json();
+    json["extent"] = cell.answer.told() ? extent_to_json(cell.answer.told()->outcome) : Json();
     json["timed_runs"] = cell.estimate.runs.empty() ? Json() : estimate_to_json(cell.estimate);
     report.details["cells"].push_back(std::move(json));
     if (!cell.unchecked.empty()) append_if_absent(report.unchecked, cell.unchecked);
@@ -160,9 +168,11 @@ Report add_cell_tables(Report report, const CellLayout& layout, std::span<const 
   for (const CellTable& table : layout.tables)
     report.text += "\n" + format_cell_table(table, cells);
   if (!layout.nodes.empty()) report.text += "\n" + format_answer_line("Nodes", layout.nodes);
-  const std::string legend = std::ranges::any_of(cells, has_rare_end)
-                                 ? " \"rarely\" marks what only the search found."
-                                 : "";
+  const std::string legend =
+      std::ranges::any_of(cells, has_rare_end)
+          ? " \"rarely\" marks what only the search found, with what that needs: a race, packets "
+            "that are lost with their host, a late message or node, or an operator that waits."
+          : "";
   report.text += "\n" + wrap_text("", layout.note + legend + " To explain a cell:");
   return report;
 }
@@ -170,7 +180,7 @@ Report add_cell_tables(Report report, const CellLayout& layout, std::span<const 
 std::string format_cell_answers(const CellLayout& layout, std::span<const Cell> cells) {
   std::string text;
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    const BriefAnswer& answer = cells[i].answer;
+    const CheckAnswer& answer = cells[i].answer;
     text += fmt::format("{}: {}\n", layout.captions[i].fault,
                         colour_answer(answer, answer_name(answer.answer)));
     text += wrap_text("  ", make_sentence(describe_answer(answer)));

@@ -10,11 +10,13 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/answer/claim.h"
+#include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/judge/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
+#include "tools/cli/report/question_text.h"
 #include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
@@ -96,7 +98,7 @@ std::string describe_search_limits(std::span<const Cell> cells, const CheckArgum
 
 // Returns a clause if asynchronous replication loses writes, which changes no outcome.
 std::vector<std::string> list_dropped_writes(std::span<const Cell> cells) {
-  BriefAnswer most;
+  CheckAnswer most;
   for (const Cell& cell : cells)
     most.dropped_writes = std::max(most.dropped_writes, cell.answer.dropped_writes);
   return list_unjudged_damage(most);
@@ -188,9 +190,11 @@ std::string describe_most_likely(const CrashGrid& grid, std::span<const Cell> ce
 }
 
 bool fails_with_damage(const Cell& cell) {
-  const BriefAnswer& answer = cell.answer;
+  const CheckAnswer& answer = cell.answer;
   return answer.answer == Answer::fail && answer.names_outcome &&
-         std::max(answer.kind(), answer.worst_failure) >= OutcomeKind::outage;
+         std::ranges::any_of(answer.findings, [](const Finding& each) {
+           return each.is_failure && each.kind() >= OutcomeKind::outage;
+         });
 }
 
 std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> cells) {
@@ -202,8 +206,8 @@ std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> ce
     clauses.push_back(describe_most_likely(grid, cells, EndState::outage, "an outage"));
   // The verdict needs a reason, even if that is none of these.
   const std::size_t example = select_example_cell(cells);
-  const BriefAnswer& answer = cells[example].answer;
-  if (answer.answer == Answer::fail && answer.violation &&
+  const CheckAnswer& answer = cells[example].answer;
+  if (answer.answer == Answer::fail && answer.told() &&
       std::ranges::none_of(cells, fails_with_damage)) {
     clauses.insert(clauses.begin(), fmt::format("if {}: {}", name_fault(grid.points[example]),
                                                 describe_headline(answer)));
@@ -214,7 +218,7 @@ std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> ce
   if (clauses.empty() && answer.status != Status::passed) return {};
   if (clauses.empty()) {
     clauses = {fmt::format(
-        "on {}, no run that was tried {}", describe_sizes(answer.scope, answer.delays),
+        "on {}, no run that was tried {}", describe_sizes(answer.scope, answer.bound),
         answer.names_outcome ? "ends in an outage or data loss" : "violates a checked property")};
   }
   clauses.back() += " (" + format_dialect(grid.scenario.dialects.front().value) + ")";
@@ -323,7 +327,7 @@ Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
       make_target_report(target, "slotlab-crash-points/4", Status::inconclusive), layout, cells);
   report.text += format_example_command(layout, cells);
   if (!verbose && report.status != Status::failed)  // As in check, a failure stands without them.
-    report.text += format_unchecked_assumptions(report.assumptions);
+    report.text += format_answer_line("Assumes", join_unusual_assumptions(report.assumptions));
   if (!verbose) return report;
   report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
                  format_cell_answers(layout, cells) + "\n" +

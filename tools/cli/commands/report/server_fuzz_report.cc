@@ -53,7 +53,7 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
 }
 
 // Formats what leads to the violation: a script, which is shorter, or else the end of the run.
-std::string format_trigger(const run::Finding& finding) {
+std::string format_trigger(const run::ShrunkFailure& finding) {
   const scenario::Scenario& scenario = finding.scenario;
   const bool has_only_script =
       scenario.operators.empty() && scenario.faults.empty() && scenario.clients.sessions.empty();
@@ -68,7 +68,7 @@ std::string format_trigger(const run::Finding& finding) {
 }
 
 // Has the form of a counterexample of the model: the damage, its cause, the run and then details.
-std::string format_server_finding(const run::Finding& finding, const std::string& server,
+std::string format_server_finding(const run::ShrunkFailure& finding, const std::string& server,
                                   const FindingCommands& commands, const std::string& lines) {
   const sim::Severity severity = finding.signature.severity;
   const bool is_named =
@@ -86,7 +86,7 @@ std::string format_server_finding(const run::Finding& finding, const std::string
       format_causes(cause.sentences);
   text += "\n" + format_trigger(finding) + "\n" + lines;
   text += format_answer_line("Violates", finding.signature.check);
-  text += format_answer_line("Safer", cause.workaround);
+  text += format_answer_line("Avoid", cause.workaround);
   std::string found = format_occurrences(finding.occurrences);
   if (finding.operations_after < finding.operations_before) {
     found += fmt::format("; shrunk from {} to {}", finding.operations_before,
@@ -94,21 +94,6 @@ std::string format_server_finding(const run::Finding& finding, const std::string
   }
   text += format_answer_line("Found in", found) + "Repeat     " + commands.reproduce + "\n";
   return commands.replay.empty() ? text : text + "Watch      " + commands.replay + "\n";
-}
-
-std::string format_campaign_statistics(const run::CampaignResult& result) {
-  std::string text;
-  for (const auto& [signature, occurrences] : result.known) {
-    const std::string detail = format_server_signature(signature);
-    text += format_answer_line(
-        "Not new",
-        fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
-                    detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
-  }
-  for (const auto& [reason, occurrences] : result.unchecked)
-    text += format_answer_line("Unchecked",
-                               printable(reason) + ", in " + format_occurrences(occurrences));
-  return text;
 }
 
 Json occurrences_to_json(const run::Signature& signature, const run::Occurrences& occurrences) {
@@ -121,7 +106,7 @@ Json server_event_to_json(const sim::TraceEvent& event) {
   return {{"at_us", event.at.value_or(sim::Instant{}).us}, {"text", event.text()}};
 }
 
-ReportedFinding report_server_finding(const run::Finding& finding,
+ReportedFinding report_server_finding(const run::ShrunkFailure& finding,
                                       const FindingCommands& commands) {
   ReportedFinding reported{.property = finding.signature.check,
                            .severity = finding.signature.severity,
@@ -197,9 +182,36 @@ std::string format_campaign_details(const run::CampaignResult& result) {
          format_answer_line("Assumes", join_assumptions(result.assumptions));
 }
 
+std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result) {
+  std::vector<std::string> clauses;
+  if (!result.coverage_gap.empty()) clauses.push_back(result.coverage_gap);
+  if (result.stopped_by) clauses.push_back("only " + describe_campaign(result));
+  for (const auto& [reason, occurrences] : result.unchecked) {
+    if (result.runs_without_verdict > 0)
+      clauses.push_back(reason + ", in " + format_occurrences(occurrences));
+  }
+  for (const auto& [error, occurrences] : result.errors)  // A script or operator has failed.
+    clauses.push_back(error + ", in " + format_occurrences(occurrences));
+  return map_to_vector(clauses, [](const std::string& clause) { return printable(clause); });
+}
+
+std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result) {
+  std::vector<LabelledLine> lines;
+  for (const auto& [signature, occurrences] : result.known) {
+    const std::string detail = format_server_signature(signature);
+    lines.push_back(
+        {"Not new",
+         fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
+                     detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences))});
+  }
+  for (const auto& [reason, occurrences] : result.unchecked)
+    lines.push_back({"Unchecked", printable(reason) + ", in " + format_occurrences(occurrences)});
+  return lines;
+}
+
 Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<FindingCommands>& commands, const std::string& lines,
-                            const std::vector<std::string>& doubts, const std::string& sizes) {
+                            const std::vector<std::string>& doubts) {
   const bool is_in_doubt = result.status == Status::passed && !doubts.empty();
   Report report{.format = "slotlab-fuzz-server/3",
                 .status = is_in_doubt ? Status::inconclusive : result.status,
@@ -207,22 +219,17 @@ Report make_campaign_report(const run::CampaignResult& result,
                 .assumptions = result.assumptions,
                 .details = server_campaign_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
-  std::vector<std::string> clauses = report.unchecked;
-  if (report.status == Status::passed) {
-    clauses = {fmt::format("{}no {}failure in {}", sizes, result.known.empty() ? "" : "new ",
-                           describe_campaign(result))};
-  } else if (result.stopped_by) {
-    clauses.push_back("only " + describe_campaign(result));
-  }
-  for (const auto& [reason, occurrences] : result.unchecked) {
+  for (const auto& [reason, occurrences] : result.unchecked)
     report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
-    if (result.runs_without_verdict > 0) clauses.push_back(report.unchecked.back());
-  }
   const std::string unchecked_keys = add_unchecked_keys(report, result.unchecked_keys);
-  for (const auto& [error, occurrences] : result.errors) {  // A script or operator has failed.
-    clauses.push_back(
-        report.unchecked.emplace_back(error + ", in " + format_occurrences(occurrences)));
+  for (const auto& [error, occurrences] : result.errors)
+    report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
+  std::vector<std::string> clauses = doubts;
+  if (report.status == Status::passed) {
+    clauses = {fmt::format("no {}failure in {}", result.known.empty() ? "" : "new ",
+                           describe_campaign(result))};
   }
+  append_range(clauses, list_campaign_doubts(result));
   for (std::string& clause : clauses) clause = make_sentence(printable(clause));
 
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
@@ -239,7 +246,9 @@ Report make_campaign_report(const run::CampaignResult& result,
                              clauses) +
         unchecked_keys + "\n" + lines;
   }
-  const std::string scope = format_campaign_statistics(result);
+  std::string scope;
+  for (const auto& [label, line] : list_campaign_gaps(result))
+    scope += format_answer_line(label.c_str(), line);
   report.text += scope;
   add_check_cases(report, result.checks,
                   {.dialect = result.server,

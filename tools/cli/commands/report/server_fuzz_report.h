@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/analysis/campaign/campaign.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
@@ -14,12 +15,15 @@ namespace slotlab::cli {
 // checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
 // which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
 // finding.
-// An all-clear starts with `sizes`, such as "on 5 masters, ".
 Report make_campaign_report(const run::CampaignResult& result,
                             const std::vector<FindingCommands>& commands,
                             const std::string& lines = {},
-                            const std::vector<std::string>& doubts = {},
-                            const std::string& sizes = {});
+                            const std::vector<std::string>& doubts = {});
+
+// Returns why runs without a failure are inconclusive, as clauses.
+std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result);
+// Returns the failures that are not new, and what some runs have not checked.
+std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result);
 
 // Returns the milder violations, the operations, the checks and the assumptions.
 std::string format_campaign_details(const run::CampaignResult& result);

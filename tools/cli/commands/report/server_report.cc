@@ -13,7 +13,7 @@
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
-#include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
@@ -26,7 +26,7 @@ using replay::ReplayResult;
 
 struct ServerAnswer {
   const CheckResult& check;
-  const AnswerParts& parts;
+  const TextOptions& options;
   const ServerEvidence& result = *check.server->evidence;
   const std::optional<SearchResult>& model = check.search;
 };
@@ -49,13 +49,6 @@ std::vector<std::string_view> select_log_lines(std::string_view log) {
   if (lines.size() <= kMaxLines) return lines;
   const auto first = has_crashed ? lines.begin() + 1 : lines.end() - kMaxLines;
   return {first, first + kMaxLines};
-}
-
-// Returns "redis 8.8.0", or with named binaries "redis 8.8.0 and redis 7.2.11".
-std::string describe_binaries(const cluster::ServerBinaries& binaries) {
-  std::vector<std::string> names;
-  for (const auto& [name, binary] : binaries) append_if_absent(names, binary.description());
-  return join_with_and(names);
 }
 
 // Returns a clause that says what the binary has done with a run of the model.
@@ -88,13 +81,16 @@ std::string describe_confirmation(const Confirmation& confirmation, const std::s
 }
 
 // `shown` is the replay that the report is about. The others appear if they add something.
-std::string format_replays(const ServerAnswer& answer, const Confirmation* shown) {
-  std::string text;
+std::vector<LabelledLine> list_replays(const ServerAnswer& answer, const Confirmation* shown) {
+  std::vector<LabelledLine> all;
   for (const Confirmation& each : answer.result.replays) {
     const bool is_main = &each == (shown ? shown : &answer.result.replays.front());
-    if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose) continue;
+    if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.options.verbose) continue;
     std::vector<std::string> lines = {
-        (is_main ? "" : each.property + ": ") +
+        (!is_main ? each.property + ": "
+         : answer.check.tells_timed_run() && each.verdict == ReplayVerdict::confirmed
+             ? "a run of the model is also "
+             : "") +
         describe_confirmation(each, describe_binaries(answer.result.binaries))};
     const ReplayResult& replay = each.replay;
     if (!replay.uncompared_replies.empty())
@@ -103,9 +99,9 @@ std::string format_replays(const ServerAnswer& answer, const Confirmation* shown
     for (const std::string_view line : select_log_lines(replay.log)) {
       if (each.verdict != ReplayVerdict::confirmed) lines.push_back("log: " + printable(line));
     }
-    text += format_answer_line("Server", join(lines, "\n"));
+    all.push_back({"Server", join(lines, "\n")});
   }
-  return text;
+  return all;
 }
 
 Json confirmation_to_json(const Confirmation& confirmation) {
@@ -136,26 +132,12 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
   const std::string& obstacle = answer.result.obstacle;
   if (!answer.model)
     return obstacle.empty() ? "" : "it cannot run this scenario, since " + obstacle;
-  const BriefAnswer brief = make_brief_answer(*answer.model);
+  const CheckAnswer brief = make_answer(answer.check.target(), *answer.model);
   if (brief.answer == Answer::fail) return describe_answer(brief);
   const bool is_missed = has_failed && brief.status == Status::passed;
   if (is_missed) return "it has missed this failure; " + describe_answer(brief);
   const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "";
   return prefix + describe_answer(brief);
-}
-
-std::string describe_server_sizes(const AnswerScope& scope, const BriefAnswer& verdict) {
-  if (scope.masters == 0) return {};
-  const std::string larger = scope.other_masters > scope.masters
-                                 ? fmt::format(" (and {} on the model)", scope.other_masters)
-                                 : "";
-  const std::string damage = verdict.violation ? "" : describe_unjudged_damage(verdict);
-  const bool is_unfinished = !verdict.violation && verdict.kind() == OutcomeKind::unfinished;
-  return fmt::format(
-      "{}{}On {}{}, ",
-      is_unfinished ? "Unfinished in " + verdict.format_share(verdict.kind()) + " of timed runs. "
-                    : "",
-      damage.empty() ? "" : damage + " ", format_count(scope.masters, "master"), larger);
 }
 
 std::vector<std::string> list_doubts(const ServerAnswer& answer) {
@@ -171,8 +153,8 @@ std::vector<std::string> list_doubts(const ServerAnswer& answer) {
 }
 
 std::vector<FindingCommands> list_finding_commands(const ServerAnswer& answer) {
-  const AnswerParts& parts = answer.parts;
-  return map_to_vector(answer.result.runs->findings, [&](const run::Finding& each) {
+  const TextOptions& parts = answer.options;
+  return map_to_vector(answer.result.runs->findings, [&](const run::ShrunkFailure& each) {
     const bool is_trace = !answer.model && answer.result.obstacle.empty();  // It has its seed.
     if (is_trace) return FindingCommands{parts.check_command};
     return FindingCommands{
@@ -181,8 +163,18 @@ std::vector<FindingCommands> list_finding_commands(const ServerAnswer& answer) {
   });
 }
 
-// Words the answer if it is a run of the model, or if there are no random runs.
-Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown) {
+const Confirmation* find_shown_replay(const ServerEvidence& result) {
+  return result.shown_replay ? &result.replays[*result.shown_replay] : nullptr;
+}
+
+std::string format_lines(const std::vector<LabelledLine>& lines) {
+  std::string text;
+  for (const auto& [label, line] : lines) text += format_answer_line(label.c_str(), line);
+  return text;
+}
+
+// For an answer that is a run of the model, or that has no random runs.
+Report make_replay_report(const ServerAnswer& answer) {
   const ServerEvidence& result = answer.result;
   Report report{.status = result.status(), .unchecked = list_doubts(answer)};
   for (const Confirmation& each : result.replays) {
@@ -192,59 +184,75 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
                                summary ? summary->headline : format_with_excuse(*each.outcome),
                                summary ? join_with_spaces(summary->list_causes()) : ""});
   }
-  AnswerParts parts = answer.parts;
-  parts.server = format_replays(answer, shown);
   if (result.runs) {
     const Report runs = make_campaign_report(*result.runs, list_finding_commands(answer));
     append_range(report.findings, runs.findings);
     report.details = runs.details;
-    const std::string failure = runs.findings.empty()
-                                    ? "none fails"
-                                    : fmt::format("the one with --seed {} fails too: {}",
-                                                  result.runs->findings.front().occurrences.seed,
-                                                  runs.findings.front().outcome);
-    parts.server += format_answer_line("Runs", describe_campaign(*result.runs) + "; " + failure);
   }
-  if (answer.model && (shown || report.unchecked.empty() || result.has_unexpected_goal)) {
-    SearchResult model = *answer.model;
-    if (shown) model.selected_property = shown->index;
-    parts.is_confirmed_failure = shown && shown->is_failure;
-    report.text = format_answer(answer.check.target(), model, parts);
-  } else if (report.status == Status::passed) {
-    report.text = format_banner(green("PASS"), "The binary takes the events of the trace.") + "\n" +
-                  parts.server;
-  } else {
-    const Confirmation* const failure = result.find_failure();
-    report.text = format_sample_banner(report.status, failure ? failure->outcome : std::nullopt,
-                                       map_to_vector(report.unchecked, make_sentence)) +
-                  "\n" + parts.server;
-  }
+  const Confirmation* const failure = result.find_failure();
+  report.text = report.status == Status::passed
+                    ? format_banner(green("PASS"), "The binary takes the events of the trace.")
+                    : format_sample_banner(report.status, failure ? failure->outcome : std::nullopt,
+                                           map_to_vector(report.unchecked, make_sentence));
+  report.text += "\n" + format_lines(list_replays(answer, find_shown_replay(result)));
   return report;
 }
 
 }  // namespace
 
-CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts) {
+ServerText word_servers(const CheckResult& check, const std::string& command, bool verbose) {
+  const TextOptions options{.verbose = verbose, .check_command = command};
+  const ServerAnswer answer{check, options};
+  const ServerEvidence& result = answer.result;
+  ServerText text{.lines = list_replays(answer, find_shown_replay(result))};
+  if (check.answer.status == Status::inconclusive) text.doubts = list_doubts(answer);
+  // The answer of a binary that has left a counterexample says nothing about that run.
+  if (check.server->has_diverged)
+    text.warning = "The model has a failure, but the binary diverges from that run.";
+  if (!result.runs) return text;
+  const run::CampaignResult& runs = *result.runs;
+  if (check.answer.status == Status::inconclusive)
+    append_range(text.doubts, list_campaign_doubts(runs));
+  if (result.shows_runs) {
+    text.lines.insert(text.lines.begin(),
+                      {"Model", describe_model(answer, !runs.findings.empty())});
+    text.coverage = fmt::format("There is no {}failure in a sample of {}.",
+                                runs.known.empty() ? "" : "new ", describe_campaign(runs));
+  }
+  if (!runs.findings.empty()) {
+    text.lines.push_back(
+        {"Runs", fmt::format("Of {}, {} like --seed {}. To repeat it: {}", describe_campaign(runs),
+                             runs.findings[0].occurrences.runs == 1
+                                 ? "one fails,"
+                                 : format_number(runs.findings[0].occurrences.runs) + " fail",
+                             runs.findings[0].occurrences.seed,
+                             list_finding_commands(answer).front().reproduce)});
+  } else if (!result.shows_runs) {
+    text.lines.push_back({"Runs", describe_campaign(runs) + "; none fails"});
+  }
+  append_range(text.lines, list_campaign_gaps(runs));
+  if (!runs.unchecked_keys.empty())
+    text.warning +=
+        (text.warning.empty() ? "" : "\n") + describe_unchecked_keys(runs.unchecked_keys);
+  return text;
+}
+
+CaseReport make_server_report(const CheckResult& check, const TextOptions& parts) {
   const ServerAnswer answer{check, parts};
   const ServerEvidence& result = answer.result;
-  const Confirmation* const shown =
-      result.shown_replay ? &result.replays[*result.shown_replay] : nullptr;
+  const Confirmation* const shown = find_shown_replay(result);
   const bool has_failed_run = result.runs && !result.runs->findings.empty();
-  const bool has_passed = check.verdict.status == Status::passed;
+  const bool has_passed = check.answer.status == Status::passed;
   CaseReport report;
   Report worded;
   if (!result.shows_runs) {
-    worded = make_replay_report(answer, shown);
+    worded = make_replay_report(answer);
     if (shown && answer.model)
       report.trace = make_trace(answer.check.target(), *answer.model, *shown->index);
   } else {
-    const AnswerScope scope = answer.model ? answer.model->scope : AnswerScope();
-    const std::string lines = format_answer_line("Model", describe_model(answer, has_failed_run)) +
-                              format_replays(answer, shown);
     worded = make_campaign_report(
-        *result.runs, list_finding_commands(answer), lines, list_doubts(answer),
-        check.server->has_diverged ? "" : describe_server_sizes(scope, check.verdict));
-    if (parts.verbose) worded.text += format_campaign_details(*result.runs);
+        *result.runs, list_finding_commands(answer),
+        format_answer_line("Model", describe_model(answer, has_failed_run)), list_doubts(answer));
     if (has_failed_run) {
       report.trace = result.runs->findings.front().trace;
       report.logs = result.runs->findings.front().logs;
@@ -273,12 +281,16 @@ CaseReport make_server_report(const CheckResult& check, const AnswerParts& parts
   } else if (!worded.unchecked.empty()) {
     report.summary = worded.unchecked.front();
   }
+  if (answer.model) report.result->text.clear();
+  if (result.shows_runs && parts.verbose)
+    report.result->text += format_campaign_details(*result.runs);
   if (result.dialect && parts.verbose)
     report.result->text += format_measured_dialect(*result.dialect);
-  if (parts.quiet) {
+  if (parts.quiet && !answer.model) {
     report.result->text = format_sample_banner(
         result.status(), {}, {make_sentence(has_passed ? report.statistics : report.summary)});
-    if (result.runs) report.result->text += format_unchecked_keys(result.runs->unchecked_keys);
+    if (result.runs && !result.runs->unchecked_keys.empty())
+      report.result->text += describe_unchecked_keys(result.runs->unchecked_keys) + "\n";
   }
   return report;
 }

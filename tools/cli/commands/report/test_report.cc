@@ -21,7 +21,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/brief_answer.h"
+#include "tools/analysis/answer/check_answer.h"
 #include "tools/analysis/test/command_log.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"

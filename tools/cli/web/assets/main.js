@@ -68,7 +68,7 @@ function drawNewSession() {
   if (app.level?.procedure) {
     byId("procedure-text").value = loadStored("procedure", app.level.procedure);
   }
-  document.title = `${app.info.title} · Slotlab`;
+  document.title = `${app.run?.title ?? app.info.title} · Slotlab`;
   resetConsole();
   markSelectedCell();
   drawReport();

@@ -2,7 +2,7 @@
 // message or command is an arrow from `frame.from` to `frame.to`, and any other event is a dot.
 
 import { el, hues, svg } from "./dom.js";
-import { app, listPath, shows } from "./state.js";
+import { app, listLines, listPath, shows } from "./state.js";
 
 const ROW_HEIGHT = 30;
 const DIAGRAM_WIDTH = 800;
@@ -54,12 +54,38 @@ function drawArrow(frame, fromX, toX, y) {
     svg("text", { x: Math.min(fromX, toX) + 10, y: y - 6 }, labelFrame(frame))];
 }
 
+// The line of a lost or late message ends just before its receiver, in a cross if it is lost.
+function drawMissing({ to, subject, is_lost: isLost, lateness }, fromX, toX, y) {
+  const names = { keys: "MIGRATE" };
+  const state = isLost ? "lost" : lateness ? `at least ${lateness} late` : "overtaken";
+  const endX = toX - 24 * Math.sign(toX - fromX);
+  return [svg("line", { x1: fromX, x2: endX, y1: y, y2: y }),
+    svg("text", { class: "fault end-mark", x: endX, y }, isLost ? "✕" : "⋯"),
+    svg("text", { class: "fault", x: Math.min(fromX, toX) + 10, y: y - 8 },
+      `${names[subject] ?? subject} to ${to}: ${state}`)];
+}
+
+// Returns the frames so far. While they are those of a checked run, the messages that its damage
+// needs to be lost or late come between them, as frames with a `need`.
+function listFrames() {
+  const { lines = [], needs = [] } = app.run ?? {};
+  const isOfRun = listLines().every((line, i) => line === lines[i]);
+  let count = 0;
+  return listPath().flatMap((entry) => {
+    const first = entry === app.root ? -1 : count;
+    count += entry.lines.length;
+    const due = needs.filter(({ after }) => isOfRun && first < after && after <= count);
+    return [...entry.frames, ...due.map((need) => ({ ...need, need }))];
+  });
+}
+
 export function drawSequence() {
-  const frames = listPath().flatMap((entry) => entry.frames);
+  const frames = listFrames();
   if (frames.length === 0) return el("p", {}, "Nothing has happened yet.");
   const nodes = app.root.cluster.nodes.map(({ name }) => name);
   // Actors other than nodes get the leftmost columns. The keys of `hues` are the node names.
-  const callers = frames.map(({ from }) => findActor(from)).filter((name) => !hues.has(name));
+  const callers = frames.flatMap(({ from, need }) => (need ? [from, need.to] : [from]))
+    .map(findActor).filter((name) => !hues.has(name));
   const actors = [...new Set([...callers, ...nodes])];
   const column = Math.max(90, DIAGRAM_WIDTH / actors.length);
   const findX = (name) => (actors.indexOf(findActor(name)) + 0.4) * column;
@@ -69,6 +95,10 @@ export function drawSequence() {
     svg("text", { class: "actor", x: findX(name), y: 17, "text-anchor": "middle" }, name)));
   const rows = frames.map((frame, i) => {
     const [x, y] = [findX(frame.from), (i + 2) * ROW_HEIGHT];
+    if (frame.need) {
+      return svg("g", { class: "missing" }, svg("title", {}, frame.text),
+        drawMissing(frame.need, x, findX(frame.to), y));
+    }
     const shapes = isFault(frame) || !frame.to
       ? drawDot(frame, x, y, width) : drawArrow(frame, x, findX(frame.to), y);
     return svg("g", { class: hues.get(frame.from) }, svg("title", {}, frame.text), shapes);

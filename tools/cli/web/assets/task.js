@@ -101,22 +101,49 @@ function drawCause({ event, text }, i) {
       el("span", { class: "mark" }, i + 1), el("span", {}, text)));
 }
 
-// Without a violation, `origin` says which run is shown instead. Only `check` gives an `answer`,
-// which can be that of a timed run or of a binary.
-function drawCheckResult({ violation, severity, origin, causes, assumptions, answer }) {
-  const result = answer ?? (violation && { word: "FAIL", text: violation, severity });
-  const isClear = /^(PASS|NO FAILURE|FOUND)/.test(result.word);
-  const isBad = result.word === "FAIL" && ["", "permanent"].includes(result.severity);
-  const kind = isBad ? "bad" : isClear ? "good" : "warn";
-  return [result && el("p", { class: `result ${kind}` }, `${result.word}: ${result.text}`,
-    result.severity && ` (${result.severity})`),
-  answer && el("table", { id: "outcomes", "aria-label": "Outcomes" },
-    answer.outcomes.map((row) => el("tr", {}, row.map((cell) => el("td", {}, cell))))),
-  !(answer ? answer.is_of_run : violation) && [el("h3", {}, answer ? "Shown here" : "Result"),
-    el("p", {}, toSentence(violation ? `in the model, ${violation}` : origin))],
-  causes.length > 0 && el("ol", { id: "causes", "aria-label": "Causes" }, causes.map(drawCause)),
-  answer && drawTerms(answer.lines),
-  assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
+// The first paragraph answers the question, and any others are warnings.
+function drawBanner([word, text], { has_warning: hasWarning, severity }) {
+  const isClear = /^(PASS|NO FAILURE|FOUND)/.test(word) && !hasWarning;
+  const isBad = word === "FAIL" && ["", "permanent"].includes(severity);
+  return el("div", { class: `result ${isBad ? "bad" : isClear ? "good" : "warn"}` },
+    `${word}: ${text}`.split("\n").map((paragraph) => el("p", {}, paragraph)));
+}
+
+const drawRows = (id, label, rows) => rows.length > 0 && el("table", { id, "aria-label": label },
+  rows.map((row) => el("tr", {}, row.map((cell) => el("td", {}, cell)))));
+
+// Says which run the page plays, if the answer is not about it.
+function describeShownRun({ violation, origin, needs = [] }) {
+  const run = violation ? `a run of the search. ${toSentence(violation)}` : origin;
+  return [toSentence(run), ...new Set(needs.map(({ text }) => text))].join(" ");
+}
+
+// `answer` has the text of the terminal's report; see AnswerText in cli/report/answer_text.h. It
+// can be about a timed run or a binary, whose story leads to no events of the page.
+function drawAnswer(answer, run, causes) {
+  const story = drawRows("story", "Events", answer.story);
+  return [answer.banners.map((banner) => drawBanner(banner, answer)),
+    answer.needs && drawTerms([["Needs", answer.needs]]),
+    answer.is_of_run ? causes
+      : story && [el("h3", {}, answer.story_heading.replace(/:$/, "")), story],
+    drawTerms(answer.lines),
+    !answer.is_of_run && [el("h3", {}, "Shown here"), el("p", {}, describeShownRun(run)), causes],
+    answer.outcomes.length > 0 && el("h3", {}, "Outcomes"),
+    drawRows("outcomes", "Outcomes", answer.outcomes),
+    el("details", {}, el("summary", {}, "Setting and method"),
+      drawTerms([["Setting", answer.setting], ["Method", answer.method]]))];
+}
+
+// Only `check` gives an `answer`. Without a violation, `origin` says which run is shown instead.
+function drawCheckResult(run) {
+  const { answer, violation, severity, origin, assumptions } = run;
+  const causes = run.causes.length > 0 &&
+    el("ol", { id: "causes", "aria-label": "Causes" }, run.causes.map(drawCause));
+  const drawResult = () => (violation
+    ? drawBanner(["FAIL", violation + (severity && ` (${severity})`)], run)
+    : [el("h3", {}, "Result"), el("p", {}, toSentence(origin))]);
+  return [answer ? drawAnswer(answer, run, causes) : [drawResult(), causes],
+    assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
 }
 
 // Offers the command that one of the scenario's operators or clients would send next.

@@ -8,10 +8,12 @@
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
+#include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/judge/violation.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/cli/report/estimate_report.h"
+#include "tools/cli/report/question_text.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
@@ -107,23 +109,59 @@ Json plot_to_json(const frequency::RecordedRun& run, const frequency::Estimate& 
            })}};
 }
 
+// Returns the messages that are lost or late, for the sequence diagram.
+Json needs_to_page_json(const Finding& finding) {
+  Json all = Json::array();
+  for (const Need& need : finding.needs.value_or(std::vector<Need>())) {
+    for (const std::string& receiver : need.to) {
+      all.push_back(
+          {{"from", need.from},
+           {"to", receiver},
+           {"after", need.first},
+           {"until", need.end},
+           {"is_lost", need.is_lost},
+           {"subject", need_subject_name(need.subject)},
+           {"lateness", need.kind == Need::Kind::late_message ? format_time(need.least) : ""},
+           {"text", describe_need(need)}});
+    }
+  }
+  return all;
+}
+
 Json make_answer_page_data(const CheckResult& check) {
   const show::SelectedRun run = show::select_searched_run(check.target(), *check.search);
   Json data = make_run_page_data(load_trace_target(run.trace, SearchKind::exact), run);
   data["run"]["assumptions"] = format_assumptions(check.search->assumptions);
-  data["run"]["title"] = check.target().whole().title;
-  BriefAnswer verdict = check.verdict;
-  if (verdict.answer == Answer::fail) verdict.delays.reset();
+  const CheckAnswer& answer = check.answer;
+  const AnswerText text = word_check(
+      check, check.server ? word_servers(check, "the same command with", false) : ServerText());
+  const auto line_to_json = [](const LabelledLine& line) {
+    return Json::array({line.label, line.text});
+  };
+  const Finding* const told = answer.told();
+  const bool is_of_run =
+      told ? told->source == Finding::Source::search : answer.witness.has_value();
+  data["run"]["title"] = "What " + describe_question(check.target(), answer.scope) + "?";
   data["run"]["answer"] = {
-      {"word", answer_name(verdict.answer)},
-      {"text", describe_answer(verdict)},
-      {"severity", verdict.violation && !verdict.names_outcome
-                       ? severity_name(verdict.violation->severity)
-                       : ""},
-      {"is_of_run", (verdict.violation || verdict.answer == Answer::found) && !verdict.seed &&
-                        !(check.server && check.server->shows_runs)},
+      {"banners", Json::array()},
+      {"has_warning", text.has_warning},
+      {"severity", told && !answer.names_outcome ? severity_name(told->violation.severity) : ""},
+      {"needs", text.needs},
+      {"is_of_run", is_of_run},
+      {"story_heading", text.story_heading},
+      {"story", Json::array()},
       {"outcomes", list_outcome_rows(check)},
-      {"lines", list_closing_lines(check)}};
+      {"lines", Json::array()},
+      {"setting", describe_setting(check.target(), check.estimate.get())},
+      {"method", answer.find_failure() ? "" : describe_scope(answer.scope)}};
+  Json& json = data["run"]["answer"];
+  for (const LabelledLine& line : text.banners) json["banners"].push_back(line_to_json(line));
+  for (const LabelledLine& line : text.lines) json["lines"].push_back(line_to_json(line));
+  for (const StoryLine& line : text.story)
+    json["story"].push_back(line_to_json({line.time ? format_time(*line.time) : "", line.text}));
+  if (const auto shown = find_reported_property(*check.search);
+      shown && check.search->violations[*shown])
+    data["run"]["needs"] = needs_to_page_json(*check.search->violations[*shown]);
   if (check.example && !check.example->plot.bins.empty())
     data["run"]["plot"] = plot_to_json(*check.example, *check.estimate);
   return data;

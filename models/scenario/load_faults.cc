@@ -6,6 +6,7 @@
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/drive/event_schedule.h"
 #include "sim/drive/fault_timers.h"
 #include "sim/drive/link_clocks.h"

@@ -2,6 +2,7 @@
 // The set of delays is then reduced until any further reduction changes the outcome.
 #include <bit>
 
+#include "models/node/config.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/cause/prompt_replay.h"
 

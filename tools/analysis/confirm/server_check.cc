@@ -4,10 +4,12 @@
 
 #include <algorithm>
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/server_options.h"
 #include "models/scenario/slot_reduction.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/shrink.h"

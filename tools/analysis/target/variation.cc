@@ -15,6 +15,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/load.h"
+#include "models/scenario/node_versions.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/write.h"

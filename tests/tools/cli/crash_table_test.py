@@ -22,8 +22,6 @@ def assert_equals_check(slotlab, cell):
     counts = {kind: report["timed_runs"]["outcomes"][kind]["runs"] for kind in KINDS}
     usual = max(reversed(KINDS), key=counts.get)
     possible = [kind for kind in KINDS if counts[kind] or kind in report["counterexamples"]]
-    # Beside a failure, a cell omits the known risks that no timed run has. Most crashes have one.
-    possible += [each["outcome"] for each in report["examples"] if each["failure"]]
     worst = max([*possible, report["outcome"] or "done"], key=KINDS.index)
     counts["no owner"] = report["timed_runs"]["extent"]["slots_without_owner"]["runs"]
     ends = {line["end"]: line["runs"] for line in cell["lines"] if line["end"]}

@@ -45,18 +45,19 @@ std::vector<EndStateCount> count_timed_ends(const frequency::Estimate& estimate)
 }
 
 // Of the search, a cell has only the worst outcome and any slot without an owner, since `check`
-// does not look for an outcome that is milder than a known one.
+// does not look for an outcome that is milder than a known one. A failure is named by its own
+// damage, and not by a known risk that the same run has.
 std::vector<EndStateCount> list_ends(const CheckResult& result) {
   std::vector<EndStateCount> ends;
   if (result.estimate) ends = count_timed_ends(*result.estimate);
   const Finding* worst = nullptr;
   for (const Finding& each : result.answer.findings) {
-    if (worst == nullptr || each.worst_kind() > worst->worst_kind()) worst = &each;
+    if (worst == nullptr || each.kind() > worst->kind()) worst = &each;
     if (!each.outcome.unowned_slots.empty() &&
         !contains(ends, EndState::no_owner, &EndStateCount::state))
       ends.push_back({EndState::no_owner, 0, each.needs});
   }
-  const EndState state = worst ? to_end_state(worst->worst_kind()) : EndState::done;
+  const EndState state = worst ? to_end_state(worst->kind()) : EndState::done;
   const auto is_milder = [&](const EndStateCount& each) { return each.state < state; };
   if (state > EndState::done && std::ranges::all_of(ends, is_milder))
     ends.push_back({state, 0, worst->needs});

@@ -180,7 +180,7 @@ def test_needs_cause_the_damage(slotlab, write_file, case):
     trigger = run_script(slotlab, write_file, case, needs, is_control=False)
     assert case.damage in [each["property"] for each in trigger["findings"]]
 
-    if needs[0]["kind"] != "race":  # A race can also be lost by chance.
+    if needs[0]["kind"] != "race":  # Random timing alone can have the same race.
         control = run_script(slotlab, write_file, case, needs, is_control=True)
         assert [each["outcome"] for each in control["findings"]] == []
         assert control["server"]["runs"]["statistics"]["runs"] == RUNS

@@ -1,3 +1,6 @@
+// The discrete-event scheduler. Its loop takes the earliest event from the schedule, advances
+// virtual time to it, and executes it. Each event then schedules the deliveries, timers and faults
+// that it has enabled. timed.h explains when each kind of event is due, and how ties are broken.
 #include "sim/drive/timed.h"
 
 #include <algorithm>
@@ -15,50 +18,89 @@
 #include "sim/drive/step_timers.h"
 
 namespace slotlab::sim {
-namespace {
-
-// Shorter work does not start the timers with Guard::silent, since that is costly. One that would
-// have fired anyway is late by less than this.
-constexpr Duration kMinSilence = milliseconds(20);
-
-struct QueuedCall {
-  ActorId from;
-  MessagePtr message;
-  Duration work;
-  bool is_started = false;
-};
-
-// What an actor is doing, and what waits for it.
-struct Activity {
-  bool is_blocked = false, is_silent = false;  // as last seen
-  std::optional<Instant> paused_since = {};
-  Instant busy_until = {};
-  Instant next_input = {};            // just after that, so that the expired timers come first
-  std::optional<Wakeup> wakeup = {};  // as last seen
-  TimerHandle wakeup_timer = {};
-  std::deque<QueuedCall> calls = {};
-  TimerHandle first_call = {};
-  std::vector<LinkId> inputs = {};
-
-  // Returns when it can handle a message on which it has worked, or else turn to that message.
-  Instant get_ready_time(bool is_started) const { return is_started ? busy_until : next_input; }
-};
-
-void require(bool condition, const char* message) {
-  if (!condition) throw std::invalid_argument(std::string("timed run: ") + message);
-}
-
-TimedOptions validate_options(TimedOptions options) {
-  require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
-  require(options.recovery_delay_min <= options.recovery_delay_max,
-          "recovery_delay_min exceeds recovery_delay_max");
-  require(options.max_fault_delay.us >= 1, "max_fault_delay must be at least 1 us");
-  return options;
-}
-
-}  // namespace
 
 class TimedDriver::Impl {
+  // The event loop.
+  StopReason run_until(Instant horizon, const RecordOptions& record, RunResult& result) {
+    const TraceLevel level =
+        record.keep_steps || record.observer ? TraceLevel::notes : TraceLevel::none;
+    while (true) {
+      if (record.until && record.until(world_)) return StopReason::condition_met;
+      if (result.events >= options_.max_events) return StopReason::event_limit;
+      if (schedule_.empty()) return StopReason::no_enabled_action;
+      const auto quiescent_at = quiescence_time();
+      if (quiescent_at && *quiescent_at <= horizon && *quiescent_at < schedule_.next_time()) {
+        now_ = *quiescent_at;
+        return StopReason::quiescent;
+      }
+      if (schedule_.next_time() > horizon) {
+        now_ = horizon;
+        return StopReason::horizon;
+      }
+      const auto [handle, due] = schedule_.pop();
+      now_ = handle.at;
+      World::Event* const event = execute_due(due, level);
+      if (!event) continue;
+      ++result.events;
+      if (level == TraceLevel::none) continue;
+      RunStep step{now_, std::move(*event)};
+      if (record.observer) record.observer(world_, step);
+      if (record.keep_steps) result.steps.push_back(std::move(step));
+    }
+  }
+
+  // Returns null if the event is no longer possible, or has to wait.
+  World::Event* execute_due(const ScheduledEvent& due, TraceLevel level) {
+    const auto take = [&](std::optional<Action> action) {
+      return action ? &execute(*action, level) : nullptr;
+    };
+    switch (due.kind) {
+      case ScheduledEvent::Kind::planned:
+        return take(resolve_planned(due.target));
+      case ScheduledEvent::Kind::delivery:
+        return take(resolve_delivery(due.target));
+      case ScheduledEvent::Kind::call:
+        return execute_queued_call(static_cast<ActorId>(due.target), level);
+      case ScheduledEvent::Kind::busy_wakeup:
+      case ScheduledEvent::Kind::idle_wakeup:
+        return execute_wakeup(static_cast<ActorId>(due.target), level);
+      case ScheduledEvent::Kind::step:
+        return take(resolve_step(static_cast<ActorId>(due.target), due.step_code));
+      case ScheduledEvent::Kind::fault:
+        return take(faults_.on_fault_due(due.target));
+      case ScheduledEvent::Kind::recovery:
+        return take(faults_.on_recovery_due(due.recovery));
+    }
+    SIM_ASSERT(false, "invalid kind of scheduled event");
+  }
+
+  // Shorter work does not start the timers with Guard::silent, since that is costly. One that would
+  // have fired anyway is late by less than this.
+  static constexpr Duration kMinSilence = milliseconds(20);
+
+  struct QueuedCall {
+    ActorId from;
+    MessagePtr message;
+    Duration work;
+    bool is_started = false;
+  };
+
+  // What an actor is doing, and what waits for it.
+  struct Activity {
+    bool is_blocked = false, is_silent = false;  // as last seen
+    std::optional<Instant> paused_since = {};
+    Instant busy_until = {};
+    Instant next_input = {};            // just after that, so that the expired timers come first
+    std::optional<Wakeup> wakeup = {};  // as last seen
+    TimerHandle wakeup_timer = {};
+    std::deque<QueuedCall> calls = {};
+    TimerHandle first_call = {};
+    std::vector<LinkId> inputs = {};
+
+    // Returns when it can handle a message on which it has worked, or else turn to that message.
+    Instant get_ready_time(bool is_started) const { return is_started ? busy_until : next_input; }
+  };
+
  public:
   Impl(World& world, const TimedOptions& options)
       : options_(validate_options(options)),
@@ -133,32 +175,16 @@ class TimedDriver::Impl {
   }
 
  private:
-  StopReason run_until(Instant horizon, const RecordOptions& record, RunResult& result) {
-    const TraceLevel level =
-        record.keep_steps || record.observer ? TraceLevel::notes : TraceLevel::none;
-    while (true) {
-      if (record.until && record.until(world_)) return StopReason::condition_met;
-      if (result.events >= options_.max_events) return StopReason::event_limit;
-      if (schedule_.empty()) return StopReason::no_enabled_action;
-      const auto quiescent_at = quiescence_time();
-      if (quiescent_at && *quiescent_at <= horizon && *quiescent_at < schedule_.next_time()) {
-        now_ = *quiescent_at;
-        return StopReason::quiescent;
-      }
-      if (schedule_.next_time() > horizon) {
-        now_ = horizon;
-        return StopReason::horizon;
-      }
-      const auto [handle, due] = schedule_.pop();
-      now_ = handle.at;
-      World::Event* const event = execute_due(due, level);
-      if (!event) continue;
-      ++result.events;
-      if (level == TraceLevel::none) continue;
-      RunStep step{now_, std::move(*event)};
-      if (record.observer) record.observer(world_, step);
-      if (record.keep_steps) result.steps.push_back(std::move(step));
-    }
+  static void require(bool condition, const char* message) {
+    if (!condition) throw std::invalid_argument(std::string("timed run: ") + message);
+  }
+
+  static TimedOptions validate_options(TimedOptions options) {
+    require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
+    require(options.recovery_delay_min <= options.recovery_delay_max,
+            "recovery_delay_min exceeds recovery_delay_max");
+    require(options.max_fault_delay.us >= 1, "max_fault_delay must be at least 1 us");
+    return options;
   }
 
   // The name is part of the seed, so renaming a stream changes the runs that use it.
@@ -171,31 +197,6 @@ class TimedDriver::Impl {
     plain_event_.rearmed.clear();
     plain_event_.touched.clear();
     return plain_event_;
-  }
-
-  // Returns null if the event is no longer possible, or has to wait.
-  World::Event* execute_due(const ScheduledEvent& due, TraceLevel level) {
-    const auto take = [&](std::optional<Action> action) {
-      return action ? &execute(*action, level) : nullptr;
-    };
-    switch (due.kind) {
-      case ScheduledEvent::Kind::planned:
-        return take(resolve_planned(due.target));
-      case ScheduledEvent::Kind::delivery:
-        return take(resolve_delivery(due.target));
-      case ScheduledEvent::Kind::call:
-        return execute_queued_call(static_cast<ActorId>(due.target), level);
-      case ScheduledEvent::Kind::busy_wakeup:
-      case ScheduledEvent::Kind::idle_wakeup:
-        return execute_wakeup(static_cast<ActorId>(due.target), level);
-      case ScheduledEvent::Kind::step:
-        return take(resolve_step(static_cast<ActorId>(due.target), due.step_code));
-      case ScheduledEvent::Kind::fault:
-        return take(faults_.on_fault_due(due.target));
-      case ScheduledEvent::Kind::recovery:
-        return take(faults_.on_recovery_due(due.recovery));
-    }
-    SIM_ASSERT(false, "invalid kind of scheduled event");
   }
 
   std::size_t count_sent(LinkId link) const {

@@ -1,12 +1,25 @@
-// SETSLOT for all dialects: validation, then execution. Valkey replicates the command between the
-// two phases and then validates it again.
+// The states of a slot on one master, and the forms of CLUSTER SETSLOT that change them. See the
+// diagram in docs/tutorial/README.md#the-states-of-a-slot.
+//
+//   State          Form of SETSLOT            Next state
+//   owner          MIGRATING other            migrating
+//                  NODE other, without keys   not the owner
+//   migrating      NODE other, without keys   not the owner
+//                  NODE itself, without keys  owner
+//                  STABLE                     owner
+//   not the owner  IMPORTING other            importing
+//                  NODE itself                owner, with the same config epoch
+//   importing      NODE itself                owner, after the epoch bump in epochs.cc
+//                  STABLE                     not the owner
+//
+// In any other case, these forms keep the state, or setslot_request.cc refuses them. A state
+// consists of the slot's `owner`, `migrating_to` and `importing_from`. Other events can combine
+// these in more ways: on Redis, a slot that is lost to a claim stays marked as migrating
+// (update_slots.cc). The dialect `handover` has its own transitions.
 #include "models/node/ownership/setslot.h"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 
 #include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
@@ -14,154 +27,57 @@
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/protocol/rules.h"
-#include "sim/base/text.h"
 
 namespace slotlab::node {
 namespace {
 
-using Request = SetslotRequest;
-using Action = Request::Action;
+void assign(Context& context, const SetslotRequest& request);
+void close_import(Context& context, const SetslotRequest& request, bool is_new_owner);
+Trigger get_setslot_trigger(const Context& context, Trigger on_master);
 
-// Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
-// TIMEOUT accept extra arguments.
-std::optional<Action> parse_action(const Context& context, const Args& args) {
-  const std::string keyword = to_lower(args[3]);
-  const bool allows_extra_args = context.rule(Rule::setslot_takes_timeout);
-  const auto fits = [&](std::size_t n) {
-    return allows_extra_args ? args.size() >= n : args.size() == n;
-  };
-  if (keyword == "migrating" && fits(5)) return Action::migrating;
-  if (keyword == "importing" && fits(5)) return Action::importing;
-  if (keyword == "stable" && fits(4)) return Action::stable;
-  if (keyword == "node" && fits(5)) return Action::node;
-  return std::nullopt;
-}
-
-std::string format_unknown_node(const Context& context, Action action, const Args& args) {
-  if (action == Action::node) return "Unknown node " + args[4];
-  if (action == Action::migrating) return "I don't know about node " + args[4];
-  return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
-}
-
-// Parses each "TIMEOUT ms" among the trailing arguments, and ignores the others.
-// SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
-std::optional<Reply> parse_timeout(const Args& args, Request& request) {
-  const std::size_t first = request.action == Action::stable ? 4 : 5;
-  for (std::size_t at = first; at < args.size(); ++at) {
-    if (to_lower(args[at]) != "timeout") continue;
-    if (args.size() == at + 1) return err("Missing timeout value");
-    const std::optional<std::int64_t> ms = read_number<std::int64_t>(args[at + 1]);
-    if (!ms) return err("timeout is not an integer or out of range");
-    if (*ms < 0) return err("timeout is negative");
-    if (*ms > kMaxMilliseconds) return err("timeout is out of range");
-    constexpr std::int64_t kLongestWaitMs = 1'000'000'000'000;  // virtual time must not overflow
-    request.timeout_ms = static_cast<std::uint64_t>(std::min(*ms, kLongestWaitMs));
+void execute(Context& context, const SetslotRequest& request) {
+  const Trigger trigger = get_setslot_trigger(context, Trigger::command);
+  using Action = SetslotRequest::Action;
+  switch (request.action) {
+    case Action::migrating:
+      set_migrating(context, request.slot, request.node, trigger);
+      break;
+    case Action::importing:
+      set_importing(context, request.slot, request.node, trigger);
+      break;
+    case Action::stable:
+      context.command = "SETSLOT STABLE";
+      set_migrating(context, request.slot, kNoNode, trigger);
+      set_importing(context, request.slot, kNoNode, trigger);
+      break;
+    case Action::node:
+      assign(context, request);
+      break;
   }
-  return std::nullopt;
+  context.todo.save = context.todo.update_state = true;
 }
 
-std::optional<std::string> check_ownership(Context& context, const Request& request) {
-  const NodeId owner = context.config().owner[request.slot];
-  const Slot number = context.settings.slots.range(request.slot).first;
-  const bool executed_by_replicas = context.rule(Rule::setslot_replicated_first);
-  if (request.action == Action::migrating && owner != context.me() &&
-      !(executed_by_replicas && context.my_record().replica)) {
-    return fmt::format("I'm not the owner of hash slot {}", number);
+// SETSLOT NODE. In some dialects, a master that gives away its last slot becomes a replica.
+void assign(Context& context, const SetslotRequest& request) {
+  const Trigger trigger = get_setslot_trigger(context, Trigger::setslot);
+  if (!has_keys(context.state, request.slot))
+    set_migrating(context, request.slot, kNoNode, trigger);
+  const bool for_shard = context.rule(Rule::setslot_replicated_first);
+  const NodeId holder = for_shard ? top_master(context.state, context.me()) : context.me();
+  const bool was_held = context.config().owner[request.slot] == holder;
+  set_owner(context, request.slot, request.node, trigger);
+  if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
+      was_held && request.node != holder && request.node != context.me() &&
+      !owns_slots(context.state, holder)) {
+    set_my_master(context, {.master = request.node, .trigger = Trigger::last_slot});
+    context.todo.fsync = true;
   }
-  if (request.action == Action::importing && owner == context.me()) {
-    return fmt::format("I'm already the owner of hash slot {}", number);
-  }
-  return std::nullopt;
+  close_import(context, request, /*is_new_owner=*/!was_held);
 }
 
-std::optional<std::string> check_target(Context& context, const Request& request) {
-  if (context.rule(Rule::setslot_not_to_self) && request.action != Action::node &&
-      request.node == context.me()) {
-    return "Target node is myself";
-  }
-  if (context.rule(Rule::setslot_checks_replica_target) && context.find(request.node)->replica &&
-      !context.uses_handover()) {
-    return "Target node is not a master";
-  }
-  if (request.action == Action::node && context.config().owner[request.slot] == context.me() &&
-      request.node != context.me() && has_keys(context.state, request.slot)) {
-    return fmt::format(
-        "Can't assign hashslot {} to a different node while I still hold keys for this hash slot.",
-        context.settings.slots.range(request.slot).first);
-  }
-  return std::nullopt;
-}
-
-// Returns the slot's class if the slot is modelled individually. SETSLOT cannot change part of a
-// class.
-std::optional<SlotClass> find_single_slot_class(const Context& context, Slot number) {
-  const auto slot = context.settings.slots.find_class(number);
-  if (!slot || context.settings.slots.size(*slot) != 1) return std::nullopt;
-  return slot;
-}
-
-// In Valkey, any active atomic slot migration blocks SETSLOT on every slot.
-std::optional<std::string> check_no_valkey_jobs(const Context& context) {
-  if (context.settings.migrations != AtomicMigration::by_source) return std::nullopt;
-  std::optional<std::string> error;
-  for (const Job& job : context.state.jobs.list) {
-    if (is_finished(job.phase)) continue;
-    if (job.is_import) return "Slot import in progress.";
-    error = "Slot export in progress.";
-  }
-  return error;
-}
-
-std::optional<std::string> check_no_redis_tasks(const Context& context, Slot number,
-                                                SlotClass slot) {
-  const Jobs& jobs = context.state.jobs;
-  if (context.settings.migrations != AtomicMigration::by_target) return std::nullopt;
-  const bool migrating = std::ranges::any_of(jobs.list, [&](const Job& job) {
-    return !is_finished(job.phase) && job.phase != JobPhase::replicated && job.slots.has(slot);
-  });
-  if (migrating) {
-    return fmt::format(
-        "Slot {} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used "
-        "at this time. To perform a legacy slot migration instead, first cancel the ongoing task "
-        "with CLUSTER MIGRATION CANCEL",
-        number);
-  }
-  if (!jobs.pending_trims.has(slot)) return std::nullopt;
-  return fmt::format(
-      "There is a pending trim job for slot {}. Most probably, this is due to a failed atomic slot "
-      "migration. CLUSTER SETSLOT cannot be used at this time. Please retry later once the trim "
-      "job is completed.",
-      number);
-}
-
-// Fills `request`, or returns an error reply.
-std::optional<Reply> parse_setslot(Context& context, const Args& args, Request& request) {
-  if (const auto text = check_no_valkey_jobs(context)) return err(*text);
-  const std::optional<Slot> number = protocol::parse_slot(args[2]);
-  if (!number) return invalid_slot();
-  const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
-  if (!slot)
-    return unmodelled_err(
-        fmt::format("slot {} is not modelled individually in this scenario", *number));
-  if (const auto text = check_no_redis_tasks(context, *number, *slot)) return err(*text);
-  const std::optional<Action> action = parse_action(context, args);
-  if (!action) return err(format_dialect_text(context, ServerString::setslot_action));
-  request = {.slot = *slot, .action = *action};
-  if (const auto text = check_ownership(context, request)) return err(*text);
-  if (*action != Action::stable) {
-    request.node = find_known_node(context.state, context.settings, args[4]);
-    if (request.node == kNoNode) return err(format_unknown_node(context, *action, args));
-    if (const auto text = check_target(context, request)) return err(*text);
-  }
-  return context.rule(Rule::setslot_takes_timeout) ? parse_timeout(args, request) : std::nullopt;
-}
-
-// A replica executes SETSLOT only as a part of its master's stream.
-Trigger get_setslot_trigger(const Context& context, Trigger on_master) {
-  return context.my_record().replica ? Trigger::replication : on_master;
-}
-
-void close_import(Context& context, const Request& request, bool is_new_owner) {
+// Ends an import if the slot is assigned to this node or, in Valkey, to its master. The new owner
+// bumps its config epoch, unless that is the greatest, so that its claim outranks the source's.
+void close_import(Context& context, const SetslotRequest& request, bool is_new_owner) {
   const bool to_myself = request.node == context.me();
   const bool to_my_master =
       context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
@@ -182,46 +98,46 @@ void close_import(Context& context, const Request& request, bool is_new_owner) {
   if (context.rule(Rule::broadcast_after_import)) announce(context);
 }
 
-void assign(Context& context, const Request& request) {
-  const Trigger trigger = get_setslot_trigger(context, Trigger::setslot);
-  if (!has_keys(context.state, request.slot))
-    set_migrating(context, request.slot, kNoNode, trigger);
-  const bool for_shard = context.rule(Rule::setslot_replicated_first);
-  const NodeId holder = for_shard ? top_master(context.state, context.me()) : context.me();
-  const bool was_held = context.config().owner[request.slot] == holder;
-  set_owner(context, request.slot, request.node, trigger);
-  if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
-      was_held && request.node != holder && request.node != context.me() &&
-      !owns_slots(context.state, holder)) {
-    set_my_master(context, {.master = request.node, .trigger = Trigger::last_slot});
-    context.todo.fsync = true;
-  }
-  close_import(context, request, /*is_new_owner=*/!was_held);
+// A replica executes SETSLOT only as a part of its master's stream.
+Trigger get_setslot_trigger(const Context& context, Trigger on_master) {
+  return context.my_record().replica ? Trigger::replication : on_master;
 }
 
-void execute(Context& context, const Request& request) {
-  const Trigger trigger = get_setslot_trigger(context, Trigger::command);
-  switch (request.action) {
-    case Action::migrating:
-      set_migrating(context, request.slot, request.node, trigger);
-      break;
-    case Action::importing:
-      set_importing(context, request.slot, request.node, trigger);
-      break;
-    case Action::stable:
-      context.command = "SETSLOT STABLE";
-      set_migrating(context, request.slot, kNoNode, trigger);
-      set_importing(context, request.slot, kNoNode, trigger);
-      break;
-    case Action::node:
-      assign(context, request);
-      break;
+bool replicate_first(Context& context, const Args& args, const SetslotRequest& request);
+
+}  // namespace
+
+Reply setslot(Context& context, const Args& args) {
+  if (context.my_record().replica) {
+    return err("Please use SETSLOT only with masters.");
   }
-  context.todo.save = context.todo.update_state = true;
+  SetslotRequest request;
+  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
+  if (context.uses_handover()) return handover::set_slot(context, request);
+  if (replicate_first(context, args, request)) return Reply::nil();
+  execute(context, request);
+  return Reply::ok();
 }
 
-// Replicates the command and blocks its client. Returns false if there is no need to wait.
-bool replicate_first(Context& context, const Args& args, const Request& request) {
+Reply run_setslot_now(Context& context, const Args& args) {
+  SetslotRequest request;
+  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
+  execute(context, request);
+  return Reply::ok();
+}
+
+Reply resume_setslot(Context& context, const Args& args) {
+  if (context.my_record().replica) {
+    return err("Please use SETSLOT only with masters.");
+  }
+  return run_setslot_now(context, args);
+}
+
+namespace {
+
+// Valkey: replicates the command and blocks its client. resume_setslot() validates it again and
+// executes it. Returns false if there is no need to wait.
+bool replicate_first(Context& context, const Args& args, const SetslotRequest& request) {
   if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||
       count_setslot_replicas(context.state) == 0 || context.in_exec) {
     return false;
@@ -251,32 +167,6 @@ void add_pending(Context& context, PendingSetslot pending) {
     ++pending.timer;
   }
   all.push_back(std::move(pending));
-}
-
-Reply setslot(Context& context, const Args& args) {
-  if (context.my_record().replica) {
-    return err("Please use SETSLOT only with masters.");
-  }
-  Request request;
-  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
-  if (context.uses_handover()) return handover::set_slot(context, request);
-  if (replicate_first(context, args, request)) return Reply::nil();
-  execute(context, request);
-  return Reply::ok();
-}
-
-Reply run_setslot_now(Context& context, const Args& args) {
-  Request request;
-  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
-  execute(context, request);
-  return Reply::ok();
-}
-
-Reply resume_setslot(Context& context, const Args& args) {
-  if (context.my_record().replica) {
-    return err("Please use SETSLOT only with masters.");
-  }
-  return run_setslot_now(context, args);
 }
 
 }  // namespace slotlab::node

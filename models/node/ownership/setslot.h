@@ -1,24 +1,16 @@
 // CLUSTER SETSLOT: opens a slot (IMPORTING, MIGRATING), closes it (STABLE) or changes its owner
-// (NODE). A node applies the command without consulting other masters, so only these local checks
-// protect the slot table from operator errors.
+// (NODE). A node applies the command without consulting other masters, so only the local checks in
+// setslot_request.h protect the slot table from operator errors.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "models/node/context.h"
+#include "models/node/ownership/setslot_request.h"
 #include "models/protocol/command.h"
 
 namespace slotlab::node {
-
-// A validated SETSLOT command.
-struct SetslotRequest {
-  enum class Action : std::uint8_t { migrating, importing, stable, node };
-  SlotClass slot = 0;
-  Action action = Action::stable;
-  NodeId node = kNoNode;            // unused for STABLE
-  std::uint64_t timeout_ms = 2000;  // Valkey: the wait for the replicas; 0: unlimited
-};
 
 // Appends to memory().pending, with an unused timer.
 void add_pending(Context& context, PendingSetslot pending);

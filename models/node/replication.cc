@@ -280,7 +280,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
                      context.settings.dialect.descends_from(Release::redis_7_0);
   if (data->is_delayed) return context.effects.reply(from.actor, std::move(data));
   attach(context, request);
-  create_history(context.state);
+  create_history(context);
   data->history = context.memory().history.id;
   data->offset = context.memory().offset;
   data->rdb_version = select_snapshot_version(context.settings, request.rdb_version);

@@ -13,17 +13,21 @@ constexpr std::size_t kBacklogLength = 4096;
 
 // A node that has won an election is promoted again after each demotion, until that election times
 // out. Without a clock this can repeat forever, and a search sees the cycle only if the IDs repeat
-// too. After kMaxHistories IDs, a promotion therefore reuses the last kReusedHistories in turn.
+// too. After kMaxHistories IDs, a node therefore reuses the last kReusedHistories in turn.
 constexpr std::uint16_t kMaxHistories = 12, kReusedHistories = 4;
 
-protocol::ReplicationId allocate_replication_id(NodeState& state) {
+protocol::ReplicationId allocate_replication_id(Context& context) {
+  NodeState& state = context.state;
+  if (!context.settings.clock && state.histories_started >= kMaxHistories)
+    state.histories_started = kMaxHistories - kReusedHistories;
   return {.creator = state.config.me, .number = ++state.histories_started};
 }
 
 }  // namespace
 
-void create_history(NodeState& state) {
-  if (!state.memory.history.id.is_set()) state.memory.history.id = allocate_replication_id(state);
+void create_history(Context& context) {
+  History& history = context.memory().history;
+  if (!history.id.is_set()) history.id = allocate_replication_id(context);
 }
 
 void discard_history(Context& context) {
@@ -46,9 +50,7 @@ void fork_history(Context& context) {
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
   if (history.from_disk || !context.rule(Rule::resync_across_failover)) history = {};
   if (!history.id.is_set()) return;
-  if (!context.settings.clock && context.state.histories_started >= kMaxHistories)
-    context.state.histories_started = kMaxHistories - kReusedHistories;
-  adopt_history(context.state, allocate_replication_id(context.state));
+  adopt_history(context.state, allocate_replication_id(context));
 }
 
 void adopt_history(NodeState& state, protocol::ReplicationId id) {

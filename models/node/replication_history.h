@@ -12,7 +12,7 @@
 namespace slotlab::node {
 
 // Gives a master a replication ID and an empty backlog, unless it has them.
-void create_history(NodeState& state);
+void create_history(Context& context);
 // For a replica that joins another shard. Valkey drops its cached master. Redis keeps that offset
 // until the full sync. SOURCE: Valkey 9.0.3, replicationSetPrimary (full_sync_required).
 void discard_history(Context& context);

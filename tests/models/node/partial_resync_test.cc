@@ -1,6 +1,8 @@
 // Tests replication IDs, the backlog and dump.rdb. The server functions are those of Redis 7.0.15.
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "models/node/replication_history.h"
 #include "tests/models/node/replication_harness.h"
 
@@ -75,6 +77,33 @@ TEST(PartialResync, DemotedMasterAdoptsTheNewIdOnce) {
     EXPECT_TRUE(a.sync_with(a1));
     EXPECT_EQ(a.memory().history.id, a1.memory().history.id);
     EXPECT_EQ(a.memory().history.previous_id, kFirstId);
+  }
+}
+
+// Lets A1 and A replace each other `rounds` times, and counts the distinct IDs that A1 has served.
+std::size_t count_ids_of_promotions(const char* dialect, bool has_clock, std::size_t rounds) {
+  Server a(A, dialect), a1(A1, dialect);
+  if (has_clock) a1.configure().clock = [] { return sim::Instant{}; };
+  const auto replace = [](Server& master, Server& replica) {
+    replica.promote();
+    master.receive(replica.heartbeat_from(replica.me()));
+    master.sync_with(replica);
+  };
+  std::set<std::uint16_t> numbers;
+  for (std::size_t round = 0; round < rounds; ++round) {
+    replace(a, a1);
+    EXPECT_EQ(a.memory().history.id.creator, A1);
+    numbers.insert(a.memory().history.id.number);
+    replace(a1, a);
+  }
+  return numbers.size();
+}
+
+// Model only: kMaxHistories. Redis 7.0 takes a new ID at a promotion, and 3.0 at the next sync.
+TEST(PartialResync, RepeatedPromotionsReuseIdsOnlyWithoutAClock) {
+  for (const char* dialect : {"redis-3.0", "redis-7.0"}) {
+    EXPECT_EQ(count_ids_of_promotions(dialect, /*has_clock=*/false, 40), 12u) << dialect;
+    EXPECT_EQ(count_ids_of_promotions(dialect, /*has_clock=*/true, 40), 40u) << dialect;
   }
 }
 

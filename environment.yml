@@ -23,6 +23,7 @@ dependencies:
   - diff-cover
   - gcovr
   - git
+  - gmock
   - gtest
   - pytest
   - rapidcheck

@@ -2,7 +2,10 @@
 # library.
 
 # All that answers a question on the model. The public API and WebAssembly have it too.
-set(servers cluster/process/*.cc cluster/serve/*.cc)
+set(servers cluster/serve/*.cc)
+if(SLOTLAB_WASM)
+  list(APPEND servers cluster/process/*.cc)
+endif()
 set(check analysis/target/*.cc analysis/judge/*.cc analysis/search/*.cc analysis/answer/*.cc
           analysis/cause/*.cc analysis/frequency/*.cc analysis/check/*.cc analysis/show/*.cc)
 slotlab_library(slotlab_cluster OPTIMIZE -O2
@@ -12,10 +15,10 @@ slotlab_library(slotlab_check OPTIMIZE -Og SOURCES ${check} LINKS slotlab_cluste
 
 if(SLOTLAB_WASM)
   slotlab_library(slotlab_analysis OPTIMIZE -Og
-    SOURCES analysis/crash_points/*.cc analysis/learn/*.cc cluster/serve/syntax/*.cc
+    SOURCES analysis/crash_points/*.cc analysis/learn/*.cc
     LINKS slotlab_check nlohmann_json::nlohmann_json)
 else()
-  target_link_libraries(slotlab_check PUBLIC slotlab_process)  # for the threads of a batch
+  target_link_libraries(slotlab_cluster PUBLIC slotlab_process)
   slotlab_library(slotlab_servers OPTIMIZE -O1
     SOURCES ${servers}
     LINKS slotlab_cluster slotlab_process nlohmann_json::nlohmann_json OpenSSL::Crypto)

@@ -37,9 +37,10 @@ struct LiveOptions {
   std::optional<std::uint64_t> random_seed = {};                   // see node::NodeSettings
   std::function<sim::Instant()> clock = {};                        // likewise
   std::function<sim::Duration(bool fsync)> sample_save_time = {};  // likewise
-  // Only the scenario can then send WAIT, without which replicas need not acknowledge each write.
-  // ActorRoles::initial_keys stays empty, since the monitor has a list of its own.
+  // ActorRoles::initial_keys then stays empty, since the monitor has a list of its own.
   bool is_timed_run = false;
+  // Otherwise only the scenario sends WAIT, without which replicas need not acknowledge each write.
+  bool has_unlisted_commands = true;
 };
 
 struct BuildOptions {

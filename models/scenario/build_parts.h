@@ -26,7 +26,7 @@ struct SystemLayout {
   std::map<std::string, protocol::Slot> anchors;  // anchor slot by node name
   protocol::SlotClasses slots;
   bool is_live = false;
-  bool is_timed_run = false;  // see LiveOptions
+  bool is_timed_run = false, has_unlisted_commands = false;  // see LiveOptions
 };
 
 // `live` is null if the system is built for a search.

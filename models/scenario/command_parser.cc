@@ -128,22 +128,23 @@ class CommandParser {
     if (!tokens_[3].verbatim && !contains(kActions, action)) {
       fail_unknown(3, "action of SETSLOT", kActions);
     }
-    if (action == "STABLE") return;
+    if (action == "STABLE" || (tokens_[3].verbatim && tokens_.size() < 5)) return;
     if (tokens_.size() < 5) value_.fail(fmt::format("SETSLOT {} needs a node", action));
     resolve_node(4, CommandArg::Kind::node_id);
   }
 
-  // Two consecutive numbers are a slot range, and NODE is followed by a node. Other tokens are
-  // skipped.
+  // Two consecutive numbers are a slot range, and NODE or SOURCE is followed by a node. Other
+  // tokens are skipped.
   void parse_migration(std::size_t i) {
     const auto is_number = [&](std::size_t pos) {
       return pos < tokens_.size() && read_number<std::int64_t>(tokens_[pos].text).has_value();
     };
     while (i < tokens_.size()) {
+      const std::string word = to_upper(tokens_[i].text);
       if (is_number(i) && is_number(i + 1)) {
         add_slot_range(i);
         i += 2;
-      } else if (to_upper(tokens_[i].text) == "NODE" && i + 1 < tokens_.size()) {
+      } else if ((word == "NODE" || word == "SOURCE") && i + 1 < tokens_.size()) {
         resolve_node(i + 1, CommandArg::Kind::node_id);
         i += 2;
       } else {

@@ -287,6 +287,7 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
   assign_dialects(layout, dialect);
   layout.is_live = live != nullptr;
   layout.is_timed_run = layout.is_live && live->is_timed_run;
+  layout.has_unlisted_commands = layout.is_live && live->has_unlisted_commands;
   layout.directory = make_directory(scenario, live);
   std::uint8_t next = 0;
   for (const NodeSpec& node : scenario.nodes) layout.actors[node.name.value] = sim::ActorId{next++};
@@ -342,11 +343,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
       scenario.servers.partial_resync && (layout.is_live || can_reconnect_replica(scenario));
   settings.manual_failover = layout.is_live || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   settings.replica_validity_factor = scenario.servers.replica_validity_factor;
-  settings.uses_wait = (layout.is_live && !layout.is_timed_run) ||
-                       sends_command(scenario, {"WAIT"}) ||
+  settings.uses_wait = layout.has_unlisted_commands || sends_command(scenario, {"WAIT"}) ||
                        layout.dialect.has(protocol::Rule::slot_records);
-  settings.reports_link =
-      (layout.is_live && !layout.is_timed_run) || sends_command(scenario, {"INFO"});
+  settings.reports_link = layout.has_unlisted_commands || sends_command(scenario, {"INFO"});
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.connects_in_cron = layout.is_timed_run;
   if (layout.is_timed_run) settings.sync_delay = select_sync_delay(scenario.servers);

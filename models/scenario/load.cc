@@ -198,9 +198,11 @@ bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
-                    s.expects, s.expected_outcome, script_steps(s), s.skipped_checks, s.timing);
+                    s.expects, s.expected_outcome, s.skipped_checks, s.timing);
   };
-  return fields(*this) == fields(other);
+  return fields(*this) == fields(other) &&
+         std::ranges::equal(script_steps(*this), script_steps(other), {}, format_script_step,
+                            format_script_step);
 }
 
 }  // namespace slotlab::scenario

@@ -46,18 +46,18 @@ class ScriptStepReader {
   ScriptStepReader(const Value& value, const std::vector<std::string>& nodes, std::size_t index)
       : keys_(find_keys(value)), map_(value.map(keys_)), nodes_(nodes), index_(index) {}
 
-  ScriptStep read() const {
+  Step read() const {
     const std::string& kind = keys_.front();
     const Value value = map_.require(kind);
     if (kind == "sleep") return {.after = read_script_duration(value)};
-    ScriptStep step{.action = read_action(kind, value)};
+    Step step{.action = read_action(kind, value)};
     for (const char* key : {"send", "cli", "assert", "replace", "with"}) {
       if (const auto text = map_.find(key); text && text->is_scalar()) check_placeholders(*text);
     }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
     map_.read_flag("background", step.background);
     if (const auto policy = map_.find("on-error")) {
-      step.ignores_errors = policy->choice({"stop", "continue"}) == 1;
+      step.is_optional = policy->choice({"stop", "continue"}) == 1;
     }
     return step;
   }
@@ -79,7 +79,7 @@ class ScriptStepReader {
                            format_alternatives(kinds), value.found(), hint));
   }
 
-  decltype(ScriptStep::action) read_action(const std::string& kind, const Value& value) const {
+  Action read_action(const std::string& kind, const Value& value) const {
     if (kind == "send") return read_send(value);
     if (kind == "migrate") return read_migrate(value);
     if (kind == "log") return read_log(value);

@@ -5,19 +5,15 @@
 #include "models/properties/names.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
-#include "models/scenario/fault_syntax.h"
 #include "models/scenario/key_writes.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
 namespace {
 
-KeyWrite classify_step(const ScriptStep& step) {
+KeyWrite classify_step(const Step& step) {
   const auto* send = std::get_if<SendAction>(&step.action);
-  if (send == nullptr) return {};
-  protocol::Args args;
-  for (const oper::CommandArg& arg : send->command.args) args.push_back(arg.text);
-  return classify_write(args);
+  return send == nullptr ? KeyWrite{} : classify_write(send->words());
 }
 
 }  // namespace
@@ -28,7 +24,7 @@ bool may_write_keys(const Scenario& scenario) {
 
 std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario) {
   const std::set<std::string> client_keys = list_client_keys(scenario);
-  for (const ScriptStep& step : script_steps(scenario)) {
+  for (const Step& step : script_steps(scenario)) {
     const KeyWrite write = classify_step(step);
     for (const std::string& key : client_keys) {
       if (write.kind == KeyWrite::any_key || write.keys.contains(key))
@@ -50,8 +46,8 @@ std::set<std::string> list_client_keys(const Scenario& scenario) {
   return keys;
 }
 
-const std::vector<ScriptStep>& script_steps(const Scenario& scenario) {
-  static const std::vector<ScriptStep> kNone;
+const std::vector<Step>& script_steps(const Scenario& scenario) {
+  static const std::vector<Step> kNone;
   return scenario.script ? scenario.script->steps : kNone;
 }
 
@@ -74,7 +70,5 @@ void assign_replica_epochs(std::vector<NodeSpec>& nodes) {
     node.epoch = {.value = std::min<protocol::Epoch>(++greatest, UINT32_MAX), .at = node.name.at};
   }
 }
-
-std::string FaultAction::key() const { return is_graceful ? "terminate" : fault_keyword(fault); }
 
 }  // namespace slotlab::scenario

@@ -60,12 +60,18 @@ std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario) {
   std::vector<Sourced<std::string>> names;
   for (const NodeSpec& node : scenario.nodes) names.push_back(node.binary);
   for (const FaultSpec& fault : scenario.faults) names.push_back(fault.restart_binary);
-  for (const ScriptStep& step : script_steps(scenario)) {
+  for (const Step& step : script_steps(scenario)) {
     const auto* action = std::get_if<FaultAction>(&step.action);
     if (action != nullptr) names.push_back({action->fault.binary});
   }
   std::erase(names, Sourced<std::string>());
   return names;
+}
+
+Scenario state_sync_delay(Scenario scenario) {
+  const std::uint64_t seconds = select_sync_delay(scenario.servers).us / sim::seconds(1).us;
+  scenario.servers.options.push_back({{kSyncDelayOption}, std::to_string(seconds)});
+  return scenario;
 }
 
 sim::Duration select_sync_delay(const ServerSpec& servers) {

@@ -273,7 +273,7 @@ struct ActionWriter : MapWriter {
     add_list(key, map_to_vector(values, format_scalar));
   }
 
-  void operator()(const SleepAction&) {}
+  void operator()(const AdvanceAction&) {}
   void operator()(const SendAction& send) {
     add_list_or_one("to", send.nodes);
     add_text("send", send.command.command_text.value);
@@ -321,6 +321,10 @@ struct ActionWriter : MapWriter {
     add_list_or_one("workload", types);
     add_list_or_one("tags", workload.tags);
     add_text("for", sim::to_text(workload.duration));
+  }
+  template <class Other>
+  void operator()(const Other&) {
+    SIM_ASSERT(false, "a script has no such action");
   }
 };
 
@@ -440,16 +444,16 @@ std::string format_expects(const Scenario& scenario) {
 
 }  // namespace
 
-std::string format_script_step(const ScriptStep& step) {
+std::string format_script_step(const Step& step) {
   ActionWriter writer;
-  if (std::holds_alternative<SleepAction>(step.action)) {
+  if (std::holds_alternative<AdvanceAction>(step.action)) {
     writer.add_text("sleep", sim::to_text(step.after));
   } else if (step.after.us > 0) {
     writer.add_text("after", sim::to_text(step.after));
   }
   std::visit(writer, step.action);
   writer.add_flag("background", step.background);
-  if (step.ignores_errors) writer.add("on-error", "continue");
+  if (step.is_optional) writer.add("on-error", "continue");
   return writer.format_flow();
 }
 
@@ -476,7 +480,7 @@ std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   for (const ViewSpec& view : scenario.views) out += format_view(view);
   out += "\n" + format_operators(scenario, comments) + format_clients(scenario.clients);
   if (scenario.script) out += scenario.script->steps.empty() ? "script: []\n" : "script:\n";
-  for (const ScriptStep& step : script_steps(scenario)) {
+  for (const Step& step : script_steps(scenario)) {
     out += fmt::format("  - {}\n", format_script_step(step));
   }
   if (!scenario.skipped_checks.empty()) {

@@ -23,6 +23,13 @@ bool may_match(const System& system, Action action, const EventId& id) {
   return id.kind != EventKind::step || system.spec().names[action.a()] == id.actor;
 }
 
+bool has_details(const FaultRule& rule, const Fault& fault) {
+  if (fault.one_way && rule.symmetric) return false;
+  if (fault.recovery) return true;
+  return !(fault.is_permanent && rule.recovers) &&
+         (!fault.power_loss || rule.crash == CrashKind::power_loss);
+}
+
 }  // namespace
 
 std::optional<Action> find_action(const World& world, const EventId& id) {
@@ -39,6 +46,9 @@ std::optional<Action> find_action(const World& world, const Fault& fault) {
   const FaultHandler& handler = find_fault_handler(fault.kind);
   for (const Action action : world.enabled_actions()) {
     if (find_event_kind(action) != to_event_kind(fault.kind, fault.recovery)) continue;
+    if (action.kind() != ActionKind::drop_reply &&
+        !has_details(world.system().spec().faults[action.rule()], fault))
+      continue;
     const EventId id = world.identify(action);
     if (id.actor == fault.actor && (!handler.targets_links || id.peer == fault.peer)) return action;
     const bool symmetric =

@@ -12,7 +12,8 @@ namespace slotlab::sim {
 std::optional<Action> find_action(const World& world, const EventId& id);
 
 // Returns the first enabled action, in canonical order, that injects `fault` or recovers from it,
-// or nullopt. The matching FaultRule determines the details, such as whether a crash is permanent.
+// or nullopt. Its FaultRule has the details that `fault` asks for, such as a permanent crash, and
+// determines the others.
 // The sides of a symmetric partition may be given in either order. For FaultKind::drop_reply, the
 // action is a call by `fault.actor`.
 std::optional<Action> find_action(const World& world, const Fault& fault);

@@ -27,11 +27,11 @@ std::vector<std::size_t> list_cores() {
 }
 
 // A failure only costs speed.
-void pin_to_core([[maybe_unused]] std::size_t core) {
+void pin_to_cores([[maybe_unused]] const std::vector<std::size_t>& cores) {
 #ifdef __linux__
   cpu_set_t only;
   CPU_ZERO(&only);
-  CPU_SET(core, &only);
+  for (const std::size_t core : cores) CPU_SET(core, &only);
   sched_setaffinity(0, sizeof only, &only);
 #endif
 }
@@ -59,6 +59,14 @@ class BlockedInterrupts {
 
 }  // namespace
 
+PinnedScope::PinnedScope() : permitted_cores_(list_cores()) {
+  if (permitted_cores_.size() > 1) pin_to_cores({permitted_cores_.front()});
+}
+
+PinnedScope::~PinnedScope() {
+  if (permitted_cores_.size() > 1) pin_to_cores(permitted_cores_);
+}
+
 void run_pinned_workers(unsigned count, const std::function<void(unsigned worker)>& work) {
   const std::vector<std::size_t> cores = list_cores();
   // The kernel prefers the main thread for a signal. Under load, it can wait for a core while a
@@ -68,7 +76,7 @@ void run_pinned_workers(unsigned count, const std::function<void(unsigned worker
   for (unsigned worker = 0; worker < count; ++worker) {
     workers.push_back(std::async(std::launch::async, [&, worker] {
       blocked.restore_mask();
-      if (!cores.empty()) pin_to_core(cores[worker % cores.size()]);
+      if (!cores.empty()) pin_to_cores({cores[worker % cores.size()]});
       work(worker);
     }));
   }

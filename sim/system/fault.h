@@ -58,6 +58,7 @@ struct Fault {
   bool power_loss = false;  // A crash also drops unsynced writes.
   Duration delay = {};      // The latency that a delay adds.
   std::string binary = {};  // A restart switches to the binary with this name, unless it is empty.
+  bool is_permanent = false;  // No restart can follow this crash.
   bool operator==(const Fault&) const = default;
 };
 

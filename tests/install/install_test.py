@@ -84,11 +84,19 @@ def test_only_public_headers_are_installed(tmp_path, build_dir):
             assert (include / name).is_file(), header
 
 
-def test_api_page_shows_the_example():
+def find_api_blocks(language):
     page = (ROOT / "docs/reference/api.md").read_text(encoding="utf-8")
-    blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```$", page, re.DOTALL | re.MULTILINE))
-    assert blocks["cpp"] == (ROOT / "tests/install/consumer/migration_test.cc").read_text()
-    assert blocks["cmake"] in (ROOT / "tests/install/consumer/CMakeLists.txt").read_text()
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", page)
+
+
+def test_api_page_shows_the_examples():
+    consumer = ROOT / "tests/install/consumer"
+    names = ["story_test.cc", "property_test.cc", "migration_test.cc"]
+    examples = [(consumer / name).read_text() for name in names]
+    assert find_api_blocks("cpp") == examples
+    assert all(len(example.splitlines()) <= 30 for example in examples)
+    [cmake] = find_api_blocks("cmake")
+    assert cmake in (consumer / "CMakeLists.txt").read_text()
 
 
 def check_api_example(directory, executable):
@@ -121,9 +129,12 @@ def programs(tmp_path_factory, build_dir):
 
 def test_consumer_finds_the_package(tmp_path, programs):
     check_api_example(tmp_path, programs / "migration_test")
-    page = (ROOT / "docs/reference/api.md").read_text(encoding="utf-8")
-    shown = re.search(r"^```text\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[1]
-    assert call(programs / "lost_update") == shown
+    assert call(programs / "lost_update") == find_api_blocks("text")[-1]
+
+
+def test_story_and_property_of_the_api_page_pass(programs):
+    environment = {**os.environ, "RC_PARAMS": f"seed={SEED}"}
+    assert "[  PASSED  ] 2 tests" in call(programs / "cluster_test", env=environment)
 
 
 def find_cell(slotlab, args, bounds):

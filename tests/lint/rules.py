@@ -19,7 +19,7 @@ LAYERS = {
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",
                       "call_table", "judge model process workload",
-                      "monitor", "run serve"],
+                      "monitor", "run", "steps", "serve"],
     "tools/analysis": ["context work_budget", "target replay", "judge", "search", "answer", "cause",
                        "server frequency", "campaign check",
                        "api confirm crash_points fuzz learn route show test",

@@ -42,6 +42,8 @@ foreach(server IN LISTS servers)
   simulated_test(process_soak Soak exhaustive)
 
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")
+    slotlab_gtest(live_stories_${release} stories_test *
+      LABELS slow live ENVIRONMENT SLOTLAB_SERVER=${server})
     slotlab_gtest(live_outcomes_${release} properties_test Outcomes.*
       LABELS slow live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
     live_test(serve ../tools/cli/serve_server_test.py)

@@ -4,6 +4,7 @@ The tests of the command itself need Redis 7.0.15 as redis-server.
 """
 
 import json
+import re
 import shlex
 import signal
 import subprocess
@@ -199,19 +200,19 @@ def test_command_reports_a_replica_that_lacks_the_link_of_the_model(slotlab, tmp
 
 def test_command_adds_a_script(slotlab, tmp_path, write_file):
     new = patch_server("redis-server", "out of range slot", "out of range SLOT", tmp_path)
-    script = 'runs: {same: "<open>; look", typo: "A: PING; A: CLUSTER ADDSLOTS 99999"}'
+    script = 'runs: {same: "<open>; inspect", typo: "A> PING; A> CLUSTER ADDSLOTS \'99999\'"}'
     args = ("compare", new, "--against", "redis-server", "--run", write_file(script, "own.runs"))
     slotlab.expect(0, "'make gcov'", *args, "--only", "own/same")
     report = slotlab.json(*args, "--only", "own", status=1)
     (found,) = report["findings"]
     assert report["runs"] == {"own": 2} and found["example"]["new"].endswith("SLOT")
-    assert found["example"]["steps"] == ["client -> A: CLUSTER ADDSLOTS 99999"]
+    assert found["example"]["steps"] == ["client -> A: CLUSTER ADDSLOTS '99999'"]
     again = slotlab.json(*shlex.split(found["example"]["command"])[1:], status=1)
     assert again["findings"] == [found]
 
 
 def test_command_names_a_step_of_a_script_that_fails_on_both_sides(slotlab, write_file):
-    path = write_file('runs: {good: "A: PING", typo: "A: PING; A: CLUSTER SETSLTO 7"}', "own.runs")
+    path = write_file('runs: {good: "A> PING", typo: "A> PING; A> CLUSTER SETSLTO 7"}', "own.runs")
     args = ("redis-server", "--against", "redis-server", "--run", path, "--only", "own")
     text = slotlab.expect(0, "own/typo", "compare", *args)
     assert "event 2" in text and "SETSLTO" in text and "own/good" not in text
@@ -220,9 +221,85 @@ def test_command_names_a_step_of_a_script_that_fails_on_both_sides(slotlab, writ
 def test_command_does_not_pass_a_reply_that_it_cannot_compare(slotlab, tmp_path, write_file):
     """The changed field is in one reply with the counters of random gossip."""
     new = patch_server("redis-server", "cluster_size:", "cluster_sizx:", tmp_path)
-    path = write_file('runs: {info: "sleep 3000; A: CLUSTER INFO"}', "own.runs")
+    path = write_file('runs: {info: "advance 3s; A> CLUSTER INFO"}', "own.runs")
     args = (new, "--against", "redis-server", "--run", path, "--only", "own")
     slotlab.expect(3, "CLUSTER INFO varies with the seed", "compare", *args)
+
+
+@pytest.mark.parametrize("steps, status", (
+    ("restart A", 3), ("try restart A", 0),
+    ("await A1 is master within 1s", 3), ("try await A1 is master within 1s", 0),
+    ("crash A; A> PING", 3), ("crash A; try A> PING; try forge-ping A B", 0),
+    ("pause A; A/&1> PING; reply &1 within 1s", 3), ("hold A B; heal A B", 3),
+    ("pause A; A> PING", 3), ("A> SHUTDOWN", 0),
+    ("crash A; edit A nowhere x", 3), ("crash A forever; restart A", 3)))
+def test_impossible_step_is_inconclusive_unless_optional(slotlab, write_file, steps, status):
+    path = write_file(f'runs: {{x: "{steps}; inspect"}}', "own.runs")
+    args = ("redis-server", "--against", "redis-server", "--run", path, "--only", "own")
+    assert ("own/x" in slotlab.output("compare", *args, status=status)) or status == 0
+
+
+@pytest.mark.parametrize("release", ("redis-8.8.0", "valkey-9.1.0"))
+def test_waits_of_the_built_in_runs_end(slotlab, write_file, release):
+    """As the user's own runs, they are inconclusive if they miss their point."""
+    runs = (ROOT / "scenarios/suite/timed.runs").read_text().partition("\nruns:\n")[2]
+    waiting = [run for run in re.split(r"(?m)^(?=  [a-z])", runs) if " await " in run]
+    assert len(waiting) >= 7
+    path, server = write_file("runs:\n" + "".join(waiting), "own.runs"), install_server(release)
+    slotlab.output("compare", server, "--against", server, "--run", path, "--only", "own")
+
+
+SCRIPT = """title: t
+cluster: {masters: 3, replicas: 1}
+servers: {node-timeout-ms: 1000}
+script:
+  - {to: A, send: SET b 1}
+  - {migrate: 3300, to: B}
+  - {crash: B, for: 3s}
+  - {to: B1, send: GET b, assert: is 1, within: 5s}
+  - {log: B1, assert: contains Failover election won}
+  - {cli: check A}
+"""
+
+
+def test_command_adds_the_script_of_a_scenario(slotlab, tmp_path, write_file):
+    args = ("--against", "redis-server", "--run", write_file(SCRIPT), "--only", "own")
+    assert slotlab.json("compare", "redis-server", *args)["runs"] == {"own": 1}
+    patches = (("\0RESTORE-ASKING\0", "\0RESTORE-ASKINX\0"), ("election won", "election wOn"))
+    for old, new in patches:
+        directory = tmp_path / str(len(old))
+        directory.mkdir()
+        server = patch_server("redis-server", old, new, directory)
+        assert slotlab.json("compare", server, *args, status=1)["findings"]
+
+
+@pytest.mark.parametrize("step", (
+    "{to: A, send: CLUSTER ADDSLOTS '99999', assert: failed}",
+    "{to: A, send: CLUSTER ADDSLOTS '99999', background: true}",
+    "{to: [A1, A], send: CLUSTER ADDSLOTS '99999', on-error: continue}",
+    "{cli: call A CLUSTER ADDSLOTS 99999}"))
+def test_every_reply_in_a_script_is_compared(slotlab, tmp_path, write_file, step):
+    new = patch_server("redis-server", "out of range slot", "out of range SLOT", tmp_path)
+    path = write_file(SCRIPT.partition("script:")[0] + f"script: [{step}]\n")
+    args = (new, "--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect(1, "SLOT", "compare", *args)
+
+
+def test_reply_that_a_run_does_not_read_is_compared(slotlab, tmp_path, write_file):
+    new = patch_server("redis-server", "out of range slot", "out of range SLOT", tmp_path)
+    path = write_file("runs:\n  x: A/&1> CLUSTER ADDSLOTS '99999'; inspect\n", "own.runs")
+    args = (new, "--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect(1, "SLOT", "compare", *args)
+
+
+def test_script_that_stops_on_both_sides_is_inconclusive(slotlab, write_file):
+    path = write_file(SCRIPT.replace("assert: is 1", "assert: is 2"))
+    args = ("redis-server", "--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect(3, "its assertion failed", "compare", *args)
+    path = write_file(SCRIPT + "  - {to: A, send: PING, assert: is X, background: true}\n")
+    slotlab.expect(3, "its assertion failed", "compare", *args[:4], path, "--only", "own")
+    path = write_file(SCRIPT + "faults: [{crash: C}]\n")
+    slotlab.expect_error("would ignore the 'faults'", "compare", *args[:4], path)
 
 
 def test_command_refuses_a_scenario_that_always_stops_early(slotlab, write_file):

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/script_variator.h"
@@ -17,7 +18,6 @@
 namespace slotlab::generator {
 namespace {
 
-using replay::EventScript;
 using Json = nlohmann::json;
 using Verdict = TrialResult::Kind;
 
@@ -47,10 +47,8 @@ struct JoinedRun {
   bool is_confirmed = false;
 };
 
-std::string format_script(const EventScript& events) {
-  std::vector<std::string> texts;
-  for (const auto& event : events) texts.push_back(join_with_spaces(event));
-  return fmt::format("{}", fmt::join(texts, "; "));
+std::string format_script(const Events& events) {
+  return fmt::format("{}", fmt::join(events, "; "));
 }
 
 bool contains_number(const std::vector<int>& sorted, int number) {
@@ -78,7 +76,8 @@ class Generator {
       std::vector<Script> earlier;
       for (const Json& run : request_.at("runs")) {
         if (run.at("dialect") != dialect_) continue;
-        earlier.push_back({run.at("cluster"), replay::split_script(run.at("events"))});
+        earlier.push_back(
+            {run.at("cluster"), scenario::split_steps(run.at("events").get<std::string>())});
       }
       for (Script& script : earlier) evaluate({{std::move(script), 0}}, /*tries_all=*/true);
       std::vector<JoinedRun> runs;
@@ -164,7 +163,7 @@ class Generator {
       entries.push_back({"", probe.scenario, probe.events});
     }
     for (const compare::SuiteEntry& entry : entries) {
-      const auto played = play({entry.cluster, replay::split_script(entry.events)});
+      const auto played = play({entry.cluster, scenario::split_steps(entry.events)});
       if (!played) continue;
       add_to_corpus(*played);
       if (entry.name.empty()) continue;  // a probe allows fewer events than a directed run
@@ -208,9 +207,9 @@ class Generator {
         variator_.insert_events(script, script.events.size(), lead.node);
       }
       if (random_.bernoulli(1, 2)) {
-        script.events.insert(script.events.end(), {{"crash", lead.node}, {"restart", lead.node}});
+        script.events.insert(script.events.end(), {"crash " + lead.node, "restart " + lead.node});
       }
-      script.events.push_back({"settle"});
+      script.events.push_back("drain");
       const int n = lead.mutant;
       if (++mutant(n).follow_ups < kMaxFollowUps) leads_.push_back(std::move(lead));
       return {std::move(script), n};
@@ -344,8 +343,11 @@ class Generator {
     replay::ReplayResult result;
     os::run_pinned_workers(1, [&](unsigned) {
       try {
-        const compare::ReplayedRun run("", server_.dialect, find_cluster(script.cluster),
-                                       script.events);
+        // The script can be for an older dialect than the server's.
+        const scenario::Scenario& cluster = find_cluster(script.cluster);
+        const compare::ReplayedRun run("", server_.dialect, cluster,
+                                       steps::make_optional(steps::parse_directed_steps(
+                                           format_script(script.events), cluster)));
         for (const bool observes : {false, true}) {
           result = replay::replay_on_servers(run.scenario(), run.system(), run.actions(), server_,
                                              {.observes = observes});

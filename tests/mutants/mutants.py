@@ -25,7 +25,6 @@ import suite
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
 TRANSCRIPTS = "scenarios/transcripts"
-SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # timed simulations of a whole cluster
 KINDS = ("unit tests", "transcripts", "scenarios")
 KILLED = tuple(f"killed by {kind}" for kind in (*KINDS, "replays"))
 EXCUSED = "survived, excused"
@@ -68,9 +67,7 @@ class Runner:
         return self.send({"mutant": number, "kind": kind, "tests": tests})
 
     def list_tests(self):
-        listing = subprocess.check_output(
-            [self.program, "--gtest_list_tests", f"--gtest_filter=-{SLOW_UNIT_TESTS}"], text=True
-        )
+        listing = subprocess.check_output([self.program, "--gtest_list_tests"], text=True)
         suite = ""
         for line in listing.splitlines():
             name = line.split("#")[0].strip()

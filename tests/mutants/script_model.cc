@@ -1,5 +1,6 @@
 #include "tests/mutants/script_model.h"
 
+#include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/time.h>
@@ -9,19 +10,19 @@
 #include <array>
 #include <map>
 #include <stdexcept>
+#include <utility>
 
 #include "models/protocol/packet.h"
-#include "models/scenario/build.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "tests/mutants/mutation.h"
 #include "tools/analysis/compare/suite.h"
 #include "tools/analysis/replay/model_executor.h"
+#include "tools/cluster/steps/directed_run.h"
+#include "tools/cluster/steps/event_executor.h"
 
 namespace slotlab::generator {
 namespace {
-
-using replay::ScriptEvent;
 
 template <class Flags>
 std::vector<int> list_set_flags(const Flags& flags) {
@@ -73,12 +74,25 @@ std::size_t hash_state(const replay::ModelExecutor& model, sim::ActorId node) {
   return std::hash<std::string>()(sim::canonical_bytes(model.state(node)));
 }
 
+// Returns the step that takes the event.
+std::string format_step(sim::EventId id) {
+  if (id.kind == sim::EventKind::step) return "take " + sim::format_event_id(id);
+  if (id.kind == sim::EventKind::deliver) {
+    id.args.clear();  // the contents depend on the dialect
+    return fmt::format("take {}:", sim::format_event_id(id));
+  }
+  std::vector<std::string> words = {sim::format_event_id({.kind = id.kind}), id.actor};
+  if (!id.peer.empty()) words.push_back(id.peer);
+  words.insert(words.end(), id.args.begin(), id.args.end());  // such as "power-loss"
+  return join_with_spaces(words);
+}
+
 // Chooses a kind of event first, because most enabled events are heartbeats.
-std::optional<ScriptEvent> pick_enabled_event(const sim::World& world, const std::string& node,
+std::optional<std::string> pick_enabled_event(const sim::World& world, const std::string& node,
                                               sim::Random& random) {
   std::map<std::string, std::vector<std::string>> by_kind;
   for (const sim::Action action : world.enabled_actions()) {
-    sim::EventId id = world.identify(action);
+    const sim::EventId id = world.identify(action);
     const bool is_step = id.kind == sim::EventKind::step;
     const bool is_delivery = id.kind == sim::EventKind::deliver;
     if ((is_delivery ? id.peer : id.actor) != node || (is_step && !id.peer.empty())) continue;
@@ -86,38 +100,64 @@ std::optional<ScriptEvent> pick_enabled_event(const sim::World& world, const std
     const bool is_common = kind == "heartbeat" || kind == "suspect-reachable" ||
                            action.kind() == sim::ActionKind::fault;
     if (is_common && random.bernoulli(3, 4)) continue;
-    if (is_delivery) id.args.clear();  // the contents depend on the dialect
-    by_kind[kind].push_back(sim::format_event_id(id) + (is_delivery ? ":" : ""));
+    by_kind[kind].push_back(format_step(id));
   }
   if (by_kind.empty()) return std::nullopt;
-  return replay::split_script(pick_item(pick_item(by_kind, random).second, random)).front();
+  return pick_item(pick_item(by_kind, random).second, random);
+}
+
+// Returns nullopt for a step such as "gossip A A", or one that names a node of another cluster.
+std::optional<scenario::Step> parse_event(const std::string& event,
+                                          const scenario::Scenario& cluster) try {
+  return steps::parse_directed_steps(event, cluster).at(0);
+} catch (const InputError&) {
+  return std::nullopt;
+}
+
+// Returns the text with which a run executes the step as it is executed here. That is optional only
+// if it takes events before it turns out to be impossible, as `gossip` can.
+std::string execute_step(scenario::Step step, steps::EventExecutor& executor,
+                         std::vector<sim::Action>& actions) {
+  constexpr std::string_view kTry = "try ";
+  if (std::exchange(step.is_optional, false)) step.text.erase(0, kTry.size());
+  const auto add_action = [&](auto&, const steps::EventRecord& record) {
+    actions.push_back(record.event.action);
+  };
+  try {
+    executor.execute(step, {.on_event = add_action});
+  } catch (const scenario::ImpossibleStep&) {
+    step.text.insert(0, kTry);
+  }
+  return step.text;
 }
 
 // Returns false if a command could not be sent. It is removed, but its operator still has it.
 bool resolve_events(PlayedScript& played, const std::string& dialect, sim::Random& random) {
-  Script& script = played.script;
-  played.system =
-      scenario::build(replay::add_script_commands(find_cluster(script.cluster), script.events),
-                      {.dialect = dialect})
-          .system;
-  replay::ScriptPlayer player(played.system);
-  played.ends.clear();
-  for (std::size_t i = 0; i < script.events.size();) {
-    ScriptEvent& event = script.events[i];
-    const std::size_t before = player.actions().size();
-    if (event[0] == "?")
-      event = pick_enabled_event(player.world(), event[1], random).value_or(event);
-    player.play(event);
-    if (player.actions().size() > before) {
-      played.ends.push_back(player.actions().size());
-      ++i;
+  const scenario::Scenario& cluster = find_cluster(played.script.cluster);
+  Events& events = played.script.events;
+  std::vector<scenario::Step> known;
+  for (const std::string& event : events) {
+    if (event.starts_with(kRandomEvent)) continue;
+    if (auto step = parse_event(event, cluster)) known.push_back(*std::move(step));
+  }
+  steps::EventExecutor executor(
+      steps::build_directed_model(steps::add_step_operators(cluster, known), dialect));
+  played.system = executor.model().system;
+  played.actions.clear();
+  for (auto event = events.begin(); event != events.end();) {
+    std::optional<std::string> text = *event;
+    if (event->starts_with(kRandomEvent))
+      text = pick_enabled_event(executor.world(), event->substr(kRandomEvent.size()), random);
+    const std::optional<scenario::Step> step = text ? parse_event(*text, cluster) : std::nullopt;
+    const std::size_t before = played.actions.size();
+    if (step) *event = execute_step(*step, executor, played.actions);
+    if (played.actions.size() > before) {
+      ++event;
       continue;
     }
-    const bool is_command = !replay::find_connection(event).empty();
-    script.events.erase(script.events.begin() + static_cast<std::ptrdiff_t>(i));
-    if (is_command) return false;
+    event = events.erase(event);
+    if (step && std::holds_alternative<scenario::SendAction>(step->action)) return false;
   }
-  played.actions = player.actions();
   return true;
 }
 

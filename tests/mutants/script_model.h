@@ -7,16 +7,22 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "models/scenario/scenario.h"
 #include "sim/random/random.h"
-#include "tools/analysis/replay/event_script.h"
+#include "sim/system/system.h"
 
 namespace slotlab::generator {
 
+// The text of each step of a directed run, or kRandomEvent and a node.
+using Events = std::vector<std::string>;
+inline constexpr std::string_view kRandomEvent = "? ";
+
 struct Script {
   std::string cluster;  // see SuiteEntry
-  replay::EventScript events = {};
+  Events events = {};
 };
 
 // A script on the original model.
@@ -24,7 +30,6 @@ struct PlayedScript {
   Script script = {};  // without the events that had no effect
   std::shared_ptr<const sim::System> system = {};
   std::vector<sim::Action> actions = {};
-  std::vector<std::size_t> ends = {};     // by event: the number of actions up to its end
   std::vector<std::size_t> visible = {};  // by action: a hash of what a replay compares
   std::vector<std::size_t> hidden = {};   // by node: a hash of its whole final state
   std::vector<int> branches = {};         // ascending
@@ -42,8 +47,9 @@ std::vector<int> list_taken_branches();
 // Returns the parsed cluster, which is cached. ERRORS: throws InputError.
 const scenario::Scenario& find_cluster(const std::string& yaml);
 
-// Replaces each event "? NODE" by a random one that is enabled and involves the node. Returns
-// nullopt if the model rejects the script, or says that a command is not modelled.
+// Replaces each event "? NODE" by a random one that is enabled and involves the node. Removes the
+// steps that are impossible, or invalid in this cluster. Returns nullopt if the model rejects the
+// script, or says that a command is not modelled.
 std::optional<PlayedScript> play_script(Script script, const std::string& dialect,
                                         sim::Random& random);
 

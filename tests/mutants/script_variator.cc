@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
+#include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
 
 namespace slotlab::generator {
@@ -19,6 +21,33 @@ std::string pick_alternatives(std::string text, sim::Random& random) {
   return text;
 }
 
+// Adds each text that pick_alternatives() can return.
+void list_alternatives(const std::string& text, std::set<std::string>& texts) {
+  const std::size_t end = text.find(')');
+  if (end == text.npos) return void(texts.insert(text));
+  const std::size_t start = text.rfind('(', end);
+  const std::string inside = text.substr(start + 1, end - start - 1);
+  for (const std::string_view each : split(inside, '|'))
+    list_alternatives(std::string(text).replace(start, end - start + 1, each), texts);
+}
+
+// play_script() removes an invalid step, so a mistake in a line would otherwise go unnoticed.
+void check_line(std::string line) {
+  constexpr std::pair<const char*, const char*> kValues[] = {
+      {"$X", "X"},    {"$Y", "Y"}, {"$O", "O"},    {"$R", "R"},   {"$M", "M"},
+      {"$S", "3300"}, {"$T", "8"}, {"$K", "{b}1"}, {"$L", "{b}2"}};
+  const scenario::StepScope scope =
+      scenario::make_step_scope(scenario::kInDirectedRun, {"A", "B", "C", "X", "Y", "O", "R", "M"});
+  for (const auto& [variable, value] : kValues) replace_all(line, variable, value);
+  std::set<std::string> texts;
+  list_alternatives(line, texts);
+  for (const std::string& text : texts) {
+    for (const std::string& event : scenario::split_steps(text)) {
+      if (!event.starts_with(kRandomEvent)) scenario::parse_steps(event, scope);
+    }
+  }
+}
+
 }  // namespace
 
 ScriptVariator::ScriptVariator(const std::string& text, sim::Random& random) : random_(random) {
@@ -27,11 +56,11 @@ ScriptVariator::ScriptVariator(const std::string& text, sim::Random& random) : r
     const std::size_t space = line.find(' ');
     lines_.insert(lines_.end(), read_number<std::size_t>(line.substr(0, space)).value(),
                   std::string(line.substr(space)));
+    check_line(std::string(line.substr(space)));
   }
 }
 
-replay::EventScript ScriptVariator::make_events(const scenario::Scenario& cluster,
-                                                const std::string& focus) {
+Events ScriptVariator::make_events(const scenario::Scenario& cluster, const std::string& focus) {
   constexpr protocol::Slot kSlotOfB = 3300, kSlotOfC = 7365;
   std::vector<std::pair<protocol::Slot, std::string>> slots;  // with their owners
   std::vector<std::pair<std::string, std::string>> replicas;  // with their masters
@@ -63,17 +92,17 @@ replay::EventScript ScriptVariator::make_events(const scenario::Scenario& cluste
   replace_all(text, "$T", std::to_string(pick_item(slots, random_).first));
   replace_all(text, "$K", fmt::format("{}{}", tag, random_.bernoulli(2, 3) ? 1 : 3));
   replace_all(text, "$L", fmt::format("{}{}", tag, random_.between(2, 4)));
-  return replay::split_script(text);
+  return scenario::split_steps(text);
 }
 
 void ScriptVariator::insert_events(Script& script, std::size_t position, const std::string& focus) {
-  const replay::EventScript more = make_events(find_cluster(script.cluster), focus);
+  const Events more = make_events(find_cluster(script.cluster), focus);
   script.events.insert(script.events.begin() + static_cast<std::ptrdiff_t>(position), more.begin(),
                        more.end());
 }
 
 Script ScriptVariator::vary(Script script, const Script& other) {
-  replay::EventScript& events = script.events;
+  Events& events = script.events;
   if (random_.bernoulli(1, 10) && find_cluster(script.cluster).nodes.size() > 1) {
     const std::string line = kClusterOptions[random_.below(std::size(kClusterOptions))];
     if (script.cluster.find(line.substr(0, line.find(' '))) == line.npos) {
@@ -100,7 +129,7 @@ Script ScriptVariator::vary(Script script, const Script& other) {
       insert_events(script, random_.bernoulli(1, 3) ? events.size() : position, "");
     }
   }
-  if (random_.bernoulli(1, 3)) events.push_back({"settle"});
+  if (random_.bernoulli(1, 3)) events.push_back("drain");
   return script;
 }
 

@@ -24,6 +24,7 @@ inline constexpr const char* kClusterOptions[] = {
 class ScriptVariator {
  public:
   // `text` has lines of events.txt, without products and continuations.
+  // ERRORS: throws InputError if any alternative of a line is no valid step.
   ScriptVariator(const std::string& text, sim::Random& random);
 
   // Inserts and removes events, adds an option, or starts with a part of `other`.
@@ -32,7 +33,7 @@ class ScriptVariator {
   void insert_events(Script& script, std::size_t position, const std::string& focus);
 
  private:
-  replay::EventScript make_events(const scenario::Scenario& cluster, const std::string& focus);
+  Events make_events(const scenario::Scenario& cluster, const std::string& focus);
 
   sim::Random& random_;
   std::vector<std::string> lines_;  // each as often as its weight

@@ -6,6 +6,7 @@
 
 #include <map>
 
+#include "models/scenario/step_syntax.h"
 #include "tests/properties/judged_run.h"
 
 namespace slotlab::judges {
@@ -18,18 +19,26 @@ std::string generate_incident(const std::vector<std::string>& nodes) {
   const std::string node = pick(nodes), peer = pick(nodes);
   const std::string form = pick({
       "crash {0};",
-      "crash {0}; wait;",
+      "crash {0}; advance 6s;",
       "crash {0}; crash {1};",
-      "crash {0}; wait; crash {1};",
-      "crash {0}; restart {0}; wait;",
-      "crash {0}; wait; restart {0}; wait;",
-      "pause {0}; wait; resume {0}; wait;",
-      "cut {0} {1};",
-      "cut {0}; wait; heal {0}; wait;",
-      "{0}: CLUSTER FAILOVER; wait;",
-      "{0}: CLUSTER FAILOVER TAKEOVER; wait;",
+      "crash {0}; advance 6s; crash {1};",
+      "crash {0}; restart {0}; advance 6s;",
+      "crash {0}; advance 6s; restart {0}; advance 6s;",
+      "pause {0}; advance 6s; resume {0}; advance 6s;",
+      "partition {0} {1};",
+      "partition {0} any; advance 6s; heal {0} any; advance 6s;",
+      "{0}> CLUSTER FAILOVER; advance 6s;",
+      "{0}> CLUSTER FAILOVER TAKEOVER; advance 6s;",
   });
   return fmt::format(fmt::runtime(form), node, peer);
+}
+
+// A generated step may be impossible, such as a second crash, or be refused.
+std::string permit_failures(const std::string& events) {
+  std::string text;
+  for (const std::string& step : scenario::split_steps(events))
+    text += (step == "start" ? "" : "try ") + step + "; ";
+  return text;
 }
 
 // The migration of slot 3300, which may lack a step, have two in the wrong order, or meet a fault.
@@ -68,10 +77,12 @@ History generate_history() {
   if (const std::string node = pick(nodes); node.size() > 1) {
     const std::string master = node.substr(0, 1);
     incidents = pick({incidents, generate_incident({master, node})});
-    history.events = fmt::format("cut {0} {1}; start; {2} heal {0} {1}", node, master, incidents);
+    history.events =
+        fmt::format("partition {0} {1}; start; {2} heal {0} {1}", node, master, incidents);
   } else {
     history.events = "start;" + incidents + pick({"", generate_incident(nodes)});
   }
+  history.events = permit_failures(history.events);
   if (!order.empty()) history.sections += generate_migration(order, fault);
   return history;
 }

@@ -2,16 +2,18 @@
 
 #include <fmt/format.h>
 
-#include <iterator>
-#include <sstream>
+#include <stdexcept>
 
 #include "models/properties/predicates.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
+#include "models/scenario/step_syntax.h"
+#include "sim/base/text.h"
 #include "tools/analysis/frequency/ordinary_run.h"
 #include "tools/cluster/judge/model_run.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
+#include "tools/cluster/steps/timed_executor.h"
 
 namespace slotlab::judges {
 namespace {
@@ -19,11 +21,6 @@ namespace {
 using cluster::Damage;
 using properties::Violation;
 using run::Execution, run::RunContext, run::RunOutcome;
-
-std::vector<std::string> list_words(const std::string& text) {
-  std::istringstream in(text);
-  return {std::istream_iterator<std::string>(in), {}};
-}
 
 scenario::Scenario make_scenario(const History& history) {
   std::array epochs = {1, 2, 3};
@@ -37,7 +34,7 @@ cluster:
   C: {{epoch: {}, slots: [10923-16383]}}
 )",
                                  history.persists_keys, epochs[0], epochs[1], epochs[2]);
-  for (const std::string& name : list_words(history.replicas))
+  for (const std::string_view name : split_whitespace(history.replicas))
     text += fmt::format("  {}: {{replica-of: {}}}\n", name, name[0]);
   if (history.sections.find("dialect:") == std::string::npos) text += "dialect: redis-7.0\n";
   return scenario::load_text(text + history.sections, "history.yaml");
@@ -116,7 +113,8 @@ auto summarize(const Outcome& outcome) {
 class Runner {
  public:
   explicit Runner(const History& history)
-      : scenario_(make_scenario(history)),
+      : shuts_down_(history.shuts_down),
+        scenario_(make_scenario(history)),
         compiled_(scenario::build(scenario_)),
         nodes_(remove_clients_and_checks(scenario_),
                {.seed = history.seed,
@@ -129,22 +127,19 @@ class Runner {
     record(nodes_.nodes());
   }
 
-  void execute(std::vector<std::string> words) {
-    using enum sim::FaultKind;
-    static const std::map<std::string, std::pair<sim::FaultKind, bool>> kFaults = {
-        {"crash", {crash, false}}, {"restart", {crash, true}},  {"pause", {pause, false}},
-        {"resume", {pause, true}}, {"cut", {partition, false}}, {"heal", {partition, true}},
-        {"stop", {crash, false}}};
-    const std::string kind_name = words.at(0);
-    if (kind_name == "wait")
-      return context_.advance(sim::seconds(words.size() > 1 ? std::stoul(words[1]) : 6));
-    if (kind_name == "start") return start();
-    if (kind_name.ends_with(':'))
-      return send(kind_name.substr(0, kind_name.size() - 1), {words.begin() + 1, words.end()});
-    if (kind_name == "stop") context_.monitor.history().record_shutdown(words.at(1));
-    words.resize(3);
-    const auto [kind, is_recovery] = kFaults.at(kind_name);
-    context_.inject({.kind = kind, .actor = words[1], .peer = words[2], .recovery = is_recovery});
+  void take(const std::string& text) {
+    if (text == "start") return start();
+    const scenario::Step step = scenario::parse_step(text, scope_);
+    const auto* const send = std::get_if<scenario::SendAction>(&step.action);
+    if (send != nullptr)
+      append_range(states_.back().added_slots, cluster::list_added_slots(send->words()));
+    const auto* const fault = std::get_if<scenario::FaultAction>(&step.action);
+    if (shuts_down_ && fault != nullptr && fault->key() == "crash")
+      context_.monitor.history().record_shutdown(fault->fault.actor);
+    const steps::StepResult result = executor_.run(step);
+    if (!result.error.empty() && !step.is_optional)
+      throw std::runtime_error(fmt::format("'{}' has failed: {}", text, result.error));
+    if (send != nullptr) executor_.advance(sim::milliseconds(10));  // Its effects spread.
   }
 
   JudgedRun judge() {
@@ -184,23 +179,6 @@ class Runner {
     context_.advance(sim::milliseconds(100));
   }
 
-  void send(const std::string& node, const std::vector<std::string>& words) {
-    protocol::Args args;
-    for (const std::string& word : words) {
-      if (!context_.is_node(word)) {
-        args.push_back(word);
-      } else if (const cluster::Endpoint& peer = nodes_.endpoint(word); words[0] == "MIGRATE") {
-        args.insert(args.end(), {peer.ip, std::to_string(peer.port)});
-      } else {
-        args.push_back(peer.id);
-      }
-    }
-    append_range(states_.back().added_slots, cluster::list_added_slots(words));
-    if (context_.is_up(node))
-      context_.call("test", node, args, context_.loop.allocate_connection(), [](const auto&) {});
-    context_.advance(sim::milliseconds(10));
-  }
-
   // The operators and clients run outside the cluster's world, as they do with binaries.
   void record(const std::vector<sim::ActorId>& touched) {
     State state;
@@ -217,11 +195,15 @@ class Runner {
     states_.push_back(std::move(state));
   }
 
+  const bool shuts_down_;
   const scenario::Scenario scenario_;
   const scenario::CompiledScenario compiled_;
   std::vector<State> states_;
   cluster::SimulatedCluster nodes_;
   RunContext context_;
+  steps::MonitoredExecutor executor_{context_};
+  const scenario::StepScope scope_ =
+      scenario::make_step_scope(scenario::kInTest, scenario_.node_names());
   std::optional<Execution> execution_;
 };
 
@@ -229,9 +211,7 @@ class Runner {
 
 JudgedRun run_and_judge(const History& history) {
   Runner runner(history);
-  std::istringstream events(history.events);
-  for (std::string event; std::getline(events >> std::ws, event, ';');)
-    runner.execute(list_words(event));
+  for (const std::string& step : scenario::split_steps(history.events)) runner.take(step);
   return runner.judge();
 }
 
@@ -241,8 +221,9 @@ sim::Severity find_worst_severity(const std::vector<Violation>& violations) {
 }
 
 std::ostream& operator<<(std::ostream& out, const History& history) {
-  return out << fmt::format("{{{:?}, {:?}, {:?}, {}, {}}}", history.events, history.sections,
-                            history.replicas, history.persists_keys, history.seed);
+  return out << fmt::format("{{{:?}, {:?}, {:?}, {}, {}, {}}}", history.events, history.sections,
+                            history.replicas, history.persists_keys, history.seed,
+                            history.shuts_down);
 }
 
 std::ostream& operator<<(std::ostream& out, const JudgedRun& run) {

@@ -13,18 +13,15 @@ namespace slotlab::judges {
 
 // The masters A, B and C share all slots. A has 0-5460, with the key "b" in slot 3300.
 struct History {
-  // Separated by ";". A node that is down at the end has crashed permanently.
-  //   crash A, restart A, pause A, resume A
-  //   stop A              a crash that the monitor knows as SHUTDOWN, which a search lacks
-  //   cut A B, heal A B   a partition; without B, between A and all other nodes
-  //   A: COMMAND          a name stands for a node's ID, or in MIGRATE for its address
-  //   start               runs the operators and clients, with the scenario's faults, for 100 ms
-  //   wait, wait 3        long enough for a failover, or so many seconds
+  // The steps of a TestCluster; 6 s outlast a failover. Between two of them, "start" starts the
+  // operators and clients, with the scenario's faults, and lets 100 ms pass. A node that is down at
+  // the end has crashed permanently.
   std::string events;
   std::string sections = {};       // further YAML for the scenario
   std::string replicas = "A1 B1";  // each follows the master with its letter
   bool persists_keys = true;
-  std::uint64_t seed = 1;  // of latencies, timers and the order of the config epochs
+  std::uint64_t seed = 1;   // of latencies, timers and the order of the config epochs
+  bool shuts_down = false;  // The monitor takes each crash for SHUTDOWN, which the model lacks.
 };
 std::ostream& operator<<(std::ostream& out, const History& history);
 
@@ -38,6 +35,7 @@ struct JudgedRun {
 };
 std::ostream& operator<<(std::ostream& out, const JudgedRun& run);
 
+// ERRORS: throws if a step without "try" is impossible or gets an error reply.
 JudgedRun run_and_judge(const History& history);
 
 // Returns `transient` if there is no violation.

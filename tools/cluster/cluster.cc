@@ -6,6 +6,23 @@
 
 namespace slotlab::cluster {
 
+namespace {
+
+constexpr const char* kNeedsBinary = "this step needs a server binary";
+
+}  // namespace
+
+void Cluster::terminate(const std::string&) { throw NeedsBinary(kNeedsBinary); }
+void Cluster::move_node(const std::string&, const std::string&) { throw NeedsBinary(kNeedsBinary); }
+
+void Cluster::delete_files(const std::string&, scenario::DeletedFiles) {
+  throw NeedsBinary(kNeedsBinary);
+}
+
+bool Cluster::edit_nodes_conf(const std::string&, const std::string&, const std::string&) {
+  throw NeedsBinary(kNeedsBinary);
+}
+
 std::optional<protocol::Reply> Cluster::send(const std::string& node, protocol::Args args,
                                              std::uint32_t connection) {
   const CallId call = send_async(node, std::move(args), connection);
@@ -15,7 +32,11 @@ std::optional<protocol::Reply> Cluster::send(const std::string& node, protocol::
 }
 
 properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
-  const auto take = [&](const Endpoint& node) { return snapshot_node(node.name, key_slots); };
+  const auto take = [&](const Endpoint& node) {
+    properties::NodeSnapshot result = snapshot_node(node.name, key_slots);
+    if (is_permanently_down(node.name)) result.status = sim::Status::permanently_down;
+    return result;
+  };
   return {.nodes = map_to_vector(endpoints(), take)};
 }
 
@@ -51,6 +72,14 @@ bool needs_full_coverage(const scenario::Scenario& scenario) {
     for (const auto& range : node.slots) count += range.value.last + 1U - range.value.first;
   }
   return scenario.servers.require_full_coverage && count == protocol::kSlots;
+}
+
+// A peer is suspected one node timeout after a PING, which may wait for half of one.
+sim::Duration select_fallback_period(const Cluster& cluster, sim::Duration node_timeout) {
+  constexpr sim::Duration kShortest = sim::seconds(8);
+  const auto is_up = [&](const auto& node) { return cluster.status(node.name) == sim::Status::up; };
+  if (std::ranges::all_of(cluster.endpoints(), is_up)) return kShortest;
+  return std::max(kShortest, sim::Duration{2 * node_timeout.us});
 }
 
 std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
@@ -116,7 +145,14 @@ bool is_applicable(const sim::Fault& fault, sim::Status status) {
 void check_process_fault(const sim::Fault& fault, sim::Status status) {
   if (!is_process_fault(fault.kind))
     throw FaultError("this backend does not support this kind of fault");
+  if (status == sim::Status::permanently_down)
+    throw FaultError(fault.actor + " is permanently down");
   if (!is_applicable(fault, status)) throw FaultError(fault.actor + " is " + format_status(status));
+}
+
+void check_process_fault(const sim::Fault& fault, const Cluster& cluster) {
+  const bool is_gone = cluster.is_permanently_down(fault.actor);
+  check_process_fault(fault, is_gone ? sim::Status::permanently_down : cluster.status(fault.actor));
 }
 
 }  // namespace slotlab::cluster

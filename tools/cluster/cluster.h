@@ -14,7 +14,7 @@
 #include "models/properties/snapshot.h"
 #include "models/protocol/resp.h"
 #include "models/scenario/scenario.h"
-#include "sim/base/input_error.h"
+#include "models/scenario/step.h"
 #include "sim/system/fault.h"
 #include "sim/time/instant.h"
 
@@ -24,8 +24,13 @@ namespace slotlab::cluster {
 using Endpoint = protocol::Identity;
 
 // A fault is impossible in the current state, or the backend does not support it.
-struct FaultError : InputError {
-  using InputError::InputError;
+struct FaultError : scenario::ImpossibleStep {
+  using ImpossibleStep::ImpossibleStep;
+};
+
+// Model nodes do not support the fault in any state.
+struct NeedsBinary : FaultError {
+  using FaultError::FaultError;
 };
 
 // Identifies a command that was sent with Cluster::send_async().
@@ -94,7 +99,6 @@ class ClusterListener {
 inline constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds that of most MIGRATEs
 // See Cluster::wait_until_stable().
 inline constexpr sim::Duration kStablePeriod = sim::milliseconds(2200);
-inline constexpr sim::Duration kFallbackStablePeriod = sim::seconds(8);
 
 class Cluster {
  public:
@@ -149,12 +153,14 @@ class Cluster {
   virtual properties::NodeSnapshot peek_node(const std::string& node) {
     return snapshot_node(node);
   }
+  // Unlike the other functions, it tells sim::Status::permanently_down from `down`.
   properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
 
   // Returns false only if the node is known to store no key in `slot`, not even a hidden one.
   virtual bool may_store_keys(const std::string& /*node*/, protocol::Slot) const { return true; }
 
   virtual sim::Status status(const std::string& node) const = 0;
+  virtual bool is_permanently_down(const std::string& node) const = 0;  // see sim::Fault
   // Executes a command in no virtual time, regardless of network faults, and without running any
   // other node. Returns nullopt for a model node, and if a server is down, paused or blocked; in
   // the last case the command may be executed later.
@@ -169,6 +175,8 @@ class Cluster {
   virtual bool may_time_out() const { return true; }
   // Whether the node is in a save, or has otherwise not finished the work of its last input.
   virtual bool is_busy(const std::string& node) = 0;
+  // Whether a message between two nodes is on its way, and nothing but time keeps it from arriving.
+  virtual bool has_messages_in_flight() = 0;
   // Whether a partition separates the node from one that is not down, in either direction.
   virtual bool is_partitioned(const std::string& node) const = 0;
   // Reports all later faults and events to `listener`, or to none if it is null.
@@ -184,15 +192,30 @@ class Cluster {
     for (const sim::Fault& fault : faults) inject(fault);
   }
 
+  // These four act on the host of a server binary. ERRORS: they throw NeedsBinary on the model.
+  // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
+  virtual void terminate(const std::string& node);
+  // Moves a node to the initial address of the node `former_holder`, or to an unused address if
+  // that name is empty. Its old address stops responding. If another node that is down has the new
+  // address, that node moves to an unused one.
+  // ERRORS: throws FaultError unless the node is down and no running node has the address.
+  virtual void move_node(const std::string& node, const std::string& former_holder);
+  // REQUIRES: the node is down.
+  virtual void delete_files(const std::string& node, scenario::DeletedFiles files);
+  // Replaces each occurrence of `old_text` in nodes.conf. Returns false if there is none.
+  // REQUIRES: the node is down.
+  virtual bool edit_nodes_conf(const std::string& node, const std::string& old_text,
+                               const std::string& new_text);
+
   // Advances time by `time`. Stops early and returns true once the optional `until` holds. The
   // predicate is evaluated after every event. It may take snapshots but must not change the
   // cluster.
   virtual bool advance(sim::Duration time, const std::function<bool()>& until = {}) = 0;
 
   // Advances time until no running node's view has changed for kStablePeriod. While failure
-  // detection, a handshake or a replica's sync is unfinished, kFallbackStablePeriod is required
-  // instead. Returns false if `limit` elapses first. A failover may still follow, as the periods
-  // ignore the node timeout; to judge a run, use await_quiescence() in monitor/quiescence.h.
+  // detection, a handshake or a replica's sync is unfinished, select_fallback_period() is required
+  // instead. Returns false if `limit` elapses first. The step "settle" also outlasts the retry of
+  // an election and of an atomic migration; see monitor/quiescence.h.
   virtual bool wait_until_stable(sim::Duration limit) = 0;
 
   // Returns the name of the node that now has the address "IP:PORT", or "" if there is none.
@@ -206,6 +229,9 @@ class Cluster {
 // Returns the value of cluster-require-full-coverage for a cluster with all 16384 slots. A scenario
 // may assign only a few of them, and requiring the others would keep its cluster down.
 bool needs_full_coverage(const scenario::Scenario& scenario);
+
+// See Cluster::wait_until_stable(). If a node is not up, the result outlasts its failover.
+sim::Duration select_fallback_period(const Cluster& cluster, sim::Duration node_timeout);
 
 // Returns a server's setting, or nullopt for a model node or if the server does not reply.
 std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
@@ -241,5 +267,6 @@ bool is_applicable(const sim::Fault& fault, sim::Status status);
 // Checks that a crash, a pause or a recovery from one applies to a node with this status.
 // ERRORS: throws FaultError otherwise, and for any other kind of fault.
 void check_process_fault(const sim::Fault& fault, sim::Status status);
+void check_process_fault(const sim::Fault& fault, const Cluster& cluster);
 
 }  // namespace slotlab::cluster

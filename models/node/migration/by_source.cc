@@ -241,7 +241,8 @@ std::vector<CommandSpec> by_source_commands() {
                                .run = flush_slot,
                                .max_args = 4},
                               ArgKind::slots, 2, 2)),
-          since(k9, {"cluster|syncslots", -3, "", valkey_syncslots})};
+          since(k9, with_args({"cluster|syncslots", -3, "", valkey_syncslots}, ArgKind::migration,
+                              3, -1))};
 }
 
 }  // namespace slotlab::node

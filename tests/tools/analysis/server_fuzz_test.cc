@@ -36,8 +36,9 @@ TEST(ServerFuzz, ReductionKeepsNeededStepsAndTheirTimes) {
   scenario::Scenario original;
   original.script = std::make_shared<const scenario::Script>(script);
   const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t) {
-    return std::ranges::count_if(candidate.script->steps, [&](const scenario::ScriptStep& step) {
-             return step.action == script.steps[3].action || step.action == script.steps[16].action;
+    return std::ranges::count_if(candidate.script->steps, [&](const scenario::Step& step) {
+             const std::string& name = std::get<scenario::CliAction>(step.action).args.front();
+             return name == "3" || name == "16";
            }) == 2;
   };
   const Reduction reduction = reduce_scenario(original, 1, {.max_runs = 100}, fails);

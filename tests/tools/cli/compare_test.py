@@ -78,21 +78,24 @@ def test_bad_input(slotlab, tmp_path):
 @pytest.mark.parametrize(
     "run, message",
     [
-        ("kil A", ":2:6: in 'kil A': unknown event 'kil'"),
-        ("kill A B", "expected 'kill NODE'"),
-        ("look Z", "unknown node 'Z'"),
-        ('"Z: PING"', "unknown node 'Z'"),
-        ('"A:"', "expected a command"),
-        ("sleep soon", "expected a number"),
-        ("wait 1 A is happy", "expected a condition"),
-        ("wait 1 A sees Z fail", "unknown node 'Z'"),
+        ("crsh A", ":2:6: in 'crsh A': unknown step 'crsh'; did you mean 'crash'?"),
+        ("kill A", "did you mean 'crash'?"),
+        ('"A: PING"', "write a command as in 'A> GET k'"),
+        ("crash A B", "expected 'crash NODE"),
+        ("inspect Z", "unknown node 'Z'"),
+        ("Z> PING", "unknown node 'Z'"),
+        ("A>", "expected a command"),
+        ("advance soon", "expected a duration"),
+        ("await A is happy", "expected a condition"),
+        ("await A sees Z fail", "unknown node 'Z'"),
         ("reply &1", "no earlier command"),
-        ("ping A B gossip.size 1", "expected a field"),
-        ("ping A B ver", "expected a field"),
-        ("{evnts: look}", "evnts"),
-        ("{events: look, cluster: '{cluster: {A: {slot: 1}}}'}", "in this cluster"),
-        ("{events: look, cluster: '<four>faults: [crash A]'}", "in this cluster"),
-        ("<open>; look", "both sides must be server binaries"),  # The script is valid.
+        ("forge-ping A B gossip.size 1", "expected a field"),
+        ("forge-ping A B ver", "missing argument"),
+        ("deliver A B", "available only in 'slotlab step'"),
+        ("{evnts: inspect}", "evnts"),
+        ("{events: inspect, cluster: '{cluster: {A: {slot: 1}}}'}", "in this cluster"),
+        ("{events: inspect, cluster: '<four>faults: [crash A]'}", "in this cluster"),
+        ("<open>; inspect", "both sides must be server binaries"),  # The script is valid.
     ],
 )
 def test_bad_script(slotlab, write_file, run, message):

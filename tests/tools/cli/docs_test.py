@@ -298,6 +298,23 @@ def format_options(help_text):
     return format_table(["Option", "Description"], rows)
 
 
+def list_documented_steps(place):
+    """Returns the words that the table "Steps" marks as available in the column `place`."""
+    text = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
+    section = text.split("\n## Steps\n")[1].split("\n## ")[0]
+    header, _, *rows = [row.split("|") for row in re.findall(r"(?m)^\|(.*)\|$", section)]
+    column = [cell.strip() for cell in header].index(place)
+    cells = [row[0] for row in rows if row[column].strip() == "yes"]
+    return {word for cell in cells for word in re.findall(r" `([a-z-]+)", cell)}
+
+
+def test_table_of_steps_matches_the_help(slotlab):
+    help_text = slotlab.output("step", "--do", "help").split("> help\n")[1]
+    words = re.findall(r"(?m)^  ([a-z-]+) ", help_text)
+    # The commands that act on the session begin with `state`.
+    assert list_documented_steps("`step`, `learn`") == set(words[: words.index("state")])
+
+
 def test_reference_of_the_commands(slotlab, pytestconfig):
     helps = {name: slotlab.output(name, "--help") for name in slotlab.list_commands()}
     blocks = {f"options {name}": format_options(text) for name, text in helps.items()}
@@ -305,7 +322,9 @@ def test_reference_of_the_commands(slotlab, pytestconfig):
     blocks["commands"] = format_table(["Command", "Purpose"], rows)
     with slotlab.serve("serve/three-nodes") as cluster:
         lines = [line.split(": ", 1) for line in cluster.help()["help"].splitlines()]
-    rows = [[format_code(syntax), effect] for syntax, effect in lines]
+    steps = list_documented_steps("`serve`")
+    assert steps <= {syntax.split()[0] for syntax, _ in lines}
+    rows = [[format_code(text), effect] for text, effect in lines if text.split()[0] not in steps]
     blocks["control-commands"] = format_table(["Command", "Effect"], rows)
     update_page(pytestconfig, "docs/reference/cli.md", blocks)
     manual = (ROOT / "tools/cli/man/slotlab.1.in").read_text(encoding="utf-8")

@@ -289,13 +289,13 @@ def test_racing_commands_can_be_ordered(cluster, connect):
 def test_control_port_uses_json(cluster):
     with socket.create_connection(cluster.info["control"].split(":")) as control:
         lines = control.makefile("r")
-        control.sendall(b'["crash", "B"]\nstate\ncrash B\nfly\ncrash Z\n[1\nnext A GET "x\n')
+        control.sendall(b'["crash", "B"]\nstate\ncrash B\nfly\ncrash Z\n[1\nintercept A GET "x\n')
         assert json.loads(lines.readline()) == {"ok": True}
         assert json.loads(lines.readline())["nodes"]["B"]["status"] == "down"
         for error in (
             "B is down",
             "unknown control command 'fly'; 'help' in slotlab serve lists them",
-            "expected one of A, B, C, A1, B1, C1, found 'Z'",
+            "unknown node 'Z'; expected 'A', 'B', 'C', 'A1', 'B1' or 'C1'",
             "expected a JSON array of strings or integers",
             "unbalanced quotes",
         ):
@@ -449,7 +449,7 @@ def test_reshard_and_fix(cluster, connect):
     assert run_tool("check", seed)[0] == 0
 
 
-@pytest.mark.parametrize("line", ("at 3 crash A\n", "next A GET drop-reply\n", "at 3 crash A"))
+@pytest.mark.parametrize("line", ("at 3 crash A\n", "intercept A GET drop-reply\n", "at 3 crash A"))
 def test_faults_that_never_fire(slotlab, line):
     slotlab.expect(3, "never fired", "serve", THREE_NODES, input=line)
 

@@ -126,7 +126,7 @@ def test_a_trace_is_replayed_by_identity(slotlab, tmp_path):
 def test_an_invalid_command_changes_nothing_and_exits_2(slotlab):
     cases = {
         "crsh B": "did you mean 'crash'",
-        "crash D": "found 'D'",
+        "crash D": "unknown node 'D'",
         "restart B": "B is up",
         "partition A A": "two different nodes",
         "deliver A B": "no message from A to B",
@@ -213,3 +213,11 @@ def test_the_slots_of_a_tool_are_printed_as_ranges(slotlab, write_file):
     lines = "".join(outputs).splitlines()
     assert max(map(len, lines)) <= 80 and len(lines) < 100
     assert re.search(r"owner of \d+-16383: B\n", outputs[2]) and "8192 to 16383: B" in outputs[3]
+
+
+def test_a_line_has_several_steps_and_a_crash_can_be_permanent(slotlab):
+    lines = 'SET alice "a;b"; GET alice\nhold B any; crash B forever; try restart B; restart B\n'
+    result = slotlab.run("step", input=lines)
+    assert '"a;b"' in result.stdout.partition("> GET alice")[2]
+    assert result.stderr.strip().endswith("line 2: B is permanently down")
+    assert result.stderr.count("error") == 1

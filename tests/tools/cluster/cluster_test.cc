@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "models/properties/violation_text.h"
-#include "tests/tools/cluster/test_cluster.h"
+#include "tests/tools/cluster/two_masters.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/process/process_cluster.h"
 

@@ -1,5 +1,5 @@
 // Tests the conversion between the control language and typed actions.
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 #include <gtest/gtest.h>
 
@@ -14,8 +14,8 @@ TEST(ControlSyntax, ParsesFaultsAndResolvesAddresses) {
       .kind = sim::FaultKind::partition, .actor = "A", .peer = "B", .recovery = true};
   const FaultTrigger trigger = parse_trigger("5 midway heal A 127.0.0.1:7001", kNodes);
   EXPECT_EQ(trigger.command, 5u);
-  EXPECT_EQ(std::get<InjectFault>(trigger.action).fault, heal);
-  EXPECT_EQ(std::get<InjectFault>(trigger.action).port_state, PortState::refusing);
+  EXPECT_EQ(std::get<scenario::FaultAction>(trigger.action).fault, heal);
+  EXPECT_EQ(std::get<scenario::FaultAction>(trigger.action).port_state, PortState::refusing);
   EXPECT_EQ(trigger.timing, FaultTrigger::Timing::midway);
 }
 
@@ -31,6 +31,8 @@ TEST(ControlSyntax, TriggersRoundTrip) {
                              "crash A close",
                              "delay A B 50ms",
                              "end-delay A B",
+                             "delay A any 50ms one-way",
+                             "crash A forever power-loss hang",
                              "midway restart B",
                              "pause A",
                              "resume A",
@@ -46,17 +48,21 @@ TEST(ControlSyntax, TriggersRoundTrip) {
                              "settle",
                              "block A SET 2",
                              "unblock",
-                             "next A GET hang times 2",
-                             "next A * delay 3ms",
-                             "next A GET drop-reply",
-                             "next A GET truncate-reply 5"}) {
+                             "intercept A GET hang times 2",
+                             "intercept A * delay 3ms",
+                             "intercept A GET drop-reply",
+                             "intercept A GET truncate-reply 5"}) {
     const std::string text = std::string("3 ") + action;
     EXPECT_EQ(format_trigger(parse_trigger(text, kNodes)), text);
   }
-  const FaultTrigger reply = parse_trigger("3 next A GET reply '-ERR no'", kNodes);
+  const FaultTrigger reply = parse_trigger("3 intercept A GET reply '-ERR no'", kNodes);
   const FaultTrigger reparsed = parse_trigger(format_trigger(reply), kNodes);
   EXPECT_EQ(format_trigger(reparsed), format_trigger(reply));
   EXPECT_EQ(std::get<CommandFault>(reparsed.action).bytes, "-ERR no\r\n");
+}
+
+TEST(ControlSyntax, ReadsTheNameThatSavedTracesHave) {
+  EXPECT_EQ(format_trigger(parse_trigger("3 next A GET hang", kNodes)), "3 intercept A GET hang");
 }
 
 TEST(ControlSyntax, RejectsInvalidTriggers) {

@@ -15,7 +15,7 @@
 #include "models/scenario/write.h"
 #include "sim/os/memory.h"
 #include "sim/os/pinned_workers.h"
-#include "tests/tools/cluster/test_cluster.h"
+#include "tests/tools/cluster/two_masters.h"
 #include "tools/analysis/server/reason_recorder.h"
 #include "tools/cluster/process/reference_run.h"
 #include "tools/cluster/workload/workload.h"

@@ -1,7 +1,7 @@
 // Tests the behaviour that is specific to the simulated backend.
 #include <gtest/gtest.h>
 
-#include "tests/tools/cluster/test_cluster.h"
+#include "tests/tools/cluster/two_masters.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::cluster {

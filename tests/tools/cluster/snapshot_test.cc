@@ -4,7 +4,7 @@
 #include <set>
 
 #include "sim/random/random.h"
-#include "tests/tools/cluster/test_cluster.h"
+#include "tests/tools/cluster/two_masters.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::cluster {

@@ -1,5 +1,6 @@
-// The public API of Slotlab: model-checks Redis Cluster and Valkey scenarios from C++20.
-// Link the CMake target slotlab::slotlab and include <slotlab.h>.
+// The public API of Slotlab. Link the CMake target slotlab::slotlab and include <slotlab.h>.
+// TestCluster executes one run of a Redis Cluster or Valkey step by step.
+// check() searches the runs of a scenario:
 //
 //   const auto report = slotlab::check(slotlab::Scenario::from_file("migration.yaml"));
 //   EXPECT_TRUE(report.passed()) << report;
@@ -22,11 +23,114 @@
 
 namespace slotlab {
 
-// Invalid input. For an error in a scenario, what() is "FILE:LINE:COLUMN: MESSAGE". A violated
-// property or an exhausted limit is a result, not an error.
+// Invalid input, or a step of a TestCluster that has failed. For an error in a scenario, what() is
+// "FILE:LINE:COLUMN: MESSAGE". A violated property or an exhausted limit is a result, not an error.
 class Error : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+};
+
+// A cluster in virtual time, which a test drives step by step. Its nodes are the model's, or
+// unmodified server binaries. The options and the steps determine the run.
+//
+//   TestCluster cluster({.masters = 3, .replicas = 1, .seed = seed});
+//   cluster.migrate(7, "A", "B").through_step(3);
+//   cluster.run("hold B any; B> CLUSTER SETSLOT 7 NODE B; crash B forever");
+//   cluster.run("A> CLUSTER SETSLOT 7 NODE B; settle");
+//   EXPECT_THAT(cluster.claimants(7), IsEmpty());
+//
+// ERRORS: every function throws Error, with the story so far, if it cannot do what it says. Only
+// the thread that has created a cluster may use it.
+class TestCluster {
+ public:
+  struct Options {
+    // The masters are A, B, C and so on, with the config epochs 1, 2, 3 and equal shares of the
+    // slots, in this order. The replicas of A are A1, A2 and so on. No node has a key.
+    unsigned masters = 3;
+    unsigned replicas = 0;   // of each master
+    std::uint64_t seed = 1;  // of the latencies and timers
+    std::string dialect =
+        {};                   // the server version to model, such as "valkey-9"; default: "redis-8"
+    std::string server = {};  // a redis-server or valkey-server to run instead of the model
+    // YAML with keys of a scenario file that describe the nodes, such as `servers`. If it has
+    // `cluster`, that replaces `masters` and `replicas`.
+    std::string scenario = {};
+  };
+
+  // From the best to the worst. See docs/reference/results.md.
+  enum class Outcome : std::uint8_t {
+    done,
+    unfinished,  // All keys are served, but a slot is open, views differ or a read was wrong.
+    outage,      // The keys exist, but some commands fail until a person repairs the cluster.
+    data_loss,   // A key, an acknowledged write or a whole shard is gone.
+  };
+
+  // The six steps that move one slot. 1: IMPORTING on the destination. 2: MIGRATING on the source.
+  // 3: MIGRATE of all keys. 4, 5 and 6: SETSLOT NODE on the destination, on the source, and on the
+  // other running masters. It must not outlive its cluster.
+  class [[nodiscard]] Migration {
+   public:
+    Migration& step(int number);          // executes this one, 1 to 6, in any order
+    Migration& through_step(int number);  // executes those up to it that it has not yet executed
+
+   private:
+    friend TestCluster;
+    Migration(TestCluster& cluster, int slot, std::string from, std::string to);
+
+    TestCluster* cluster_;
+    int slot_;
+    std::string from_, to_;
+    std::vector<int> executed_;
+  };
+
+  TestCluster();
+  explicit TestCluster(const Options& options);
+  TestCluster(const TestCluster&) = delete;
+  TestCluster& operator=(const TestCluster&) = delete;
+  ~TestCluster();
+
+  // Executes steps such as "A> GET k; crash B forever; settle"; see docs/reference/api.md. A step
+  // fails if it is impossible, or its command gets an error reply or none, unless it begins with
+  // "try". Returns the reply to the last step, with names for IDs and addresses: "OK", "3",
+  // "(nil)", "MOVED 7 B". The elements of an array are separated by spaces. Without a reply,
+  // returns "".
+  std::string run(std::string_view steps);
+  // Sends one command, whose arguments need no quotes.
+  std::string send(const std::string& node, const std::vector<std::string>& command);
+  // Like run(), but the last step must get an error reply. Returns that.
+  std::string expect_error(std::string_view steps);
+  // Sends nothing until a step of the result is executed.
+  Migration migrate(int slot, const std::string& from, const std::string& to);
+
+  // Returns the running masters that own the slot in their own view, in the order of the nodes.
+  std::vector<std::string> claimants(int slot);
+  // Returns the config epoch that a running master has, or that a replica lists for its master.
+  std::uint64_t config_epoch(const std::string& node);
+  // Evaluates a property of the nodes' present views, such as "slot-has-owner" or "views-agree".
+  // A node that is down must have crashed forever, since it would otherwise count with its slots.
+  bool holds(std::string_view property);
+  // Lets the cluster settle, reads all keys as a client would, and judges the run. A node that is
+  // down must have crashed forever. None may be paused, and no messages between two may be held.
+  // The keys must have been written by SET, MSET or DEL, without options or a transaction.
+  Outcome outcome();
+
+  // Returns the server version, such as "redis-8" or "valkey-9.1.0".
+  const std::string& dialect() const;
+  // Returns the steps so far with their times and replies, and then the state of each node.
+  std::string story() const;
+  // Returns a key in the slot. The keys of one slot differ in `name`.
+  static std::string key(int slot, std::string_view name = "");
+
+  // How a test framework shows the story of a failed test. The end of this file sets it.
+  struct Reporter {
+    int (*count_failures)();  // of the present test; null if a failure is an exception
+    void (*report)(const std::string& story);
+  };
+  static bool add_reporter(Reporter reporter);
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 // Statistics of a running search. The counts restart if the checker has to repeat the search with
@@ -169,8 +273,27 @@ Report check(const Scenario& input, const CheckOptions& options = {});
 std::ostream& operator<<(std::ostream& out, const Report& report);
 // Prints one numbered line per event.
 std::ostream& operator<<(std::ostream& out, const EventSequence& sequence);
-// These two print the name of the enumerator.
+// These three print the name of the enumerator.
+std::ostream& operator<<(std::ostream& out, TestCluster::Outcome outcome);
 std::ostream& operator<<(std::ostream& out, Report::Status status);
 std::ostream& operator<<(std::ostream& out, Verdict verdict);
+
+// If GoogleTest or RapidCheck is included first, a failed assertion shows the story of each
+// TestCluster that exists at that time.
+#ifdef GTEST_TEST
+inline const bool kReportsToGoogleTest = TestCluster::add_reporter(
+    {[] {
+       const testing::TestInfo* const test = testing::UnitTest::GetInstance()->current_test_info();
+       int failures = 0;
+       for (int i = 0; test != nullptr && i < test->result()->total_part_count(); ++i)
+         failures += test->result()->GetTestPartResult(i).failed();
+       return failures;
+     },
+     [](const std::string& story) { ADD_FAILURE_AT(nullptr, -1) << story; }});
+#endif
+#ifdef RC_LOG
+inline const bool kReportsToRapidCheck =
+    TestCluster::add_reporter({nullptr, [](const std::string& story) { RC_LOG() << story; }});
+#endif
 
 }  // namespace slotlab

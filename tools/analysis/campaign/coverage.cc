@@ -68,15 +68,15 @@ std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
 
 // A step must succeed in some run. If its errors are ignored, it must at least be a valid command.
 // Only the first missed goal is reported, so these weaker goals follow the others.
-void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vector<Goal>& goals) {
+void add_script_goals(const std::vector<scenario::Step>& steps, std::vector<Goal>& goals) {
   bool only_sleeps = true;
   for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (!steps[i].ignores_errors) goals.push_back({Goal::step_completed, name_step(i)});
-    if (!std::holds_alternative<scenario::SleepAction>(steps[i].action)) only_sleeps = false;
+    if (!steps[i].is_optional) goals.push_back({Goal::step_completed, name_step(i)});
+    if (!std::holds_alternative<scenario::AdvanceAction>(steps[i].action)) only_sleeps = false;
   }
   if (!only_sleeps) goals.push_back({Goal::any_step_completed});
   for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
+    if (steps[i].is_optional) goals.push_back({Goal::step_well_formed, name_step(i)});
   }
 }
 
@@ -173,7 +173,7 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
   std::set<std::string> checks(defaults.begin(), defaults.end());
   for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
   if (is_generated) checks.insert({properties::kNoOpenSlots, properties::kWorkloadValues});
-  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
+  for (const scenario::Step& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
     const bool is_log = std::holds_alternative<scenario::LogAction>(step.action);
     if (is_log || (send != nullptr && send->assertion)) checks.insert(properties::kScriptAssertion);

@@ -106,7 +106,7 @@ struct Reducer {
 }  // namespace
 
 Reduction make_identity_reduction(const scenario::Scenario& scenario, std::uint64_t seed) {
-  const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
+  const std::vector<scenario::Step>& steps = scenario::script_steps(scenario);
   Reduction reduction{seed, {}};
   for (std::size_t i = 0; i < steps.size() + scenario.faults.size(); ++i) {
     reduction.operations.push_back({i, i < steps.size() ? steps[i].after : sim::Duration{}});
@@ -115,7 +115,7 @@ Reduction make_identity_reduction(const scenario::Scenario& scenario, std::uint6
 }
 
 scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction& reduction) {
-  const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
+  const std::vector<scenario::Step>& steps = scenario::script_steps(scenario);
   const std::vector<scenario::FaultSpec> faults = std::exchange(scenario.faults, {});
   auto script = std::make_shared<scenario::Script>();
   for (const auto& [index, after] : reduction.operations) {

@@ -84,6 +84,10 @@ void ChangeFinder::count_run(const TestCase& run, const RunComparison& result) {
   ++result_.runs[run.group()];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
+  // A test ensures that the waits of the built-in runs end. With a rare seed, one of them may not,
+  // such as for the winner of an election. The sides are then still compared to the end.
+  if (result.shared_timeout && is_own_run(run))
+    result_.incomplete_runs[run.name] = *result.shared_timeout;
   if (result.why_incomplete) result_.incomplete_runs[run.name] = *result.why_incomplete;
   if (result.shared_crash) result_.shared_crashes[run.name] = *result.shared_crash;
   if (result.shared_error && is_own_run(run)) result_.own_errors[run.name] = *result.shared_error;

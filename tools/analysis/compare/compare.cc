@@ -99,7 +99,7 @@ std::string suggest_runs(SuiteOptions suite, const OwnRuns& own) {
 
 // A binary that cannot start would fail every run for the same reason.
 void require_start(const cluster::ServerBinary& binary) try {
-  cluster::ProcessCluster servers(replay::load_script_cluster("cluster: {A: {slots: [0-16383]}}"),
+  cluster::ProcessCluster servers(steps::load_run_cluster("cluster: {A: {slots: [0-16383]}}"),
                                   {.binaries = {{"", binary}}});
   if (!servers.failures().empty()) throw InputError(servers.failures().front().summary);
 } catch (const InputError& error) {

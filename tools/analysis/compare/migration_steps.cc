@@ -57,16 +57,16 @@ Json MigrationSteps::query_tasks(const std::string& node) {
   return tasks;
 }
 
-bool MigrationSteps::is_satisfied(const Condition& condition) const {
-  using Kind = Condition::Kind;
+bool MigrationSteps::is_satisfied(const scenario::NodeCondition& condition) const {
+  using Kind = scenario::NodeCondition::Kind;
   if (cluster_.status(condition.node) != sim::Status::up) return false;  // it could not be queried
   const node::Node& observer = cluster_.node(condition.node);
   const node::NodeState& state = observer.state();
   const auto slot = observer.settings().slots.find_class(condition.slot);  // its model index
   for (const node::Job& job : state.jobs.list) {
-    const bool matches = condition.kind == Kind::job_is
-                             ? slot && job.slots.has(*slot)
-                             : protocol::format_job_id(job.id) == names_.expand(condition.task);
+    const bool matches = condition.kind == Kind::job_is ? slot && job.slots.has(*slot)
+                                                        : protocol::format_job_id(job.id) ==
+                                                              names_.expand_task(condition.task);
     if (!matches) continue;
     if (condition.kind == Kind::task_retried) return job.retried;
     const std::string& wanted_state = condition.other;
@@ -75,7 +75,7 @@ bool MigrationSteps::is_satisfied(const Condition& condition) const {
   return false;
 }
 
-void MigrationSteps::hold(const HoldStep& step) {
+void MigrationSteps::hold(const scenario::SuspendAction& step) {
   const std::map<std::string, std::string> points = {
       {"handoff", "PREVENT-PAUSE"}, {"snapshot", "PREVENT-SNAPSHOT"}, {"trimming", "PREVENT-TRIM"}};
   for (const auto& [point, arg] : points) {
@@ -84,7 +84,7 @@ void MigrationSteps::hold(const HoldStep& step) {
   }
 }
 
-Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
+Json MigrationSteps::find_stored_keys(const scenario::StoredKeysAction& step) {
   return filter_to_vector(step.keys, [&](const std::string& key) {
     const auto has_key = [&](const node::Keys& slot) { return slot.contains(key); };
     return std::ranges::any_of(cluster_.node(step.node).state().keys.by_slot(), has_key);

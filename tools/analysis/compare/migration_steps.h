@@ -17,12 +17,14 @@ class MigrationSteps {
       : cluster_(cluster), names_(names) {}
 
   // Makes the node's migration stop before the phase `step.before`, or releases it if that is "".
-  void hold(const HoldStep& step);
+  void hold(const scenario::SuspendAction& step);
   // Releases a suspended migration source, and runs until it has paused writes to hand the slots
   // over. The target has not received the source's last message yet.
   void run_until_handoff(const std::string& node);
-  Json find_stored_keys(const StoredKeysStep& step);    // those of `step.keys` that the node stores
-  bool is_satisfied(const Condition& condition) const;  // REQUIRES: it is about a migration
+  Json find_stored_keys(
+      const scenario::StoredKeysAction& step);  // those of `step.keys` that the node stores
+  bool is_satisfied(
+      const scenario::NodeCondition& condition) const;  // REQUIRES: it is about a migration
 
   // Converts a CLUSTER GETSLOTMIGRATIONS reply, omitting times and sizes.
   Json make_jobs_json(const protocol::Reply& reply);

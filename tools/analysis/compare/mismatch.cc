@@ -279,6 +279,7 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
       .events = first_end ? first_end->event : events.size(),
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
   result.shared_error = find_shared_end(old_record.first_error, new_record.first_error);
+  result.shared_timeout = find_shared_end(old_record.first_timeout, new_record.first_timeout);
   if (const auto shared = find_shared_end(old_record.end, new_record.end)) {
     const bool is_crash = old_record.end->field.kind == FieldKind::crash;
     (is_crash ? result.shared_crash : result.why_incomplete) = shared;

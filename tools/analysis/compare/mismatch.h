@@ -60,10 +60,11 @@ struct RunComparison {
   std::optional<EarlyEnd> why_incomplete = {};  // if neither side could finish the run
   std::optional<EarlyEnd> shared_crash = {};    // if both sides have crashed at the same event
   std::optional<EarlyEnd> shared_error = {};    // if their Record::first_error is the same
+  std::optional<EarlyEnd> shared_timeout = {};  // likewise for Record::first_timeout
   std::size_t events = 0;                       // the number of events that were compared
   std::size_t replies_and_views = 0;            // how many of these were compared, for the report
   auto members() {                              // serialized for MPI
-    return std::tie(mismatches, why_incomplete, shared_crash, shared_error, events,
+    return std::tie(mismatches, why_incomplete, shared_crash, shared_error, shared_timeout, events,
                     replies_and_views);
   }
 };

@@ -26,18 +26,9 @@ std::string NameMap::intern_job(const std::string& name) {
   return fmt::format("#{}", *find_index(jobs_, name) + 1);
 }
 
-std::string NameMap::expand(const std::string& arg) const {
-  if (const auto task = find_index(std::views::keys(tasks_), arg)) return tasks_[*task].second;
-  if (arg.size() < 2 || (arg[0] != '@' && arg[0] != '%')) return arg;
-  const std::size_t dot = std::min(arg.find('.'), arg.size());
-  const Node* node = find_or_null(nodes_, arg.substr(1, dot - 1));
-  const std::string suffix = arg.substr(dot);
-  if (node == nullptr) return arg;
-  if (arg[0] == '@') return suffix.empty() ? node->id : arg;
-  if (suffix.empty()) return fmt::format("{}:{}", kIp, node->port);
-  if (suffix == ".ip") return std::string(kIp);
-  if (suffix == ".port") return std::to_string(node->port);
-  return arg;
+std::string NameMap::expand_task(const std::string& arg) const {
+  const auto task = find_index(std::views::keys(tasks_), arg);
+  return task ? tasks_[*task].second : arg;
 }
 
 std::string NameMap::normalize(std::string text) const {

@@ -23,8 +23,8 @@ class NameMap {
   // Returns the placeholder for the name of a Valkey migration job: "#1" for the first, and so on.
   std::string intern_job(const std::string& name);
 
-  // Returns the value of a placeholder. @B.old, jobs and all other arguments are left unchanged.
-  std::string expand(const std::string& arg) const;
+  // Returns the ID of a task for its placeholder, and any other argument unchanged.
+  std::string expand_task(const std::string& arg) const;
   // Replaces IDs and addresses with their placeholders.
   std::string normalize(std::string text) const;
   Json normalize(const Json& reply) const;  // applies to every string in the reply

@@ -104,13 +104,18 @@ std::string classify_label(const sim::EventLabel& label) {
   return kind.starts_with("migrate-") ? "migrate" : kind;
 }
 
-ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
-                         replay::EventScript script)
-    : TestCase(std::move(run_name), std::move(run_dialect)),
-      scenario_(replay::add_script_commands(std::move(cluster), script)),
-      script_(std::move(script)),
-      system_(scenario::build(scenario_, {.dialect = dialect}).system),
-      actions_(replay::resolve_script(script_, system_)) {}
+ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect,
+                         const scenario::Scenario& cluster, std::vector<scenario::Step> script)
+    : TestCase(std::move(run_name), std::move(run_dialect)), script_(std::move(script)) {
+  try {
+    steps::DirectedRun run = steps::resolve_steps(cluster, script_, dialect);
+    scenario_ = std::move(run.scenario);
+    system_ = run.system;
+    actions_ = std::move(run.actions);
+  } catch (const InputError& error) {
+    throw InputError(name + ": " + error.message());
+  }
+}
 
 ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect)
     : ReplayedRun(fmt::format("walk/{}", walk_seed), run_dialect,

@@ -3,7 +3,7 @@
 
 #include "tools/analysis/compare/test_case.h"
 #include "tools/analysis/compare/walk_generator.h"
-#include "tools/analysis/replay/event_script.h"
+#include "tools/cluster/steps/directed_run.h"
 
 namespace slotlab::compare {
 
@@ -14,8 +14,9 @@ std::string classify_label(const sim::EventLabel& label);
 class ReplayedRun final : public TestCase {
  public:
   // `cluster` has no operators; one is added for each connection on which `script` sends commands.
-  ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
-              replay::EventScript script);
+  // ERRORS: throws InputError, which names the run, as steps::resolve_steps() does.
+  ReplayedRun(std::string run_name, std::string run_dialect, const scenario::Scenario& cluster,
+              std::vector<scenario::Step> script);
   ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);  // a random walk
   ReplayedRun(std::string run_name, std::string run_dialect, Walk walk);
 
@@ -39,7 +40,8 @@ class ReplayedRun final : public TestCase {
   RecordedEvent record_label(sim::EventLabel label) const;
 
   scenario::Scenario scenario_;
-  replay::EventScript script_;  // empty for a walk; shrinking may remove some of its actions
+  std::vector<scenario::Step>
+      script_;  // empty for a walk; shrinking may remove some of its actions
   std::shared_ptr<const sim::System> system_;
   std::vector<sim::Action> actions_;
 };

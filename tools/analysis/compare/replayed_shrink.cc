@@ -37,15 +37,15 @@ class ReplayedRun::Shrinker {
     auto operator<=>(const Event&) const = default;
   };
 
-  ReplayedRun make_run(const replay::EventScript& script) const {
+  ReplayedRun make_run(const std::vector<scenario::Step>& script) const {
     scenario::Scenario cluster = best_->scenario_;
     cluster.operators.clear();  // The constructor makes new ones from the script.
-    return ReplayedRun(best_->name, best_->dialect, std::move(cluster), script);
+    return ReplayedRun(best_->name, best_->dialect, cluster, steps::make_optional(script));
   }
 
   // An operator cannot skip a command, so only a change of the script can remove one.
   void try_fewer_lines() {
-    replay::EventScript script = best_->script_;
+    std::vector<scenario::Step> script = best_->script_;
     const auto is_last_line_unused = [&] {
       return make_run({script.begin(), script.end() - 1}).actions_.size() >= best_->actions_.size();
     };

@@ -1,11 +1,10 @@
-// Most steps run on model nodes and on server binaries. Those on a host or with a raw packet need
-// binaries. Those of an atomic slot migration, which Valkey calls a job and Redis a task, need the
-// model. A transcript has placeholders for values that vary, such as @B for the ID of B (NameMap).
+// The runner itself executes only what observes or forges: views, raw packets, which need binaries,
+// and the steps of an atomic slot migration, which need the model. Valkey calls such a migration a
+// job, and Redis a task. Results have placeholders for values that vary, such as @B (NameMap).
 #include "tools/analysis/compare/runner.h"
 
 #include <fmt/ranges.h>
 
-#include <map>
 #include <optional>
 #include <set>
 
@@ -15,6 +14,7 @@
 #include "sim/base/text.h"
 #include "tools/analysis/compare/migration_steps.h"
 #include "tools/analysis/replay/bus_packet.h"
+#include "tools/analysis/server/run.h"
 
 namespace slotlab::compare {
 namespace {
@@ -24,20 +24,15 @@ namespace {
 constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
 constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
 constexpr sim::Duration kPollLatency = sim::milliseconds(50);  // until a poll notices a condition
-constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 
 constexpr int kMaxRestartPolls = 50;
 constexpr int kGossipSamples = 16;
 
-struct DeferredCall {
-  cluster::CallId id = 0;
-  cluster::CallResult result = {};  // The cluster frees its copy when the connection is used again.
-};
-
 class TranscriptRunner {
  public:
-  TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names)
-      : transcript_(transcript), cluster_(cluster), names_(names) {
+  TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names,
+                   steps::TimedExecutor& executor)
+      : transcript_(transcript), cluster_(cluster), names_(names), executor_(executor) {
     for (const cluster::Endpoint& node : cluster.endpoints()) {
       names_.add(node.name, node.id, node.port);
     }
@@ -46,68 +41,132 @@ class TranscriptRunner {
     }
   }
 
-  StepResult operator()(const Step& step) {
-    return std::visit([this](const auto& each) { return StepResult{execute(each)}; }, step.action);
+  StepOutput operator()(const RecordedStep& step) {
+    try {
+      if (transcript_.cluster.script && step.step.text.empty()) return run_script_step(step.step);
+      return std::visit([&](const auto& action) { return run(action, step); }, step.step.action);
+    } catch (const scenario::ImpossibleStep& error) {
+      if (!step.step.is_optional) throw;
+      return {.error = error.message()};
+    }
   }
 
  private:
   bool is_model() const { return model_steps_.has_value(); }
 
-  Json execute(const CommandStep& step) {
-    protocol::Args args;
-    for (const std::string& arg : step.args) args.push_back(names_.expand(arg));
-    const auto next_number = static_cast<std::uint32_t>(connections_.size());
-    const std::uint32_t connection =
-        connections_.emplace(step.connection, next_number).first->second;
-    const bool is_about_task = !step.task.empty() || step.record == RecordMode::tasks;
-    if (is_about_task) require_model();
-    Json result;
-    if (!step.deferred_name.empty()) {
-      const cluster::CallId id = cluster_.send_async(step.node, std::move(args), connection);
-      deferred_[step.deferred_name] = {.id = id};
-    } else if (const auto reply = cluster_.send(step.node, std::move(args), connection)) {
-      result = record_reply(step, *reply);
-    } else {
-      result = {{"type", "none"}};
-    }
-    cluster_.advance(kCommandInterval);
+  steps::StepResult execute(const scenario::Step& step) {
+    const steps::StepResult result = executor_.run(step);
+    if (result.is_impossible) throw scenario::ImpossibleStep(result.error);
     return result;
   }
 
-  StepResult execute(const WaitStep& step) {
-    const sim::Duration limit = sim::seconds(step.timeout_s);
-    const Condition& goal = step.condition;
-    if (goal.kind == Condition::Kind::converged)
-      return {.has_timed_out = !cluster_.wait_until_stable(limit)};
-    if (!cluster_.advance(limit, [&] { return is_satisfied(goal); }))
-      return {.has_timed_out = true};
-    cluster_.advance(kPollLatency);
-    // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried
-    // the jobs during each wait for one, so the same query is needed to get the same numbers.
-    if (goal.kind == Condition::Kind::job_is) require_model().query_jobs(goal.node);
+  // The result of a step in the background is compared once the script has ended.
+  StepOutput run_script_step(const scenario::Step& step) {
+    if (!step.background) {
+      const steps::StepResult result = execute(step);
+      return {describe_result(step, result), result.error};
+    }
+    const std::size_t position = background_results_.size();
+    background_results_.push_back("none");
+    executor_.run(step, [this, &step, position](const steps::StepResult& result) {
+      const Json value = describe_result(step, result);
+      background_results_[position] = value.is_null() ? Json(result.error) : value;
+      if (result.violation && !step.is_optional)
+        background_error_ = "in the background, " + result.error;
+    });
     return {};
   }
 
-  Json execute(const sim::Fault& fault) {
-    cluster_.inject(fault);
-    if (fault.kind != sim::FaultKind::crash || !fault.recovery) return nullptr;  // not a restart
-    // Valkey 9.1 needs longer than one delay before it listens.
-    for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
-      cluster_.advance(kRestartDelay);
-      if (is_model() || cluster_.query(fault.actor, {"PING"})) break;
+  // Returns the replies to a command, or the output of a tool, or else null.
+  Json describe_result(const scenario::Step& step, const steps::StepResult& result) {
+    if (result.log) {  // A tool lists the nodes in a random order.
+      const std::string text = names_.normalize(*result.log);
+      std::vector<std::string_view> lines = split(text, '\n');
+      std::ranges::sort(lines);
+      return fmt::to_string(fmt::join(lines, " | "));
     }
-    update_id(fault.actor);
-    return nullptr;
+    const auto* const send = std::get_if<scenario::SendAction>(&step.action);
+    if (send == nullptr) return nullptr;
+    Json replies = Json::array();
+    for (const std::string& node : send->nodes) {
+      const protocol::Reply* const reply = find_or_null(result.replies, node);
+      // INFO and CLUSTER NODES have times and counters. An assertion says which part matters.
+      if (reply && send->assertion && contains(reply->text, '\n')) return nullptr;
+      replies.push_back(reply ? names_.normalize(reply_to_json(*reply)) : Json{{"type", "none"}});
+    }
+    return replies.size() == 1 ? replies.front() : Json{{"type", "array"}, {"value", replies}};
   }
 
-  Json execute(const HandoffStep& step) {
-    require_model().run_until_handoff(step.source);
-    return execute(step.fault);
+  StepOutput run(const scenario::SettleAction&, const RecordedStep& recorded) {
+    const std::string error = execute(recorded.step).error;
+    return {background_results_.empty() ? Json() : background_results_,
+            error.empty() ? background_error_ : error};
   }
 
-  Json execute(const SleepStep& step) {
-    cluster_.advance(sim::milliseconds(step.ms));
-    return nullptr;
+  template <class Other>
+  StepOutput run(const Other&, const RecordedStep& recorded) {
+    const steps::StepResult result = execute(recorded.step);
+    return {.error = result.error};
+  }
+
+  StepOutput run(const scenario::SendAction& send, const RecordedStep& recorded) {
+    if (!recorded.task.empty() || recorded.record == RecordMode::tasks) require_model();
+    scenario::Step step = recorded.step;
+    for (oper::CommandArg& arg : std::get<scenario::SendAction>(step.action).command.args)
+      arg.text = names_.expand_task(arg.text);
+    const steps::StepResult result = execute(step);
+    StepOutput output{.error = result.error};
+    if (send.reply_name.empty())
+      output.value =
+          result.reply() ? record_reply(recorded, *result.reply()) : Json{{"type", "none"}};
+    executor_.advance(kCommandInterval);
+    output.has_no_reply = send.reply_name.empty() && !result.reply() &&
+                          cluster_.status(send.node()) != sim::Status::down;
+    return output;
+  }
+
+  // Returns null if the reply has not arrived.
+  StepOutput run(const scenario::ReplyAction& action, const RecordedStep& recorded) {
+    const std::optional<protocol::Reply> reply = execute(recorded.step).reply();
+    const bool is_awaited = action.within.us > 0 && recorded.result.is_null();
+    if (!reply && is_awaited) return {.error = "the wait times out"};
+    return {reply ? names_.normalize(reply_to_json(*reply)) : Json(nullptr)};
+  }
+
+  StepOutput run(const scenario::AwaitAction& await, const RecordedStep& recorded) {
+    const scenario::NodeCondition& goal = await.condition;
+    const StepOutput timeout{.error = "the wait times out"};
+    if (goal.kind == scenario::NodeCondition::Kind::converged)
+      return cluster_.wait_until_stable(await.within) ? StepOutput{} : timeout;
+    const auto has_state = [&] { return require_model().is_satisfied(goal); };
+    const bool holds = goal.is_of_migration() ? cluster_.advance(await.within, has_state)
+                                              : execute(recorded.step).error.empty();
+    if (!holds) return timeout;
+    executor_.advance(kPollLatency);
+    // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried
+    // the jobs during each wait for one, so the same query is needed to get the same numbers.
+    if (goal.kind == scenario::NodeCondition::Kind::job_is) require_model().query_jobs(goal.node);
+    return {};
+  }
+
+  StepOutput run(const scenario::FaultAction& action, const RecordedStep& recorded) {
+    const steps::StepResult result = execute(recorded.step);
+    const sim::Fault& fault = action.fault;
+    if (fault.kind == sim::FaultKind::crash && fault.recovery) {
+      // Valkey 9.1 needs longer than one delay before it listens.
+      for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
+        executor_.advance(kRestartDelay);
+        if (is_model() || cluster_.query(fault.actor, {"PING"})) break;
+      }
+      update_id(fault.actor);
+    }
+    return {.error = result.error};
+  }
+
+  StepOutput run(const scenario::HandoffAction& handoff, const RecordedStep&) {
+    require_model().run_until_handoff(handoff.source);
+    execute({scenario::FaultAction{handoff.fault}});
+    return {};
   }
 
   cluster::ProcessCluster& require_servers() {
@@ -130,9 +189,10 @@ class TranscriptRunner {
   }
 
   // Gossip is a random sample, so the packet is sent until the replies have all possible entries.
-  Json execute(const PacketStep& step) {
+  StepOutput run(const scenario::PacketAction& step, const RecordedStep&) {
     const auto heartbeats = exchange_packets(step.sender, replay::make_probe_packet());
-    if (heartbeats.empty()) throw InputError(step.sender + " does not reply to a PING");
+    if (heartbeats.empty())
+      throw scenario::ImpossibleStep(step.sender + " does not reply to a PING");
     std::string packet = heartbeats.back().bytes;  // a genuine PONG of the sender, as a template
     replay::set_packet_field(packet, "type", 0);   // PING
     for (const auto& [name, value] : step.fields) replay::set_packet_field(packet, name, value);
@@ -144,57 +204,34 @@ class TranscriptRunner {
         for (const auto& [id, is_failing] : reply.gossip) parts.insert("gossip about " + id);
       }
     }
-    return parts.empty() ? "none" : names_.normalize(fmt::to_string(fmt::join(parts, ", ")));
+    return {parts.empty() ? "none" : names_.normalize(fmt::to_string(fmt::join(parts, ", ")))};
   }
 
-  Json execute(const HostStep& step) {
-    cluster::ProcessCluster& servers = require_servers();
-    sim::process::Simulation& simulation = servers.simulation();
-    const sim::process::HostId host = servers.host(step.node);
-    if (step.kind == HostStep::Kind::terminate) servers.terminate(step.node);
-    if (step.kind == HostStep::Kind::move) servers.move_node(step.node, step.former_holder);
-    if (step.kind == HostStep::Kind::wipe) {
-      for (const std::string& path : simulation.list_files(host))
-        simulation.remove_file(host, path);
+  StepOutput run(const scenario::SuspendAction& suspend, const RecordedStep&) {
+    require_model().hold(suspend);
+    return {};
+  }
+
+  StepOutput run(const scenario::InspectAction& inspect, const RecordedStep&) {
+    for (const std::string& node : inspect.nodes) {  // Any step of a script may have changed it.
+      if (transcript_.cluster.script) update_id(node);
     }
-    if (step.kind == HostStep::Kind::edit) {
-      std::string text = servers.read_nodes_conf(step.node);
-      replace_all(text, step.old_text, step.new_text);
-      simulation.write_file(host, "nodes.conf", text);
-    }
-    return nullptr;
+    return {collect_views(inspect.nodes)};
   }
 
-  Json execute(const HoldStep& step) {
-    require_model().hold(step);
-    return nullptr;
+  StepOutput run(const scenario::StoredKeysAction& stored, const RecordedStep&) {
+    return {require_model().find_stored_keys(stored)};
   }
-
-  // Waits only if the transcript expects a reply. Returns null if the reply has not arrived.
-  Json execute(const DeferredReplyStep& step) {
-    DeferredCall* const call = find_or_null(deferred_, step.name);
-    if (call == nullptr) return nullptr;  // shrinking has removed the command
-    if (!call->result.complete) {
-      const auto is_complete = [&] { return cluster_.poll(call->id).complete; };
-      if (!step.reply.is_null() && !is_complete())
-        cluster_.advance(kDeferredReplyTimeout, is_complete);
-      call->result = cluster_.poll(call->id);
-    }
-    const auto& response = call->result.reply;
-    return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
-  }
-
-  Json execute(const ViewStep& step) { return collect_views(step.nodes); }
-  Json execute(const StoredKeysStep& step) { return require_model().find_stored_keys(step); }
 
   // Registers the IDs that a command has created, and returns its reply in transcript format.
-  Json record_reply(const CommandStep& step, const protocol::Reply& reply) {
+  Json record_reply(const RecordedStep& step, const protocol::Reply& reply) {
     if (step.record == RecordMode::jobs && !reply.is_error()) {
       return {{"type", "array"}, {"value", require_model().make_jobs_json(reply)}};
     }
     if (!step.task.empty()) names_.add_task(step.task, reply.text);
-    if (cluster::is_call_of(step.args, "CLUSTER RESET HARD") && !reply.is_error())
-      update_id(step.node);
+    const scenario::SendAction& send = *step.get_if<scenario::SendAction>();
+    if (cluster::is_call_of(send.words(), "CLUSTER RESET HARD") && !reply.is_error())
+      update_id(send.node());
     return reduce_reply(names_.normalize(reply_to_json(reply)), step.record);
   }
 
@@ -219,30 +256,6 @@ class TranscriptRunner {
     return views;
   }
 
-  bool is_satisfied(const Condition& condition) {
-    using enum Condition::Kind;
-    const Condition::Kind kind = condition.kind;
-    const properties::NodeSnapshot node = cluster_.snapshot_node(condition.node);
-    if (node.status != sim::Status::up || !node.view) return false;
-    if (kind == job_is || kind == task_is || kind == task_retried)
-      return require_model().is_satisfied(condition);
-    const properties::LocalView& view = *node.view;
-    if (kind == is_master) return view.myself().master;
-    if (kind == is_ok) return view.state_ok;
-    if (kind == is_down) return !view.state_ok;
-    if (kind == in_sync) return node.in_sync == true;
-    if (kind == is_replica_of)
-      return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
-    if (kind == sees_slot_at) {
-      const protocol::NodeLine* owner = view.find_owner(condition.slot);
-      return owner != nullptr && owner->id == names_.find_id(condition.other);
-    }
-    SIM_ASSERT(kind == sees_fail || kind == sees_ok, "'converged' is not a per-node condition");
-    const protocol::NodeLine* other = view.find_node(names_.find_id(condition.other));
-    if (other == nullptr) return false;
-    return kind == sees_fail ? other->fail : !other->fail && !other->pfail;
-  }
-
   MigrationSteps& require_model() {
     if (is_model()) return *model_steps_;
     throw InputError("the steps of an atomic slot migration cannot run on a binary");
@@ -251,9 +264,10 @@ class TranscriptRunner {
   const Transcript& transcript_;
   cluster::Cluster& cluster_;
   NameMap& names_;
-  std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
-  std::map<std::string, DeferredCall> deferred_;      // by name
-  std::optional<MigrationSteps> model_steps_;         // set if the cluster consists of model nodes
+  steps::TimedExecutor& executor_;
+  Json background_results_ = Json::array();
+  std::string background_error_;
+  std::optional<MigrationSteps> model_steps_;  // set if the cluster consists of model nodes
 };
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.
@@ -271,18 +285,18 @@ std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcr
   std::vector<protocol::SlotRange> slots;
   const auto add = [&](protocol::Slot slot) { slots.push_back({slot, slot}); };
   for (const protocol::Slot slot : transcript.watched_slots) add(slot);
-  for (const Step& step : transcript.steps) {
-    if (const auto* command = std::get_if<CommandStep>(&step.action)) {
+  for (const RecordedStep& step : transcript.steps) {
+    if (const auto* command = step.get_if<scenario::SendAction>()) {
       // Any argument may be a slot or a key. Modelling an extra slot individually is safe.
-      for (const std::string& arg : command->args) {
+      const protocol::Args words = command->words();
+      for (const std::string& arg : words) {
         if (const auto slot = protocol::parse_slot(arg)) add(*slot);
-        if (!cluster::is_call_of(command->args, "CLUSTER")) add(protocol::key_slot(arg));
+        if (!cluster::is_call_of(words, "CLUSTER")) add(protocol::key_slot(arg));
       }
-    } else if (const auto* wait = std::get_if<WaitStep>(&step.action)) {
-      const Condition::Kind kind = wait->condition.kind;
-      if (kind == Condition::Kind::sees_slot_at || kind == Condition::Kind::job_is) {
+    } else if (const auto* wait = step.get_if<scenario::AwaitAction>()) {
+      using enum scenario::NodeCondition::Kind;
+      if (wait->condition.kind == sees_slot_at || wait->condition.kind == job_is)
         add(wait->condition.slot);
-      }
     }
   }
   return slots;
@@ -306,6 +320,8 @@ Json reduce_reply(Json reply, RecordMode record) {
 std::unique_ptr<cluster::ProcessCluster> start_servers(
     const Transcript& transcript, const cluster::ServerBinary& binary,
     const sim::process::SimulationOptions& simulation) {
+  if (transcript.cluster.script)
+    return run::start_servers(transcript.cluster, {{"", binary}}, simulation);
   scenario::Scenario scenario = transcript.cluster;
   // The transcripts were recorded with these settings.
   scenario.servers.options = {{{"repl-ping-replica-period"}, "1"},
@@ -320,18 +336,9 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
   return servers;
 }
 
-StepExecutor make_step_executor(const Transcript& transcript, cluster::Cluster& cluster,
-                                NameMap& names) {
-  return TranscriptRunner(transcript, cluster, names);
-}
-
-Json find_recorded_result(const Step::Action& action) {
-  if (const auto* step = std::get_if<ViewStep>(&action)) return step->views;
-  if (const auto* step = std::get_if<DeferredReplyStep>(&action)) return step->reply;
-  if (const auto* step = std::get_if<StoredKeysStep>(&action)) return step->found;
-  const auto* command = std::get_if<CommandStep>(&action);
-  if (command == nullptr || !command->deferred_name.empty()) return nullptr;
-  return reduce_reply(command->reply, command->record);
+StepRunner make_step_runner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names,
+                            steps::TimedExecutor& executor) {
+  return TranscriptRunner(transcript, cluster, names, executor);
 }
 
 }  // namespace slotlab::compare

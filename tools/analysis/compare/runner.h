@@ -1,5 +1,5 @@
-// Runs the steps of a transcript (transcript.h) on any backend. The results have the same form as
-// the recorded ones, so that the two can be compared.
+// Passes the steps of a transcript (transcript.h) to a steps::TimedExecutor, and observes the
+// nodes. The results have the same form as the recorded ones, so that the two can be compared.
 #pragma once
 
 #include <functional>
@@ -9,16 +9,18 @@
 #include "tools/analysis/compare/name_map.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/steps/timed_executor.h"
 
 namespace slotlab::compare {
 
-struct StepResult {
-  Json value = nullptr;        // the reply, views or keys; null for other steps
-  bool has_timed_out = false;  // the condition of a wait was not met
+struct StepOutput {
+  Json value = nullptr;       // the reply, views or keys; null for other steps
+  std::string error = {};     // why the step has failed, or an optional one was impossible
+  bool has_no_reply = false;  // from a node that is still running
 };
 
-// Returns the transcript's watched slots, and the slots that its commands, keys and waits mention.
-// The model must represent each of them individually.
+// Returns the transcript's watched slots, and the slots that its commands, keys and waits
+// mention. The model must represent each of them individually.
 std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript);
 
 // Returns the view of a node, as a transcript records it.
@@ -33,14 +35,12 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
     const Transcript& transcript, const cluster::ServerBinary& binary,
     const sim::process::SimulationOptions& simulation);
 
-// Executes the next step. ERRORS: throws InputError if the backend cannot execute it.
-using StepExecutor = std::function<StepResult(const Step&)>;
+// Executes the next step. ERRORS: throws InputError if it is impossible, and not optional.
+using StepRunner = std::function<StepOutput(const RecordedStep&)>;
 
-// The executor keeps references to all arguments. It enters the nodes' IDs and addresses in
+// The runner keeps references to all arguments. It enters the nodes' IDs and addresses in
 // `names`. REQUIRES: `cluster` was started from `transcript.cluster`.
-StepExecutor make_step_executor(const Transcript& transcript, cluster::Cluster& cluster,
-                                NameMap& names);
-// Returns the StepResult::value that the transcript has recorded on real servers.
-Json find_recorded_result(const Step::Action& action);
+StepRunner make_step_runner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names,
+                            steps::TimedExecutor& executor);
 
 }  // namespace slotlab::compare

@@ -115,9 +115,9 @@ std::vector<TestCasePtr> make_probe_runs(const SuiteOptions& options,
   for (const replay::Probe& probe : replay::list_probes()) {
     const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), name_suffix);
     if (!options.selects(name)) continue;
-    const auto run = std::make_shared<ReplayedRun>(name, options.dialect,
-                                                   replay::load_script_cluster(probe.scenario),
-                                                   replay::split_script(probe.events));
+    const scenario::Scenario cluster = steps::load_run_cluster(probe.scenario);
+    const auto run = std::make_shared<ReplayedRun>(
+        name, options.dialect, cluster, steps::parse_directed_steps(probe.events, cluster));
     run->probed_rule = probe.rule;
     insert_by_cluster(runs, run);
   }
@@ -126,7 +126,7 @@ std::vector<TestCasePtr> make_probe_runs(const SuiteOptions& options,
 
 scenario::Scenario load_directed_cluster(const std::string& yaml) {
   constexpr std::uint8_t kMaxRepeats = 8;
-  scenario::Scenario cluster = replay::load_script_cluster(yaml);
+  scenario::Scenario cluster = steps::load_run_cluster(yaml);
   scenario::FaultSpec& crash = cluster.faults.emplace_back();
   crash.any = true;  // on any node
   crash.max_count = kMaxRepeats;
@@ -138,20 +138,22 @@ scenario::Scenario load_directed_cluster(const std::string& yaml) {
 
 std::vector<TestCasePtr> make_directed_runs(const SuiteOptions& options) {
   std::vector<TestCasePtr> runs;
-  const auto add = [&](const std::string& group, const SuiteEntry& entry) {
+  const auto add = [&](const std::string& group, const SuiteEntry& entry, bool is_for_dialect) {
     const std::string name = group + "/" + entry.name;
     if (!options.selects(name)) return;
-    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
-                                                          load_directed_cluster(entry.cluster),
-                                                          replay::split_script(entry.events)));
+    const scenario::Scenario cluster = load_directed_cluster(entry.cluster);
+    std::vector<scenario::Step> script = steps::parse_directed_steps(entry.events, cluster);
+    if (!is_for_dialect) script = steps::make_optional(std::move(script));
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect, cluster, script));
   };
-  for (const SuiteEntry& entry : list_directed_runs()) add("directed", entry);
+  for (const SuiteEntry& entry : list_directed_runs()) add("directed", entry, true);
   const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);
   const Json generated = Json::parse(read_generated_runs());
   for (const Json& run : generated.at("runs")) {
     const auto text = [&](const char* key) { return run.at(key).get<std::string>(); };
     if (!suits_dialect(text("dialect"), dialect)) continue;
-    add("generated", {text("name"), text("cluster"), text("events")});
+    add("generated", {text("name"), text("cluster"), text("events")},
+        protocol::is_same_dialect(text("dialect"), options.dialect));
   }
   return runs;
 }
@@ -206,9 +208,9 @@ std::vector<TestCasePtr> make_recorded_runs(const SuiteOptions& options,
   std::vector<TestCasePtr> runs;
   for (Transcript transcript : transcripts) {
     // The final views were recorded after convergence, so wait for it before comparing them.
-    transcript.steps.push_back({.action = WaitStep{.condition = {}, .text = "converged"}});
+    transcript.steps.push_back({{scenario::AwaitAction{.text = "converged"}}});
     transcript.steps.push_back(
-        {.action = ViewStep{transcript.cluster.node_names(), transcript.final_views}});
+        {{scenario::InspectAction{transcript.cluster.node_names()}}, transcript.final_views});
     for (const std::string& server : transcript.servers) {
       const std::string name = make_dialect_name(server) + "/" + transcript.file;
       if (!options.selects(name)) continue;

@@ -1,173 +1,55 @@
-// Reads directed.runs and timed.runs in scenarios/suite, and the user's own runs. Parses the events
-// of a timed run, such as "A: GET k; kill A; wait 3 B is ok; look".
+// Reads directed.runs and timed.runs in scenarios/suite, and the user's own runs.
 #include "tools/analysis/compare/suite_tables.h"
 
 #include <fmt/ranges.h>
 
-#include <iomanip>
 #include <ranges>
-#include <span>
-#include <sstream>
 
 #include "models/scenario/load.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/requests.h"
+#include "models/scenario/script.h"
+#include "models/scenario/server_options.h"
+#include "models/scenario/step_syntax.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/bus_packet.h"
-#include "tools/analysis/replay/event_script.h"
+#include "tools/cluster/steps/directed_run.h"
 
 namespace slotlab::compare {
 namespace {
 
 using Words = std::vector<std::string>;
 
-// The events of a timed run other than commands.
-struct TimedEventSyntax {
-  std::string keyword, usage;
-  std::size_t min_args, max_args;
-  std::size_t nodes;  // how many of the first arguments are nodes
-};
-constexpr std::size_t kAnyNumber = SIZE_MAX;
-const std::vector<TimedEventSyntax> kTimedEvents = {
-    {"reply", "&NAME", 1, 1, 0},
-    {"sleep", "MILLISECONDS", 1, 1, 0},
-    {"wait", "SECONDS CONDITION", 2, kAnyNumber, 0},
-    {"look", "[NODE]...", 0, kAnyNumber, kAnyNumber},
-    {"kill", "NODE", 1, 1, 1},
-    {"terminate", "NODE", 1, 1, 1},
-    {"power-loss", "NODE", 1, 1, 1},
-    {"restart", "NODE", 1, 1, 1},
-    {"pause", "NODE", 1, 1, 1},
-    {"resume", "NODE", 1, 1, 1},
-    {"wipe", "NODE", 1, 1, 1},
-    {"partition", "NODE NODE...", 2, kAnyNumber, kAnyNumber},
-    {"heal", "NODE NODE...", 2, kAnyNumber, kAnyNumber},
-    {"reset", "NODE NODE...", 2, kAnyNumber, kAnyNumber},
-    {"delay", "NODE NODE MILLISECONDS", 3, 3, 2},
-    {"move", "NODE [NODE]", 1, 2, 2},
-    {"edit", "NODE OLD NEW", 3, 3, 1},
-    {"ping", "SENDER RECEIVER [FIELD VALUE]...", 2, kAnyNumber, 2}};
-
-void require_known(std::string_view noun, const std::string& name, const Words& known) {
-  if (!contains(known, name)) throw InputError(scenario::format_unknown(noun, name, known));
-}
-
-void check_timed_arguments(const std::string& keyword, const Words& args, const Words& nodes) {
-  require_known("event", keyword, map_to_vector(kTimedEvents, &TimedEventSyntax::keyword));
-  const TimedEventSyntax& syntax = *find_by(kTimedEvents, &TimedEventSyntax::keyword, keyword);
-  if (args.size() < syntax.min_args || args.size() > syntax.max_args)
-    throw InputError(fmt::format("expected '{} {}'", keyword, syntax.usage));
-  for (std::size_t i = 0; i < std::min(syntax.nodes, args.size()); ++i)
-    require_known("node", args[i], nodes);
-}
-
-// Splits at spaces, except within double quotes.
-Words split_quoted(std::string_view text) {
-  std::istringstream input{std::string(text)};
-  Words words;
-  for (std::string word; input >> std::quoted(word);) words.push_back(word);
-  return words;
-}
-
-CommandStep make_timed_command(const Words& event, const Words& nodes) {
-  if (event.size() == 1) throw InputError("expected a command");
-  CommandStep command;
-  command.node = replay::find_receiver(event);
-  require_known("node", command.node, nodes);
-  command.connection = replay::find_connection(event);  // "A/2" in "A/2: GET k"
-  command.args.assign(event.begin() + 1, event.end());
-  const std::size_t mark = command.connection.find('&');  // "A/&1": the reply is read later
-  if (mark != std::string::npos) command.deferred_name = command.connection.substr(mark);
-  return command;
-}
-
-std::uint32_t parse_timed_number(const std::string& word) {
-  if (const auto number = read_number<std::uint32_t>(word)) return *number;
-  throw InputError("expected a number, found " + quote_input(word));
-}
-
-std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Words& args) {
-  const std::string& node = args.at(0);
-  if (keyword == "terminate") return {HostStep{HostStep::Kind::terminate, node}};
-  if (keyword == "wipe") return {HostStep{HostStep::Kind::wipe, node}};
-  if (keyword == "move")  // to a new address or, in "move A B", to that of B
-    return {HostStep{HostStep::Kind::move, node, args.size() > 1 ? args[1] : ""}};
-  if (keyword == "edit" && args.at(1).empty()) throw InputError("the text to replace is empty");
-  if (keyword == "edit")  // "edit A OLD NEW" replaces text in nodes.conf
-    return {HostStep{HostStep::Kind::edit, node, {}, args.at(1), args.at(2)}};
-  if (keyword == "power-loss") return {sim::Fault{.actor = node, .power_loss = true}};
-  sim::Fault fault = parse_recorded_fault(keyword);
-  fault.actor = node;
-  if (args.size() == 1) return {fault};
-  if (fault.kind == sim::FaultKind::delay) {  // "delay A B 200"
-    fault.peer = args[1];
-    fault.one_way = true;
-    fault.delay = sim::milliseconds(parse_timed_number(args.at(2)));
-    return {fault};
-  }
-  std::vector<Step::Action> faults;  // "partition A B C" cuts A off from B, and from C
-  for (const std::string& peer : std::span(args).subspan(1)) {
-    fault.peer = peer;
-    faults.emplace_back(fault);
-  }
-  return faults;
-}
-
-PacketStep parse_timed_packet(const Words& args) {
-  PacketStep step{args.at(0), args.at(1)};  // "ping SENDER RECEIVER [FIELD VALUE]..."
-  std::string sample = replay::make_probe_packet();
-  for (std::size_t i = 2; i < args.size(); i += 2) {
-    try {
-      step.fields[args[i]] = parse_timed_number(args.at(i + 1));
-      replay::set_packet_field(sample, args[i], 0);
-    } catch (const std::out_of_range&) {
-      throw InputError("expected a field of a packet and its value, found " + quote_input(args[i]));
+// Checks what the grammar cannot know. ERRORS: throws InputError without a location.
+void check_timed_step(const scenario::Step& step, const std::vector<RecordedStep>& earlier) {
+  if (const auto* packet = std::get_if<scenario::PacketAction>(&step.action)) {
+    std::string sample = replay::make_probe_packet();
+    for (const auto& [field, value] : packet->fields) {
+      try {
+        replay::set_packet_field(sample, field, 0);
+      } catch (const std::out_of_range&) {
+        throw InputError("expected a field of a packet, found " + quote_input(field));
+      }
     }
   }
-  return step;
-}
-
-WaitStep parse_timed_wait(const Words& args, const Words& nodes) {
-  const std::string text = join_with_spaces({args.begin() + 1, args.end()});
-  const std::optional<Condition> condition = parse_condition(text);
-  if (!condition) throw InputError("expected a condition such as 'A is master' or 'A sees B fail'");
-  for (const std::string& node : {condition->node, condition->other}) {
-    if (!node.empty()) require_known("node", node, nodes);
-  }
-  return {*condition, text, parse_timed_number(args.at(0))};
-}
-
-DeferredReplyStep parse_timed_reply(const std::string& name, const std::vector<Step>& earlier) {
-  for (const Step& step : earlier) {
-    const auto* command = std::get_if<CommandStep>(&step.action);
-    if (command != nullptr && command->deferred_name == name)
-      return {.name = name, .reply = nullptr};
-  }
-  throw InputError("no earlier command has this connection, as in 'A/&1: GET k'");
-}
-
-// `run` has the cluster and the earlier steps. ERRORS: throws InputError without a location.
-std::vector<Step::Action> parse_timed_event(const Words& event, const Transcript& run) {
-  if (event.empty()) return {};
-  const Words nodes = run.cluster.node_names();
-  if (!replay::find_connection(event).empty()) return {make_timed_command(event, nodes)};
-  const std::string& keyword = event[0];
-  const Words args(event.begin() + 1, event.end());
-  check_timed_arguments(keyword, args, nodes);
-  if (keyword == "reply") return {parse_timed_reply(args.at(0), run.steps)};
-  if (keyword == "sleep") return {SleepStep{.ms = parse_timed_number(args.at(0))}};
-  if (keyword == "look") return {ViewStep{.nodes = args.empty() ? nodes : args, .views = nullptr}};
-  if (keyword == "ping") return {parse_timed_packet(args)};
-  if (keyword == "wait") return {parse_timed_wait(args, nodes)};
-  return parse_timed_fault(keyword, args);
+  const auto* reply = std::get_if<scenario::ReplyAction>(&step.action);
+  const auto has_reply = [&](const RecordedStep& each) {
+    const auto* send = each.get_if<scenario::SendAction>();
+    return send != nullptr && send->reply_name == reply->name;
+  };
+  if (reply != nullptr && std::ranges::none_of(earlier, has_reply))
+    throw InputError("no earlier command has this connection, as in 'A/&1> GET k'");
 }
 
 // ERRORS: throws InputError, whose location is not that in the file of the run.
 scenario::Scenario load_timed_cluster(const std::string& yaml) {
-  for (const scenario::Key& key : scenario::parse_tree(yaml, "cluster").keys)
-    require_known("key", key.text, {"cluster", "servers", "views", "current-epoch"});
-  scenario::Scenario cluster = replay::load_script_cluster(yaml);
+  const Words known = {"cluster", "servers", "views", "current-epoch"};
+  for (const scenario::Key& key : scenario::parse_tree(yaml, "cluster").keys) {
+    if (!contains(known, key.text))
+      throw InputError(scenario::format_unknown("key", key.text, known));
+  }
+  scenario::Scenario cluster = steps::load_run_cluster(yaml);
   if (cluster.nodes.size() > 9) throw InputError("a script can have at most 9 nodes");
   char digit = '1';  // the IDs are 111..., 222... and so on
   for (scenario::NodeSpec& node : cluster.nodes) {
@@ -188,16 +70,69 @@ Transcript make_timed_transcript(const SuiteEntry& entry, const std::string& fil
   transcript.options = transcript.cluster.servers.options;
   transcript.inspected_keys = {"{b}1", "{b}2"};
   transcript.watched_slots = {3300};  // the slot of {b}
-  for (const std::string_view event : split(entry.events, ';')) {
-    const Words words = split_quoted(event);
+  const scenario::StepScope scope =
+      scenario::make_step_scope(scenario::kInTimedRun, transcript.cluster.node_names());
+  for (const std::string& text : scenario::split_steps(entry.events)) {
     try {
-      for (Step::Action& action : parse_timed_event(words, transcript))
-        transcript.steps.push_back({.action = std::move(action)});
+      const scenario::Step step = scenario::parse_step(text, scope);
+      check_timed_step(step, transcript.steps);
+      transcript.steps.push_back({step});
     } catch (const InputError& error) {
-      throw InputError(file, entry.events_at,
-                       "in " + quote_input(join_with_spaces(words)) + ": " + error.message());
+      throw InputError(file, entry.events_at, "in " + quote_input(text) + ": " + error.message());
     }
   }
+  return transcript;
+}
+
+// Adds a last look at each reply that the run has not waited for, so that none is left uncompared.
+Transcript read_all_replies(Transcript transcript) {
+  Words names;
+  for (const RecordedStep& step : transcript.steps) {
+    const auto* send = step.get_if<scenario::SendAction>();
+    if (send && !send->reply_name.empty() && !step.step.is_optional)
+      append_if_absent(names, send->reply_name);
+  }
+  for (const std::string& name : names) transcript.steps.push_back({{scenario::ReplyAction{name}}});
+  return transcript;
+}
+
+// The builds are compared in the result of each step, and in the state in which they then settle.
+Transcript make_script_transcript(const scenario::Scenario& scenario, const std::string& path) {
+  Words others;
+  if (!scenario.operators.empty()) others.emplace_back("'operators'");
+  if (!scenario.clients.sessions.empty()) others.emplace_back("'clients'");
+  if (!scenario.faults.empty()) others.emplace_back("'faults'");
+  if (!scenario::list_binary_names(scenario).empty()) others.emplace_back("named binaries");
+  if (!others.empty()) {
+    throw InputError(path, {},
+                     fmt::format("a comparison runs only the 'script', and would ignore the {}",
+                                 fmt::join(others, " and the ")));
+  }
+  Transcript transcript;
+  transcript.file = path;
+  transcript.name = "script";
+  transcript.cluster = scenario;
+  for (const scenario::Step& step : scenario::script_steps(scenario)) {
+    transcript.steps.push_back({step});
+    const auto* send = std::get_if<scenario::SendAction>(&step.action);
+    if (const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action))
+      append_if_absent(transcript.watched_slots, migrate->slots.first);
+    for (const protocol::SlotRange& slots : send ? send->command.slots : protocol::SlotRanges())
+      append_if_absent(transcript.watched_slots, slots.first);
+    for (const oper::CommandArg& arg :
+         send ? send->command.args : std::vector<oper::CommandArg>()) {
+      if (arg.kind == oper::CommandArg::Kind::key)
+        append_if_absent(transcript.inspected_keys, arg.text);
+    }
+  }
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    append_range(transcript.inspected_keys, node.key_names());
+    for (const scenario::KeysInSlot& keys : node.keys)
+      append_if_absent(transcript.watched_slots, keys.slot.value);
+  }
+  const auto scope = scenario::make_step_scope(scenario::kInTimedRun, scenario.node_names());
+  for (const scenario::Step& step : scenario::parse_steps("settle; inspect", scope))
+    transcript.steps.push_back({step});
   return transcript;
 }
 
@@ -292,15 +227,16 @@ OwnRuns load_own_runs(const std::string& path) {
   if (contains(scenario::parse_tree(text, path).keys, "runs", &scenario::Key::text)) {
     const SuiteFile file =
         parse_suite_file(text, path, parse_suite_file(read_timed_runs(), "timed.runs").definitions);
-    return {.timed = map_to_vector(
-                file.entries, [&](const auto& each) { return make_timed_transcript(each, path); })};
+    return {.timed = map_to_vector(file.entries, [&](const auto& each) {
+              return read_all_replies(make_timed_transcript(each, path));
+            })};
   }
   const scenario::Scenario scenario = scenario::load_for_serving(text, path);
-  const Words ignored = scenario.script ? Words{"'script'"} : scenario::list_unmodelled(scenario);
-  if (!ignored.empty()) {
+  if (scenario.script) return {.timed = {make_script_transcript(scenario, path)}};
+  if (const Words ignored = scenario::list_unmodelled(scenario); !ignored.empty()) {
     throw InputError(path, {},
-                     fmt::format("runs of the model would ignore the scenario's {}; use a script "
-                                 "in the notation of scenarios/suite/timed.runs instead",
+                     fmt::format("runs of the model would ignore the scenario's {}; use a 'script' "
+                                 "instead of its operators",
                                  fmt::join(ignored, ", ")));
   }
   return {.scenario = scenario};

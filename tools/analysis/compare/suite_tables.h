@@ -30,8 +30,8 @@ const char* read_directed_runs();  // the text of that file
 std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect);
 const char* read_timed_runs();  // the text of that file
 
-// The runs of a file that the user has written: a script in the notation of timed.runs, whose
-// macros and default cluster it inherits, or a scenario, through which random walks are taken.
+// The runs of a file that the user has written. It is like timed.runs, whose macros and default
+// cluster it inherits; or a scenario with a script; or one through which random walks are taken.
 struct OwnRuns {
   std::vector<Transcript> timed = {};
   std::optional<scenario::Scenario> scenario = {};

@@ -46,7 +46,8 @@ struct Record {
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   std::vector<replay::Intervention> interventions = {};  // commands that a replay has added
   std::optional<RunEnd> end = {};                        // unset if the run is complete
-  std::optional<RunEnd> first_error = {};  // of a timed run: an error reply, or a wait in vain
+  std::optional<RunEnd> first_error = {};    // of a timed run: an error reply, or a wait in vain
+  std::optional<RunEnd> first_timeout = {};  // of a wait that is not optional
   std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 
   // Records that the side cannot execute the latest event.

@@ -11,9 +11,12 @@
 #include <span>
 
 #include "models/protocol/reply_reader.h"
+#include "models/scenario/script.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/runner.h"
 #include "tools/analysis/replay/observer.h"
+#include "tools/analysis/server/run.h"
+#include "tools/analysis/server/script/script_runner.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::compare {
@@ -66,51 +69,55 @@ bool is_unknown_command_error(const Json& reply) {
 }
 
 // Nothing can be compared after a command that the recorded server knew, but the model does not.
-void end_at_missing_command(const Step& step, const Json& model_reply, Record& record) {
-  const auto* recorded = std::get_if<CommandStep>(&step.action);
-  if (recorded == nullptr || is_unknown_command_error(recorded->reply)) return;
+void end_at_missing_command(const RecordedStep& step, const Json& model_reply, Record& record) {
+  const auto* send = step.get_if<scenario::SendAction>();
+  if (send == nullptr || is_unknown_command_error(step.result)) return;
   if (is_unknown_command_error(model_reply))
-    record.end_as_impossible("the model does not implement " + to_upper(recorded->args.front()));
+    record.end_as_impossible("the model does not implement " + to_upper(send->words().front()));
 }
 
 // Builds a Record from the results of the steps, in the same way for every kind of side.
 class StepRecorder {
  public:
   StepRecorder(const Transcript& transcript, const RunOptions& options)
-      : steps_(transcript.steps), options_(options) {}
+      : steps_(transcript.steps),
+        is_script_(transcript.cluster.script != nullptr),
+        options_(options) {}
 
   std::size_t event() const { return record.events.size(); }  // the number of the current step
 
   // Adds the event of the next step, and returns that step. Returns null if the run is over.
-  const Step* next_step() {
+  const RecordedStep* next_step() {
     if (record.end || event() >= std::min(options_.last_event, steps_.size())) return nullptr;
-    const Step& step = steps_[event()];
-    RecordedEvent& added = record.events.emplace_back(describe_step(step));
+    const RecordedStep& step = steps_[event()];
+    RecordedEvent& added = record.events.emplace_back(describe_step(step.step));
+    if (is_script_ && step.step.text.empty()) added.text = scenario::format_script_step(step.step);
     if (checks_recording() && step.line > 0) added.text += fmt::format(" (line {})", step.line);
     return &step;
   }
 
-  void add_result(const Step::Action& action, const StepResult& result) {
-    const Json& value = result.value;
-    if (result.has_timed_out) {
-      add_problem({.event = event(),
-                   .node = std::get<WaitStep>(action).condition.node,
-                   .field = {FieldKind::wait, "wait"},
-                   .value = "times out",
-                   .normal_value = "succeeds"});
-    } else if (const auto* command = std::get_if<CommandStep>(&action)) {
-      if (!command->deferred_name.empty()) deferred_[command->deferred_name] = command;
+  void add_result(const RecordedStep& step, const StepOutput& output) {
+    const Json& value = output.value;
+    if (!output.error.empty()) add_error(step, output);
+    if (const auto* command = step.get_if<scenario::SendAction>()) {
+      if (!command->reply_name.empty()) deferred_[command->reply_name] = command;
       ++record.replies_and_views;
       add_reply(*command, value);
-    } else if (const auto* deferred = std::get_if<DeferredReplyStep>(&action)) {
+    } else if (const auto* deferred = step.get_if<scenario::ReplyAction>()) {
       if (deferred_.contains(deferred->name)) add_reply(*deferred_[deferred->name], value);
-    } else if (const auto* packet = std::get_if<PacketStep>(&action)) {
+    } else if (const auto* packet = step.get_if<scenario::PacketAction>();
+               packet && value.is_string()) {
       add_output(packet->node, {FieldKind::packet, "packet in reply"}, value.get<std::string>());
-    } else if (std::holds_alternative<ViewStep>(action)) {
+    } else if (step.get_if<scenario::InspectAction>()) {
       for (const auto& [node, view] : value.items()) add_view(node, view);
       record.replies_and_views += value.size();
-    } else if (const auto* stored = std::get_if<StoredKeysStep>(&action)) {
+    } else if (const auto* stored = step.get_if<scenario::StoredKeysAction>()) {
       add_state(stored->node, {FieldKind::keys, "keys stored"}, format_exact_json(value));
+    } else if (!value.is_null()) {
+      const char* const name = step.get_if<scenario::CliAction>()
+                                   ? "output of the tool"
+                                   : "results of the background steps";
+      add_output("", {FieldKind::other, name}, format_json_value(value));
     }
   }
 
@@ -135,6 +142,30 @@ class StepRecorder {
  private:
   bool checks_recording() const { return options_.pairing == Pairing::with_recording; }
 
+  // A script ends at an error, as it does in `check`. Elsewhere, the reply to a command is all that
+  // counts.
+  void add_error(const RecordedStep& step, const StepOutput& output) {
+    const auto* await = step.get_if<scenario::AwaitAction>();
+    const auto* send = step.get_if<scenario::SendAction>();
+    const bool is_wait = await != nullptr || step.get_if<scenario::SettleAction>() ||
+                         step.get_if<scenario::ReplyAction>() || output.has_no_reply;
+    const RunEnd error{.event = event(),
+                       .node = await  ? await->condition.node
+                               : send ? send->node()
+                                      : "",
+                       .field = {FieldKind::wait, is_wait ? "wait" : "step"},
+                       .value = await ? "times out" : output.error,
+                       .normal_value = "succeeds"};
+    if (is_wait) {
+      if (!step.step.is_optional && !record.first_timeout) record.first_timeout = error;
+      add_problem(error);
+    } else if (is_script_ && !step.step.is_optional && !step.step.background) {
+      record.end = error;
+    } else if (output.value.is_null()) {
+      add_output(error.node, error.field, error.value, error.normal_value);
+    }
+  }
+
   // A state keeps its value until it is observed again.
   void add_state(const std::string& node, const replay::Field& field, const std::string& value) {
     observations.add({.event = event(), .node = node, .field = field, .value = value});
@@ -146,12 +177,12 @@ class StepRecorder {
     observations.add({event(), node, field, value, if_absent});
   }
 
-  void add_reply(const CommandStep& command, const Json& reply) {
-    const replay::Field field = replay::reply_field(replay::format_command_name(command.args));
+  void add_reply(const scenario::SendAction& command, const Json& reply) {
+    const replay::Field field = replay::reply_field(replay::format_command_name(command.words()));
     const auto format = checks_recording() ? format_exact_json : format_json_reply;
-    add_output(command.node, field, format(reply));
+    add_output(command.node(), field, format(reply));
     if (!record.first_error && reply.is_object() && reply.value("type", "") == "error")
-      record.first_error = {event(), command.node, field, format(reply)};
+      record.first_error = {event(), command.node(), field, format(reply)};
   }
 
   void add_view(const std::string& node, const Json& view) {
@@ -165,9 +196,10 @@ class StepRecorder {
     observations.update(event(), node, /*group=*/"view", std::move(fields));
   }
 
-  const std::vector<Step>& steps_;
+  const std::vector<RecordedStep>& steps_;
+  bool is_script_;
   const RunOptions& options_;
-  std::map<std::string, const CommandStep*> deferred_;  // by CommandStep::deferred_name
+  std::map<std::string, const scenario::SendAction*> deferred_;  // by its reply_name
 };
 
 // Executes the steps on binaries. Also records what only they have: logs, crashes and files.
@@ -181,16 +213,33 @@ class ServerRun {
   }
 
   void run(const Transcript& transcript, const RunOptions& options) {
-    const StepExecutor execute = make_step_executor(transcript, servers_, names_);
+    const scenario::Scenario& scenario = transcript.cluster;
+    if (!scenario.script) {
+      steps::DirectExecutor executor(servers_, sim::milliseconds(scenario.servers.node_timeout_ms));
+      return run(transcript, options, executor);
+    }
+    const scenario::CompiledScenario compiled = run::compile_for_servers(scenario);
+    run::ServerContext context(scenario, compiled, servers_,
+                               {.seed = options.seed, .records = true});
+    context.set_fault_handler([] {});
+    run::ScriptRunner executor(context, /*after_step=*/[] {});
+    run(transcript, options, executor);
+  }
+
+ private:
+  void run(const Transcript& transcript, const RunOptions& options,
+           steps::TimedExecutor& executor) {
+    const StepRunner execute = make_step_runner(transcript, servers_, names_, executor);
     record_logs();
     record_failures();
-    while (const Step* step = recorder_.next_step()) {
+    while (const RecordedStep* step = recorder_.next_step()) {
       if (options.on_stop && recorder_.event() == options.last_event)
         options.on_stop(recorder_.record.events.back().text, servers_.list_debug_targets());
-      const StepResult result = execute(*step);
-      recorder_.add_result(step->action, result);
-      const bool is_view = std::holds_alternative<ViewStep>(step->action);
-      if (is_view && options.pairing == Pairing::two_binaries) {
+      const StepOutput result = execute(*step);
+      if (!servers_.failures().empty() && transcript.cluster.script) record_failures();
+      if (recorder_.record.end) break;
+      recorder_.add_result(*step, result);
+      if (step->get_if<scenario::InspectAction>() && options.pairing == Pairing::two_binaries) {
         for (const auto& [node, view] : result.value.items())
           inspect(node, /*is_up=*/view.contains("role"), transcript.inspected_keys);
       }
@@ -199,7 +248,6 @@ class ServerRun {
     }
   }
 
- private:
   // Sends a pipeline on a new connection. No time passes, and a missing reply is nil.
   std::vector<protocol::Reply> query_all(const std::string& node,
                                          const std::vector<protocol::Args>& commands) {
@@ -312,10 +360,11 @@ Record TimedRun::execute_model(const std::string& model_dialect, const RunOption
                                      .seed = options.seed,
                                      .slots = find_referenced_slots(transcript_)});
     NameMap names;
-    const StepExecutor execute_step = make_step_executor(transcript_, nodes, names);
-    while (const Step* step = recorder.next_step()) {
-      const StepResult result = execute_step(*step);
-      recorder.add_result(step->action, result);
+    steps::DirectExecutor executor(nodes, sim::milliseconds(scenario().servers.node_timeout_ms));
+    const StepRunner execute_step = make_step_runner(transcript_, nodes, names, executor);
+    while (const RecordedStep* step = recorder.next_step()) {
+      const StepOutput result = execute_step(*step);
+      recorder.add_result(*step, result);
       if (checks_recording) end_at_missing_command(*step, result.value, recorder.record);
     }
   } catch (const InputError& error) {
@@ -327,28 +376,31 @@ Record TimedRun::execute_model(const std::string& model_dialect, const RunOption
 
 Record TimedRun::read_recording(const RunOptions& options) const {
   StepRecorder recorder(transcript_, options);
-  while (const Step* step = recorder.next_step())
-    recorder.add_result(step->action, {.value = find_recorded_result(step->action)});
+  while (const RecordedStep* step = recorder.next_step()) {
+    const bool is_reply = step->get_if<scenario::SendAction>() && !step->result.is_null();
+    recorder.add_result(*step,
+                        {is_reply ? reduce_reply(step->result, step->record) : step->result});
+  }
   return recorder.finish();
 }
 
 bool TimedRun::has_event_up_to(const std::string& kind, std::size_t last_event) const {
-  const auto kind_of = [](const Step& step) { return describe_step(step).kind; };
+  const auto kind_of = [](const RecordedStep& each) { return describe_step(each.step).kind; };
   return contains(std::span(transcript_.steps).first(last_event), kind, kind_of);
 }
 
 TestCasePtr TimedRun::shrink(std::size_t event,
                              const std::function<bool(const TestCase&)>& accept) const {
   if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
-  const auto make_run = [&](const std::vector<Step>& earlier) {
+  const auto make_run = [&](const std::vector<RecordedStep>& earlier) {
     auto run = std::make_shared<TimedRun>(*this);
     run->transcript_.steps = earlier;
     run->transcript_.steps.push_back(transcript_.steps[event - 1]);
     return run;
   };
-  std::vector<Step> steps = transcript_.steps;
+  std::vector<RecordedStep> steps = transcript_.steps;
   steps.resize(event - 1);
-  remove_items(steps, [&](const std::vector<Step>& fewer) { return accept(*make_run(fewer)); });
+  remove_items(steps, [&](const auto& fewer) { return accept(*make_run(fewer)); });
   return make_run(steps);
 }
 

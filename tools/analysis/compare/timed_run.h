@@ -6,7 +6,7 @@
 
 namespace slotlab::compare {
 
-RecordedEvent describe_step(const Step& step);
+RecordedEvent describe_step(const scenario::Step& step);
 
 class TimedRun final : public TestCase {
  public:

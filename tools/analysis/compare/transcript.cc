@@ -7,10 +7,12 @@
 #include <filesystem>
 #include <set>
 
+#include "models/protocol/resp.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/server_options.h"
+#include "models/scenario/step_syntax.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -172,49 +174,63 @@ void check_reply(const Value& reply, RecordMode record) {
   }
 }
 
-CommandStep parse_command(const Transcript& transcript, const Value& value) {
+// A transcript writes @B for the ID of B, and %B, %B.ip and %B.port for its address.
+oper::CommandArg parse_argument(const Transcript& transcript, const std::string& text) {
+  const std::size_t dot = std::min(text.find('.'), text.size());
+  const std::string node = text.empty() ? "" : text.substr(1, dot - 1), part = text.substr(dot);
+  if (transcript.cluster.node(node) == nullptr) return text;
+  if (text[0] == '@' && part.empty()) return oper::id_arg(node);
+  if (text[0] != '%') return text;
+  if (part.empty()) return fmt::format("<{0}.host>:<{0}.port>", node);
+  if (part == ".ip" || part == ".port")
+    return fmt::format("<{}.{}>", node, part == ".ip" ? "host" : "port");
+  return text;
+}
+
+RecordedStep parse_command(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
-  CommandStep step;
-  step.node = parse_node_name(transcript, map.require("at"));
-  step.args = map_to_vector(map.require("cmd").list("an argument"), parse_string);
-  if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
-  if (const auto connection = map.find("conn")) step.connection = connection->text();
+  scenario::SendAction send{.nodes = {parse_node_name(transcript, map.require("at"))}};
+  const protocol::Args args = map_to_vector(map.require("cmd").list("an argument"), parse_string);
+  if (args.empty()) map.require("cmd").expected("a command and its arguments");
+  send.command.command_text.value = protocol::format_quoted(args);
+  for (const std::string& arg : args) send.command.args.push_back(parse_argument(transcript, arg));
+  if (const auto connection = map.find("conn"); connection && connection->text() != "main")
+    send.connection = connection->text();
+  RecordedStep step;
   if (const auto record = map.find("record")) {  // names follow RecordMode, without `all`
     step.record =
         static_cast<RecordMode>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
   }
   if (const auto task = map.find("task")) step.task = task->text();
   if (const auto later = map.find("later")) {
-    step.deferred_name = later->text();
+    send.reply_name = later->text();
     if (const auto reply = map.find("reply"))
       reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
-    return step;
+  } else {
+    check_reply(map.require("reply"), step.record);
+    step.result = tree_to_json(map.require("reply").tree());
   }
-  check_reply(map.require("reply"), step.record);
-  step.reply = tree_to_json(map.require("reply").tree());
+  step.step.action = std::move(send);
   return step;
 }
 
-WaitStep parse_wait(const Transcript& transcript, const Value& value) {
+scenario::AwaitAction parse_wait(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"wait", "timeout_s"});
   const Value wait_value = map.require("wait");
-  WaitStep step;
-  step.text = wait_value.text();
-  const auto condition = parse_condition(step.text);
+  const auto condition = scenario::parse_node_condition(wait_value.text());
   if (!condition) {
     wait_value.expected(
         "'converged', 'B1 is master', 'A is replica of B', 'A sees B fail', "
         "'A sees B ok', 'A sees 100 at B', 'A is ok', 'A is down', 'B1 in sync', "
         "'A job 100 is failed', '#T1 at A is failed' or '#T1 at A was retried'");
   }
-  step.condition = *condition;
-  // In the job and task conditions, which are the last kinds, `other` is a state and not a node.
-  const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
   if (!condition->node.empty()) check_node(transcript, wait_value, condition->node);
-  if (!condition->other.empty() && !is_migration_condition)
+  if (!condition->other.empty() && !condition->is_of_migration())  // There, it is a state.
     check_node(transcript, wait_value, condition->other);
-  map.read_number("timeout_s", 1, 3600, step.timeout_s);
-  return step;
+  scenario::AwaitAction await{*condition, wait_value.text()};
+  if (const auto seconds = map.find("timeout_s"))
+    await.within = sim::seconds(seconds->number(1, 3600));
+  return await;
 }
 
 // Parses a map that must hold exactly one view for each of `nodes`.
@@ -228,18 +244,17 @@ Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
   return tree_to_json(value.tree());
 }
 
-ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
+RecordedStep parse_view_step(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"look", "saw"});
-  ViewStep step;
+  scenario::InspectAction inspect;
   for (const Value& node : map.require("look").list("a node")) {
-    step.nodes.push_back(parse_node_name(transcript, node));
+    inspect.nodes.push_back(parse_node_name(transcript, node));
   }
-  if (step.nodes.empty()) map.require("look").expected("at least one node");
-  step.views = parse_views(map.require("saw"), step.nodes);
-  return step;
+  if (inspect.nodes.empty()) map.require("look").expected("at least one node");
+  return {{inspect}, parse_views(map.require("saw"), inspect.nodes)};
 }
 
-Step::Action parse_fault(const Transcript& transcript, const Value& value) {
+scenario::Action parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
   const MapReader keys = value.open_map();  // accepts any key
   const std::string* keyword =
@@ -249,67 +264,66 @@ Step::Action parse_fault(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
   const auto when = map.find("when");
   if (map.size() != (when ? 2u : 1u)) value.expected("exactly one fault per step");
-  sim::Fault fault = parse_recorded_fault(*keyword);
+  sim::Fault fault = scenario::parse_fault_keyword(*keyword == "kill" ? "crash" : *keyword).value();
   fault.actor = parse_node_name(transcript, map.require(*keyword));
-  if (!when) return fault;
+  if (!when) return scenario::FaultAction{fault};
   const std::string text = when->text();
   const auto tokens = split_whitespace(text);
   if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" ||
       tokens[3] != "STREAM-EOF" || *keyword != "pause") {
     when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
-  const HandoffStep step{.source = std::string(tokens[0]), .fault = fault};
+  const scenario::HandoffAction step{.source = std::string(tokens[0]), .fault = fault};
   check_node(transcript, *when, step.source);
   return step;
 }
 
 std::string parse_deferred_name(const Transcript& transcript, const Value& value) {
-  const bool is_defined = std::ranges::any_of(transcript.steps, [&](const Step& step) {
-    const auto* command = std::get_if<CommandStep>(&step.action);
-    return command != nullptr && command->deferred_name == value.text();
+  const bool is_defined = std::ranges::any_of(transcript.steps, [&](const RecordedStep& step) {
+    const auto* command = step.get_if<scenario::SendAction>();
+    return command != nullptr && command->reply_name == value.text();
   });
   if (!is_defined) value.expected("the 'later' name of an earlier command");
   return value.text();
 }
 
-Step::Action parse_action(const Transcript& transcript, const Value& value) {
+RecordedStep parse_recorded_step(const Transcript& transcript, const Value& value) {
+  constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
   const MapReader map = value.open_map();
   if (map.find("cmd")) return parse_command(transcript, value);
-  if (map.find("wait")) return parse_wait(transcript, value);
+  if (map.find("wait")) return {{parse_wait(transcript, value)}};
   if (map.find("look")) return parse_view_step(transcript, value);
   if (const auto name = map.find("reply_to")) {
     value.map({"reply_to", "reply"});
     check_reply(map.require("reply"), RecordMode::all);
-    return DeferredReplyStep{.name = parse_deferred_name(transcript, *name),
-                             .reply = tree_to_json(map.require("reply").tree())};
+    return {{scenario::ReplyAction{parse_deferred_name(transcript, *name), kDeferredReplyTimeout}},
+            tree_to_json(map.require("reply").tree())};
   }
   if (const auto unanswered = map.find("unanswered")) {
     value.map({"unanswered"});
-    return DeferredReplyStep{.name = parse_deferred_name(transcript, *unanswered),
-                             .reply = nullptr};
+    return {{scenario::ReplyAction{parse_deferred_name(transcript, *unanswered)}}};
   }
   if (const auto held = map.find("hold")) {
     value.map({"hold", "before"});
     const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
-    const Value before = map.require("before");
-    return HoldStep{.node = parse_node_name(transcript, *held),
-                    .before = points[before.choice(points)]};
+    const std::string& before = points[map.require("before").choice(points)];
+    return {{scenario::SuspendAction{parse_node_name(transcript, *held), before}}};
   }
   if (const auto released = map.find("release")) {
     value.map({"release"});
-    return HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
+    return {{scenario::SuspendAction{parse_node_name(transcript, *released)}}};
   }
   if (const auto stored = map.find("stored")) {
     value.map({"stored", "keys", "found"});
     const std::string node = parse_node_name(transcript, *stored);
     const auto keys = map_to_vector(map.require("keys").list("a key"), parse_string);
-    return StoredKeysStep{node, keys, tree_to_json(map.require("found").tree())};
+    return {{scenario::StoredKeysAction{node, keys}}, tree_to_json(map.require("found").tree())};
   }
   if (const auto ms = map.find("sleep_ms")) {
     value.map({"sleep_ms"});
-    return SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
+    return {{scenario::AdvanceAction{sim::milliseconds(ms->number(1, 3'600'000))}}};
   }
-  return parse_fault(transcript, value);
+  return {{parse_fault(transcript, value)}};
 }
 
 // Checks that each fault is valid for the node's status: a restart requires a kill, and so on.
@@ -319,10 +333,10 @@ void check_faults(const Transcript& transcript, const Value& steps) {
   std::set<std::string> down, paused;
   const std::vector<Value> values = steps.list("a step");
   for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
-    const Step::Action& action = transcript.steps[i].action;
-    const auto* handoff = std::get_if<HandoffStep>(&action);
-    const auto* fault = handoff != nullptr ? &handoff->fault : std::get_if<sim::Fault>(&action);
-    if (fault == nullptr) continue;
+    const auto* handoff = transcript.steps[i].get_if<scenario::HandoffAction>();
+    const auto* action = transcript.steps[i].get_if<scenario::FaultAction>();
+    if (handoff == nullptr && action == nullptr) continue;
+    const sim::Fault* const fault = handoff != nullptr ? &handoff->fault : &action->fault;
     if (++count > kMaxFaults) values[i].fail(fmt::format("more than {} faults", kMaxFaults));
     const std::string& node = fault->actor;
     const bool is_crash = fault->kind == sim::FaultKind::crash;
@@ -339,39 +353,6 @@ void check_faults(const Transcript& transcript, const Value& steps) {
 }
 
 }  // namespace
-
-std::optional<Condition> parse_condition(const std::string& text) {
-  using Kind = Condition::Kind;
-  const auto parts = split_whitespace(text);
-  const std::vector<std::string> tokens(parts.begin(), parts.end());
-  const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
-    return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
-  };
-  // In a pattern, "_" stands for any word.
-  const auto matches = [&](std::string_view pattern) {
-    const auto fits = [](std::string_view want, std::string_view word) {
-      return want == "_" || want == word;
-    };
-    return std::ranges::equal(split_whitespace(pattern), parts, fits);
-  };
-  if (matches("converged")) return Condition{};
-  if (matches("_ is master")) return make_condition(Kind::is_master);
-  if (matches("_ is ok")) return make_condition(Kind::is_ok);
-  if (matches("_ is down")) return make_condition(Kind::is_down);
-  if (matches("_ in sync")) return make_condition(Kind::in_sync);
-  if (matches("_ is replica of _")) return make_condition(Kind::is_replica_of, tokens[4]);
-  if (matches("_ sees _ fail")) return make_condition(Kind::sees_fail, tokens[2]);
-  if (matches("_ sees _ ok")) return make_condition(Kind::sees_ok, tokens[2]);
-  if (matches("_ at _ is _") || matches("_ at _ was retried")) {
-    const Kind kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried;
-    return Condition{.kind = kind, .node = tokens[2], .other = tokens[4], .task = tokens[0]};
-  }
-  const bool is_job = matches("_ job _ is _");
-  if (!is_job && !matches("_ sees _ at _")) return std::nullopt;
-  const auto slot = protocol::parse_slot(tokens[2]);
-  if (!slot) return std::nullopt;
-  return make_condition(is_job ? Kind::job_is : Kind::sees_slot_at, tokens[4], *slot);
-}
 
 std::string make_dialect_name(std::string_view server) {
   std::string name(server);
@@ -403,7 +384,8 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   map.read_flag("jobs", transcript.has_jobs_in_views);
   parse_nodes(map.require("nodes"), transcript.cluster);
   for (const Value& step : map.require("steps").list("a step")) {
-    transcript.steps.push_back({.action = parse_action(transcript, step), .line = step.at().line});
+    transcript.steps.push_back(parse_recorded_step(transcript, step));
+    transcript.steps.back().line = step.at().line;
   }
   check_faults(transcript, map.require("steps"));
   transcript.final_views = parse_views(map.require("final"), transcript.cluster.node_names());
@@ -437,10 +419,6 @@ std::vector<std::string> find_transcript_files(const std::vector<std::string>& p
     append_range(files, found);
   }
   return files;
-}
-
-sim::Fault parse_recorded_fault(const std::string& keyword) {
-  return scenario::parse_fault_keyword(keyword == "kill" ? "crash" : keyword).value();
 }
 
 }  // namespace slotlab::compare

@@ -484,11 +484,8 @@ class SimulatedServers final : public Servers {
     const auto start = [binaries = given_.binaries](scenario::Scenario scenario,
                                                     std::uint64_t seed) {
       scenario.faults.clear();
-      const sim::Duration sync_delay = scenario::select_sync_delay(scenario.servers);
-      scenario.servers.options.push_back(
-          {{scenario::kSyncDelayOption}, std::to_string(sync_delay.us / sim::seconds(1).us)});
       const auto servers = std::make_shared<cluster::ProcessCluster>(
-          scenario,
+          scenario::state_sync_delay(scenario),
           cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
       return [servers, timing = scenario.timing, seed,
               saved = servers->save()]() -> cluster::Cluster& {

@@ -17,7 +17,7 @@ namespace {
 
 using run::kSeedsPerGroup, run::sample, run::sample_duration;
 
-using Action = decltype(scenario::ScriptStep::action);
+using scenario::Action;
 using Shard = std::vector<std::string>;  // node names, the master first
 
 // The hash tags of the slots that have keys and migrate: 3300, 3168, 7365 and 15495.
@@ -120,10 +120,10 @@ class ScriptGenerator {
     for (std::uint64_t left = random_.between(8, 40); left > 0; --left) {
       const sim::Duration wait = sample_wait(long_waits_in_8);
       const Action action = (this->*sample(random_, makers))();  // calls a random make_*()
-      const bool ignores_errors = std::holds_alternative<scenario::SendAction>(action) ||
-                                  std::holds_alternative<scenario::MigrateAction>(action) ||
-                                  std::holds_alternative<scenario::CliAction>(action);
-      script.steps.push_back({action, wait, /*background=*/true, ignores_errors});
+      const bool is_optional = std::holds_alternative<scenario::SendAction>(action) ||
+                               std::holds_alternative<scenario::MigrateAction>(action) ||
+                               std::holds_alternative<scenario::CliAction>(action);
+      script.steps.push_back({action, wait, /*background=*/true, is_optional});
     }
     add_permanent_crash(script, contains(makers, &ScriptGenerator::make_failover));
     return script;

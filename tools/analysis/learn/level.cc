@@ -76,7 +76,7 @@ bool is_query_command(const oper::Command& command) {
          std::ranges::any_of(split(kOthers, ','), matches);
 }
 
-std::optional<std::size_t> find_level_step(const Level& level, const Line& line) {
+std::optional<std::size_t> find_level_step(const Level& level, const scenario::Step& line) {
   const auto normalize_step = [](const LevelStep& each) { return normalize_line(each.line); };
   return find_index(level.steps, normalize_line(line.text), normalize_step);
 }
@@ -129,8 +129,8 @@ Level parse_level(std::string_view text, const std::string& file) {
   return level;
 }
 
-void require_taught(const Level& level, const Line& line) {
-  const auto* const sent = std::get_if<RedisCommand>(&line.request);
+void require_taught(const Level& level, const scenario::Step& line) {
+  const auto* const sent = std::get_if<scenario::SendAction>(&line.action);
   if (sent == nullptr || level.goals.empty()) return;
   if (is_query_command(sent->command) || find_level_step(level, line)) return;
   std::vector<std::string> accepted = {"commands that only read"};
@@ -147,7 +147,7 @@ bool is_solved(const Level& level, const Progress& progress) {
          static_cast<std::size_t>(std::popcount(progress.goals)) == level.goals.size();
 }
 
-Referee::Referee(const Level& level, const Model& model) : level_(level) {
+Referee::Referee(const Level& level, const steps::Model& model) : level_(level) {
   const auto compile = [&](const std::string& expression) {
     if (expression.empty()) return;
     predicates_[expression] =
@@ -158,7 +158,7 @@ Referee::Referee(const Level& level, const Model& model) : level_(level) {
   for (const Condition& mistake : level.mistakes) compile(mistake.state);
 }
 
-void Referee::require_allowed(const Line& line, const Progress& progress) const {
+void Referee::require_allowed(const scenario::Step& line, const Progress& progress) const {
   if (is_solved(level_, progress)) return;
   require_taught(level_, line);
   const std::optional<std::size_t> step = find_level_step(level_, line);
@@ -169,9 +169,9 @@ void Referee::require_allowed(const Line& line, const Progress& progress) const 
   }
 }
 
-bool Referee::is_met(const Condition& condition, const Driver& driver,
-                     const std::vector<Answer>& answers) const {
-  const auto matches = [&](const Answer& answer) {
+bool Referee::is_met(const Condition& condition, const steps::EventExecutor& executor,
+                     const std::vector<steps::Answer>& answers) const {
+  const auto matches = [&](const steps::Answer& answer) {
     const std::string line = normalize_line(answer.line);
     const auto is_sent = [&](const auto& part) { return line.find(to_upper(part)) != line.npos; };
     const auto is_replied = [&](const auto& part) {
@@ -184,38 +184,38 @@ bool Referee::is_met(const Condition& condition, const Driver& driver,
   };
   const bool needs_answer = !condition.sent.empty() || !condition.reply.empty();
   if (needs_answer && std::ranges::none_of(answers, matches)) return false;
-  if (!condition.state.empty() && !predicates_.at(condition.state)(driver.world())) return false;
-  return !condition.settled || driver.has_settled();
+  if (!condition.state.empty() && !predicates_.at(condition.state)(executor.world())) return false;
+  return !condition.settled || executor.has_settled();
 }
 
-void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answers,
-                           Progress& progress) const {
+void Referee::update_steps(const steps::EventExecutor& executor,
+                           const std::vector<steps::Answer>& answers, Progress& progress) const {
   for (std::size_t i = 0; i < level_.steps.size(); ++i) {
     const LevelStep& step = level_.steps[i];
-    const auto succeeds = [&](const Answer& answer) {
+    const auto succeeds = [&](const steps::Answer& answer) {
       return normalize_line(answer.line) == normalize_line(step.line) && !answer.value.is_error();
     };
     const bool is_done = step.done.empty() ? std::ranges::any_of(answers, succeeds)
-                                           : predicates_.at(step.done)(driver.world());
+                                           : predicates_.at(step.done)(executor.world());
     if (is_done) progress.steps |= 1u << i;
   }
 }
 
-void Referee::update(const Driver& driver, const std::vector<Answer>& answers,
-                     Progress& progress) const {
-  update_steps(driver, answers, progress);
+void Referee::update(const steps::EventExecutor& executor,
+                     const std::vector<steps::Answer>& answers, Progress& progress) const {
+  update_steps(executor, answers, progress);
   if (progress.mistake || is_solved(level_, progress)) return;
   for (std::size_t i = 0; i < level_.mistakes.size(); ++i) {
     const Condition& mistake = level_.mistakes[i];
     if (mistake.before > 0 && progress.has_goal(mistake.before - 1)) continue;
     if (mistake.after > 0 && !progress.has_goal(mistake.after - 1)) continue;
-    if (!is_met(mistake, driver, answers)) continue;
+    if (!is_met(mistake, executor, answers)) continue;
     progress.mistake = i;
     return;
   }
   for (std::size_t i = 0; i < level_.goals.size(); ++i) {
     if (progress.has_goal(i)) continue;
-    if (is_met(level_.goals[i], driver, answers)) {
+    if (is_met(level_.goals[i], executor, answers)) {
       progress.goals |= 1u << i;
     } else if (level_.has_ordered_goals) {
       return;

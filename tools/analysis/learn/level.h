@@ -64,7 +64,7 @@ Level parse_level(std::string_view text, const std::string& file);
 // A goal describes a state, which a command such as DEL could produce directly. So a level with
 // goals accepts only queries, its steps and Level::commands. Its scenario limits the faults.
 // ERRORS: throws InputError for any other Redis command.
-void require_taught(const Level& level, const Line& line);
+void require_taught(const Level& level, const scenario::Step& line);
 
 struct Progress {
   std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed
@@ -77,21 +77,22 @@ bool is_solved(const Level& level, const Progress& progress);
 // Judges lines by the rules of a level.
 class Referee {
  public:
-  // `level` must outlive the referee. Each Driver that is passed later must run `model`.
-  // ERRORS: throws InputError for an invalid goal expression.
-  Referee(const Level& level, const Model& model);
+  // `level` must outlive the referee. Each steps::EventExecutor that is passed later must run
+  // `model`. ERRORS: throws InputError for an invalid goal expression.
+  Referee(const Level& level, const steps::Model& model);
 
   // ERRORS: throws InputError with the reason if the level does not allow the line.
-  void require_allowed(const Line& line, const Progress& progress) const;
-  // Call these after `driver` has executed a line; `answers` are the replies to that line.
+  void require_allowed(const scenario::Step& line, const Progress& progress) const;
+  // Call these after `executor` has executed a line; `answers` are the replies to that line.
   // update_steps() marks only the completed steps; update() also marks goals and mistakes.
-  void update_steps(const Driver& driver, const std::vector<Answer>& answers,
+  void update_steps(const steps::EventExecutor& executor, const std::vector<steps::Answer>& answers,
                     Progress& progress) const;
-  void update(const Driver& driver, const std::vector<Answer>& answers, Progress& progress) const;
+  void update(const steps::EventExecutor& executor, const std::vector<steps::Answer>& answers,
+              Progress& progress) const;
 
  private:
-  bool is_met(const Condition& condition, const Driver& driver,
-              const std::vector<Answer>& answers) const;
+  bool is_met(const Condition& condition, const steps::EventExecutor& executor,
+              const std::vector<steps::Answer>& answers) const;
 
   const Level& level_;
   std::map<std::string, sim::Predicate> predicates_;  // by expression

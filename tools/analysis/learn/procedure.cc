@@ -33,13 +33,13 @@ constexpr ProcedureStage kProcedureStages[] = {{}, {.has_faults = true}, {.extra
 // Turns each SET of the level's setup into an initial key, since a search does not run the setup.
 void add_setup_keys(const Level& level, const Session& base, scenario::Scenario& scenario) {
   for (const std::string& text : level.setup) {
-    const Line line = base.parse(text);
-    const auto* write = std::get_if<RedisCommand>(&line.request);
+    const scenario::Step line = base.parse(text);
+    const auto* write = std::get_if<scenario::SendAction>(&line.action);
     if (write == nullptr || write->command.slots.empty()) continue;
     if (!equals_ignore_case(write->command.args[0].text, "SET")) continue;
     const Sourced<protocol::Slot> slot{write->command.slots.front().first, {}};
     for (scenario::NodeSpec& node : scenario.nodes) {
-      if (node.name.value != write->node) continue;
+      if (node.name.value != write->node()) continue;
       if (node.keys.empty() || node.keys.back().slot != slot) node.keys.push_back({slot, {}});
       node.keys.back().names.push_back({write->command.args[1].text, {}});
     }
@@ -160,12 +160,12 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
     try {
       constexpr std::string_view kUntil = " until ";
       const std::size_t until = to_lower(row).find(kUntil);
-      const Line line = base.parse(row.substr(0, until));
-      const auto* command = std::get_if<RedisCommand>(&line.request);
+      const scenario::Step line = base.parse(row.substr(0, until));
+      const auto* command = std::get_if<scenario::SendAction>(&line.action);
       if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
       require_taught(level, line);
       if (numbers.size() == kMaxProcedureSteps) throw InputError("expected at most 20 commands");
-      yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node,
+      yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node(),
                           scenario::format_scalar(command->command.command_text.value));
       if (until != row.npos) {
         const std::string condition(row.substr(until + kUntil.size()));

@@ -1,5 +1,5 @@
-// Model-checks a procedure that a learner has written. A procedure has one Redis command per line,
-// optionally followed by "until" and a condition of models/operator/condition.h.
+// steps::Model-checks a procedure that a learner has written. A procedure has one Redis command per
+// line, optionally followed by "until" and a condition of models/operator/condition.h.
 #pragma once
 
 #include <string>

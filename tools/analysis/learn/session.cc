@@ -5,15 +5,28 @@
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
+#include "models/scenario/step_syntax.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/judge/trace_replay.h"
 
 namespace slotlab::learn {
 namespace {
+
+void require_plain_line(std::string_view text) {
+  constexpr std::size_t kMaxLineBytes = 4096;
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+  // `take` is exempt from the limit, because the identity of an event in a trace can be longer.
+  if (text.size() > kMaxLineBytes && !text.starts_with("take "))
+    throw InputError("the line is longer than 4096 bytes");
+  if (first_invalid_utf8(text) < text.size() || std::ranges::any_of(text, is_control))
+    throw InputError("the line contains a control character or is not UTF-8");
+}
 
 // Rejects a slot that the scenario does not name. If the model were rebuilt with that slot, no node
 // would own it, and the whole cluster would be down from the session's first line onwards.
@@ -26,14 +39,14 @@ void require_known_slots(const scenario::Scenario& scenario, const oper::Command
 }
 
 void add_console_step(scenario::Scenario& scenario, const std::string& name,
-                      const RedisCommand& command) {
+                      const scenario::SendAction& command) {
   auto* console =
       find_by(scenario.operators, &scenario::OperatorSpec::name, Sourced<std::string>{name});
   if (!console) {
     console = &scenario.operators.emplace_back();
     console->name.value = name;
   }
-  append_console_step(*console, command);
+  steps::append_console_step(*console, command);
 }
 
 void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::World::Event& event) {
@@ -41,11 +54,15 @@ void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::Wor
   fault.kind = event.action.fault_kind();
   fault.actors = {{event.label.id.actor}};
   if (!event.label.id.peer.empty()) fault.actors.push_back({event.label.id.peer});
+  fault.recovers = !contains(event.label.id.args, "permanent");
+  fault.power_loss = contains(event.label.id.args, "power-loss");
   for (scenario::FaultSpec& known : faults) {
-    if (known.kind != fault.kind || known.actors != fault.actors) continue;
+    fault.max_count = known.max_count;
+    if (known != fault) continue;
     ++known.max_count;
     return;
   }
+  fault.max_count = 1;
   faults.push_back(std::move(fault));
 }
 
@@ -55,20 +72,23 @@ Session::Session(Setup setup)
     : setup_(std::move(setup)),
       scenario_(std::make_shared<const scenario::Scenario>(
           scenario::load_for_serving(setup_.text, setup_.name))),  // needs no `check` or `expect`
-      driver_(build_model(*scenario_, setup_.dialect, extensions_)) {}
+      executor_(steps::build_model(*scenario_, setup_.dialect, extensions_)) {}
 
-Line Session::parse(std::string_view text, const std::string& default_node) const {
+scenario::Step Session::parse(std::string_view text, const std::string& default_node) const {
   const std::vector<std::string> nodes = scenario_->node_names();
-  Line line = parse_line(text, nodes, contains(nodes, default_node) ? default_node : "");
-  if (const auto* command = std::get_if<RedisCommand>(&line.request)) {
+  scenario::StepScope scope = scenario::make_step_scope(scenario::kInSession, nodes);
+  scope.default_node = contains(nodes, default_node) ? default_node : nodes.front();
+  require_plain_line(text);
+  scenario::Step line = scenario::parse_step(text, scope);
+  if (const auto* command = std::get_if<scenario::SendAction>(&line.action)) {
     require_known_slots(*scenario_, command->command);
   }
   return line;
 }
 
-Driver Session::replay(const Extensions& extensions) const {
-  Driver result(build_model(*scenario_, setup_.dialect, extensions));
-  for (const Line& line : lines_) {
+steps::EventExecutor Session::replay(const steps::Extensions& extensions) const {
+  steps::EventExecutor result(steps::build_model(*scenario_, setup_.dialect, extensions));
+  for (const scenario::Step& line : lines_) {
     try {
       result.execute(line, {});
     } catch (const InputError& error) {
@@ -80,34 +100,36 @@ Driver Session::replay(const Extensions& extensions) const {
 }
 
 void Session::prepare(const std::vector<std::string>& lines) {
-  Extensions extended = extensions_;
+  steps::Extensions extended = extensions_;
   for (const std::string& text : lines) {
     try {
-      const Line line = parse(text);
-      if (const auto* command = std::get_if<RedisCommand>(&line.request)) extended.add(*command);
+      const scenario::Step line = parse(text);
+      if (const auto* command = std::get_if<scenario::SendAction>(&line.action))
+        extended.add(*command);
     } catch (const InputError&) {  // reported when the line is executed
     }
   }
   if (extended.commands.size() == extensions_.commands.size()) return;
-  driver_ = replay(extended);
+  executor_ = replay(extended);
   extensions_ = std::move(extended);
 }
 
-std::vector<Answer> Session::execute(const Line& line, const Driver::Observer& observer) {
-  Extensions extended = extensions_;  // work on copies, so that an error changes nothing
-  const auto* command = std::get_if<RedisCommand>(&line.request);
+std::vector<steps::Answer> Session::execute(const scenario::Step& line,
+                                            const steps::EventExecutor::Observer& observer) {
+  steps::Extensions extended = extensions_;  // work on copies, so that an error changes nothing
+  const auto* command = std::get_if<scenario::SendAction>(&line.action);
   const bool needs_new_model = command != nullptr && extended.add(*command);
-  Driver next = needs_new_model ? replay(extended) : driver_;
-  std::vector<Answer> answers;
+  steps::EventExecutor next = needs_new_model ? replay(extended) : executor_;
+  std::vector<steps::Answer> answers;
   try {
     answers = next.execute(line, observer);
-  } catch (const FaultNotAllowed&) {
-    if (!setup_.allows_all_faults || extended.has_all_faults) throw;
-    extended.has_all_faults = true;
+  } catch (const steps::FaultNotAllowed&) {
+    const sim::Fault& fault = std::get<scenario::FaultAction>(line.action).fault;
+    if (!setup_.allows_all_faults || !extended.add(fault)) throw;
     next = replay(extended);
     answers = next.execute(line, observer);
   }
-  driver_ = std::move(next);
+  executor_ = std::move(next);
   extensions_ = std::move(extended);
   lines_.push_back(line);
   return answers;
@@ -116,7 +138,7 @@ std::vector<Answer> Session::execute(const Line& line, const Driver::Observer& o
 void Session::undo_to(std::size_t count) {
   SIM_ASSERT(count <= lines_.size());
   lines_.erase(lines_.begin() + static_cast<std::ptrdiff_t>(count), lines_.end());
-  driver_ = replay(extensions_);
+  executor_ = replay(extensions_);
 }
 
 sim::Trace Session::export_trace() const {
@@ -124,10 +146,10 @@ sim::Trace Session::export_trace() const {
   scenario::Scenario extended = *scenario_;
   std::vector<scenario::FaultSpec> faults;
   std::vector<sim::TraceEvent> events;
-  Driver rerun(build_model(*scenario_, setup_.dialect, extensions_));
-  const Model& model = rerun.model();
-  for (const Line& line : lines_) {
-    const auto on_event = [&](Driver&, const EventRecord& record) {
+  steps::EventExecutor rerun(steps::build_model(*scenario_, setup_.dialect, extensions_));
+  const steps::Model& model = rerun.model();
+  for (const scenario::Step& line : lines_) {
+    const auto on_event = [&](steps::EventExecutor&, const steps::EventRecord& record) {
       const sim::World::Event& event = record.event;
       events.push_back(sim::make_trace_event(event.label));
       const sim::ActorId sender = rerun.find_actor(event.label.from);
@@ -135,7 +157,7 @@ sim::Trace Session::export_trace() const {
       const bool is_unlisted_fault = event.action.kind() == sim::ActionKind::fault &&
                                      event.action.rule() >= model.scenario_fault_rules;
       if (is_typed_command) {
-        add_console_step(extended, event.label.from, std::get<RedisCommand>(line.request));
+        add_console_step(extended, event.label.from, std::get<scenario::SendAction>(line.action));
       } else if (is_unlisted_fault) {
         add_injected_fault(faults, event);
       }
@@ -152,7 +174,7 @@ sim::Trace Session::export_trace() const {
   // Try three scenarios, and embed the first that can replay the events: the original, the extended
   // one, and one that also raises the bound on elections, as the session's model does.
   std::vector<std::string> texts = {setup_.text, scenario::to_yaml(extended)};
-  allow_many_elections(extended);
+  steps::allow_many_elections(extended);
   texts.push_back(scenario::to_yaml(extended));
   std::string problem;
   for (const std::string& text : texts) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
-#include "tools/analysis/learn/driver.h"
+#include "tools/cluster/steps/event_executor.h"
 
 namespace slotlab::learn {
 
@@ -25,22 +25,23 @@ class Session {
   // ERRORS: throws InputError for an invalid scenario or dialect.
   explicit Session(Setup setup);
 
-  // ERRORS: see parse_line(). Also rejects a slot that the scenario does not have.
-  Line parse(std::string_view text, const std::string& default_node = {}) const;
+  // ERRORS: see scenario::parse_step(). Also rejects a slot that the scenario does not have.
+  scenario::Step parse(std::string_view text, const std::string& default_node = {}) const;
   // Each new kind of Redis command makes execute() rebuild the model and replay the session (see
-  // Extensions). This does so once for all commands in `lines`. It ignores invalid lines.
+  // steps::Extensions). This does so once for all commands in `lines`. It ignores invalid lines.
   void prepare(const std::vector<std::string>& lines);
   // ERRORS: throws InputError if the line is not possible now. The session is then unchanged, but
   // the observer may have received events.
-  std::vector<Answer> execute(const Line& line, const Driver::Observer& observer = {});
+  std::vector<steps::Answer> execute(const scenario::Step& line,
+                                     const steps::EventExecutor::Observer& observer = {});
   // Keeps the first `count` lines. REQUIRES: count <= lines().size().
   void undo_to(std::size_t count);
 
   const Setup& setup() const { return setup_; }
   const scenario::Scenario& scenario() const { return *scenario_; }
-  const std::vector<Line>& lines() const { return lines_; }
-  const Driver& driver() const { return driver_; }
-  Driver& driver() { return driver_; }
+  const std::vector<scenario::Step>& lines() const { return lines_; }
+  const steps::EventExecutor& executor() const { return executor_; }
+  steps::EventExecutor& executor() { return executor_; }
 
   // Returns the run as a trace. Its scenario has the typed commands as steps of further operators,
   // and allows the injected faults.
@@ -48,13 +49,14 @@ class Session {
   sim::Trace export_trace() const;
 
  private:
-  Driver replay(const Extensions& extensions) const;  // runs `lines_` on a new model
+  steps::EventExecutor replay(
+      const steps::Extensions& extensions) const;  // runs `lines_` on a new model
 
   Setup setup_;
   std::shared_ptr<const scenario::Scenario> scenario_;
-  Extensions extensions_;
-  Driver driver_;
-  std::vector<Line> lines_;
+  steps::Extensions extensions_;
+  steps::EventExecutor executor_;
+  std::vector<scenario::Step> lines_;
 };
 
 // Returns the lines that execute the events of a trace.

@@ -13,7 +13,7 @@ namespace slotlab::replay {
 struct Probe {
   protocol::Rule rule;
   std::string scenario;  // YAML, without title, operators and checks
-  std::string events;    // see event_script.h
+  std::string events;    // see scenarios/suite/directed.runs
   // A rule without which `rule` has no effect, and which it therefore implies.
   std::optional<protocol::Rule> implies = {};
 };

@@ -5,11 +5,10 @@
 #include <algorithm>
 
 #include "models/protocol/rules.h"
-#include "models/scenario/build.h"
 #include "sim/parallel/batch.h"
-#include "tools/analysis/replay/event_script.h"
 #include "tools/analysis/replay/probe_table.h"
 #include "tools/analysis/replay/replay.h"
+#include "tools/cluster/steps/directed_run.h"
 
 namespace slotlab::replay {
 namespace {
@@ -64,13 +63,11 @@ class DialectProber {
     return name;
   }
 
-  ReplayResult replay(const Probe& probe, const scenario::Scenario& scenario,
-                      const RuleSet& rules) {
-    const auto system = scenario::build(scenario, {.dialect = format_name(rules)}).system;
+  ReplayResult replay(const Probe& probe, const scenario::Scenario& cluster, const RuleSet& rules) {
+    const steps::DirectedRun run = steps::resolve_steps(
+        cluster, steps::parse_directed_steps(probe.events, cluster), format_name(rules));
     try {
-      return replay_on_servers(scenario, *system,
-                               resolve_script(split_script(probe.events), system), binary_,
-                               {.cache = &cache_});
+      return replay_on_servers(run.scenario, *run.system, run.actions, binary_, {.cache = &cache_});
     } catch (const sim::process::SimulationError&) {
       throw;  // an InputError too, but a failure of the simulator says nothing about the rule
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
@@ -94,8 +91,7 @@ class DialectProber {
     // Suppose that rule X has an effect only together with rule Y. The run with X then enables Y
     // too. If that run wins, the binary must have both, whatever the probe of Y has found.
     if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
-    const scenario::Scenario scenario =
-        add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
+    const scenario::Scenario scenario = steps::load_run_cluster(probe.scenario);
     const ReplayResult with = replay(probe, scenario, on);
     const ReplayResult without = replay(probe, scenario, off);
     using enum ReplayStatus;

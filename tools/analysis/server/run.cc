@@ -117,7 +117,7 @@ class ScriptedExecution {
   // Returns whether the final state is to be checked.
   bool run_to_end() {
     execution_.start();
-    script_.start();
+    script_.start_script();
     execution_.finish_work([&] { return script_.is_idle(); });
     if (context_.must_stop()) return false;
     // After a script has stopped at an error, the final state is not checked if there is a verdict
@@ -168,17 +168,28 @@ RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledSce
   return execution.run();
 }
 
-// The model supplies only the initial state, the operators and the clients. It is built without the
-// nodes' dialects, which here only select binaries.
+std::unique_ptr<cluster::ProcessCluster> start_servers(
+    const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
+    const sim::process::SimulationOptions& simulation) {
+  return std::make_unique<cluster::ProcessCluster>(
+      make_initial_state(scenario),
+      cluster::ProcessClusterOptions{
+          .binaries = binaries,
+          .simulation = simulation,
+          .config = {{"protected-mode", "no"}},  // a node may get another address
+          .starts_without_files = forms_cluster(scenario)});
+}
+
+// The model is built without the nodes' dialects, which here only select binaries.
+scenario::CompiledScenario compile_for_servers(const scenario::Scenario& scenario) {
+  return scenario::build(
+      scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)));
+}
+
 Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
                std::uint64_t group, bool debuggable)
-    : compiled_(scenario::build(
-          scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
-      cluster_(make_initial_state(scenario),
-               {.binaries = binaries,
-                .simulation = {.seed = group, .debuggable = debuggable},
-                .config = {{"protected-mode", "no"}},  // a node may get another address
-                .starts_without_files = forms_cluster(scenario)}) {
+    : compiled_(compile_for_servers(scenario)),
+      servers_(start_servers(scenario, binaries, {.seed = group, .debuggable = debuggable})) {
   may_idle_ = has_stable_start(scenario, cluster_);
   // Vary the age of the heartbeats.
   if (may_idle_) cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});

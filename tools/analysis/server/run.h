@@ -11,6 +11,14 @@
 
 namespace slotlab::run {
 
+// Starts the servers of a scenario, which may have a script.
+// ERRORS: throws as the constructor of ProcessCluster does.
+std::unique_ptr<cluster::ProcessCluster> start_servers(
+    const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
+    const sim::process::SimulationOptions& simulation);
+// Returns the initial state, the operators and the clients of a run on those servers.
+scenario::CompiledScenario compile_for_servers(const scenario::Scenario& scenario);
+
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
 class Runner {
  public:
@@ -29,7 +37,8 @@ class Runner {
   RunOutcome execute(const scenario::Scenario& scenario, const RunRequest& request);
 
   scenario::CompiledScenario compiled_;
-  cluster::ProcessCluster cluster_;
+  std::unique_ptr<cluster::ProcessCluster> servers_;
+  cluster::ProcessCluster& cluster_ = *servers_;
   bool may_idle_ = false;  // time can pass before a run without changing the initial state
   std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
   std::uint64_t work_ = 0;

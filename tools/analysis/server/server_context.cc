@@ -97,13 +97,23 @@ void ServerContext::record_keys_of_exiting_nodes() {
   for (const std::string& node : exiting_nodes_) monitor.record_command(node, {"SHUTDOWN"});
 }
 
-bool ServerContext::terminate(const std::string& node) {
-  if (is_down(node) || !exiting_nodes_.insert(node).second) return false;
+void ServerContext::record_termination(const std::string& node) {
+  if (!exiting_nodes_.insert(node).second) throw scenario::ImpossibleStep(node + " is exiting");
   record_keys_of_exiting_nodes();
-  servers.terminate(node);
   last_fault_ = cluster.now();
   trace({.kind = sim::EventKind::control, .args = {"terminate", node}}, "terminate " + node);
-  return true;
+}
+
+void ServerContext::record_deletion(const std::string& node, scenario::DeletedFiles files) {
+  using enum scenario::DeletedFiles;
+  monitor.history().record_deletion(node);
+  if (files != data) {  // without nodes.conf, the node restarts with a new ID and no peers
+    monitor.record_new_identity(node);
+    loop.foreign_nodes.insert(node);
+  }
+  const std::string name = scenario::kDeletedFilesNames[static_cast<std::size_t>(files)];
+  trace({.kind = sim::EventKind::control, .args = {"delete", node, name}},
+        fmt::format("delete {} of {}", files == all ? "all files" : name, node));
 }
 
 void ServerContext::record_exit(const std::string& node) {

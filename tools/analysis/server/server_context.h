@@ -14,9 +14,11 @@ class ServerContext final : public RunContext {
         servers(nodes),
         recorder(nodes, run_scenario, monitor.history().keys()) {}
 
-  // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
-  bool terminate(const std::string& node);
+  // Call before a node gets SIGTERM, and record_exit() once it has exited.
+  // ERRORS: throws scenario::ImpossibleStep if it is exiting already.
+  void record_termination(const std::string& node);
   void record_exit(const std::string& node);
+  void record_deletion(const std::string& node, scenario::DeletedFiles files);  // before it
 
   void update_reasons() override;
   protocol::SlotRanges list_assigned_slots(

@@ -5,7 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "tools/cluster/cluster.h"
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::test {
 namespace {
@@ -40,8 +40,8 @@ std::string name_command(const ToolCommand& command) {
 // matter whether it is executed.
 std::string name_trigger(serve::FaultTrigger trigger, bool is_named) {
   using enum serve::FaultTrigger::Timing;
-  const auto* const inject = std::get_if<serve::InjectFault>(&trigger.action);
-  if (std::holds_alternative<serve::Advance>(trigger.action) ||
+  const auto* const inject = std::get_if<scenario::FaultAction>(&trigger.action);
+  if (std::holds_alternative<scenario::AdvanceAction>(trigger.action) ||
       (inject && inject->fault.recovery && inject->fault.kind == sim::FaultKind::pause))
     return {};
   auto* const own = std::get_if<serve::CommandFault>(&trigger.action);

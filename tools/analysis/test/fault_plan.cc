@@ -29,22 +29,23 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
     }
   };
   const auto inject = [](FaultKind kind, const std::string& node = {}) {
-    return serve::InjectFault{{.kind = kind, .actor = node}};
+    return scenario::FaultAction{{.kind = kind, .actor = node}};
   };
   const auto recover = [](FaultKind kind, const std::string& node) {
-    return serve::InjectFault{{.kind = kind, .actor = node, .recovery = true}};
+    return scenario::FaultAction{{.kind = kind, .actor = node, .recovery = true}};
   };
   add("program killed before the command", {inject(FaultKind::abort)});
   add("program killed after the command", {inject(FaultKind::abort)}, Timing::after);
   add("connection closed before the command", {CommandFault{.kind = CommandFault::Kind::reject}});
   add("reply dropped", {CommandFault{.kind = CommandFault::Kind::drop_reply}});
   // The nodes gossip in the cluster time that passes with each command, which is called the pace.
-  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});
+  add("gossip stalls", {scenario::PaceAction{sim::milliseconds(0)}});
   if (options.inject_hangs) {
     add("reply never arrives", {CommandFault{.kind = CommandFault::Kind::hang}});
   }
   // Pause long enough for the other nodes to detect a failure.
-  const serve::Advance wait{sim::milliseconds(options.scenario.servers.node_timeout_ms * 5 / 2)};
+  const scenario::AdvanceAction wait{
+      sim::milliseconds(options.scenario.servers.node_timeout_ms * 5 / 2)};
   for (const std::string& node : options.scenario.node_names()) {
     add(node + " crashes", {inject(FaultKind::crash, node)});
     add(node + " restarts", {inject(FaultKind::crash, node), recover(FaultKind::crash, node)});

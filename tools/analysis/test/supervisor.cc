@@ -112,7 +112,7 @@ void Supervisor::record_faults(std::uint64_t command) {
     watchdog_.record_fault_or_recovery();
     recovery_due_ = watchdog_.now() + compute_failover_time(options_);
     for (const serve::FaultTrigger& trigger : fault.triggers) {
-      const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
+      const auto* action = std::get_if<scenario::FaultAction>(&trigger.action);
       const bool affects_node = action != nullptr && !action->fault.actor.empty();
       if (!affects_node || action->fault.recovery) continue;
       observer_.observe_views_and_keys();  // while the node still replies

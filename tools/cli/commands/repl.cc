@@ -10,6 +10,7 @@
 
 #include "models/properties/membership_change.h"
 #include "models/protocol/reason_text.h"
+#include "models/scenario/step_syntax.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -61,11 +62,11 @@ std::string format_repl_help() {
   std::vector<TableRow> rows = {
       {"[NODE>] COMMAND", "Send a Redis command; a node's name stands for its ID or address"},
       {"NODE", "Send the following commands to this node"}};
-  const auto add = [&](const learn::ControlHelp& help) {
+  const auto add = [&](const scenario::StepHelp& help) {
     rows.push_back(
         {fmt::format("{} {}", help.name, help.arguments), std::string(help.description)});
   };
-  std::ranges::for_each(learn::list_controls(), add);
+  std::ranges::for_each(scenario::list_step_words(scenario::kInSession), add);
   for (const auto& each : kReplCommands) add({each.name, each.argument.usage, each.description});
   return format_table(rows, 2);
 }
@@ -82,7 +83,7 @@ std::string format_history(const std::vector<std::string>& lines, std::size_t po
 std::string format_enabled_events(const sim::World& world) {
   std::string text;
   for (const sim::Action action : world.enabled_actions()) {
-    text += wrap_text("  ", learn::format_event(world.describe(action)));
+    text += wrap_text("  ", steps::format_event(world.describe(action)));
   }
   return text;
 }
@@ -115,20 +116,20 @@ std::string format_facts_of_one_kind(std::span<const sim::Fact> facts) {
   return wrap_text("    ", join(lines, "\n"));
 }
 
-std::vector<bool> evaluate_session_properties(const learn::Driver& driver) {
-  const auto holds = [&](const sim::Property& each) { return each.holds(driver.world()); };
-  return map_to_vector(driver.model().properties, holds);
+std::vector<bool> evaluate_session_properties(const steps::EventExecutor& executor) {
+  const auto holds = [&](const sim::Property& each) { return each.holds(executor.world()); };
+  return map_to_vector(executor.model().properties, holds);
 }
 
-std::string format_changed_invariants(const learn::Driver& driver,
+std::string format_changed_invariants(const steps::EventExecutor& executor,
                                       const std::vector<bool>& held_before) {
   std::string text;
-  for (std::size_t i = 0; i < driver.model().properties.size(); ++i) {
-    const sim::Property& property = driver.model().properties[i];
-    const bool holds = property.holds(driver.world());
+  for (std::size_t i = 0; i < executor.model().properties.size(); ++i) {
+    const sim::Property& property = executor.model().properties[i];
+    const bool holds = property.holds(executor.world());
     if (property.modality != sim::Modality::always || holds == held_before[i]) continue;
     text += holds ? green(property.name + " is true again")
-                  : red(property.name + " is now false: " + property.explain(driver.world()));
+                  : red(property.name + " is now false: " + property.explain(executor.world()));
     text += '\n';
   }
   return text;
@@ -136,21 +137,21 @@ std::string format_changed_invariants(const learn::Driver& driver,
 
 // Formats an event that `line` has caused. `take` shows every event and all of its changes, and
 // any other line the reasons of the visible ones.
-std::string format_session_event(const learn::Line& line, const learn::Driver& driver,
-                                 const learn::EventRecord& record) {
-  const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
+std::string format_session_event(const scenario::Step& line, const steps::EventExecutor& executor,
+                                 const steps::EventRecord& record) {
+  const bool shows_all = std::holds_alternative<scenario::TakeAction>(line.action);
   if (!record.is_visible && !shows_all) return "";  // a routine event
   const sim::World::Event& event = record.event;
   std::vector<std::string> lines;
   if (!shows_all) {
-    for (const learn::Narration& each : learn::narrate_event(record.event, *driver.model().roles))
+    for (const learn::Narration& each : learn::narrate_event(record.event, *executor.model().roles))
       lines.push_back(describe_reasons(each.reasons));
   }
   append_range(lines, format_event_effects(event));
   std::string text, indent = "  ";
-  if (!std::holds_alternative<learn::RedisCommand>(line.request)) {
-    const double seconds = static_cast<double>(driver.now().us) / 1e6;
-    text = wrap_text(fmt::format("{:8.3f} s  ", seconds), learn::format_event(event.label));
+  if (!std::holds_alternative<scenario::SendAction>(line.action)) {
+    const double seconds = static_cast<double>(executor.now().us) / 1e6;
+    text = wrap_text(fmt::format("{:8.3f} s  ", seconds), steps::format_event(event.label));
     indent += std::string(12, ' ');  // the width of the time column
   }
   for (const std::string& each : lines) text += wrap_text(indent, each);
@@ -177,39 +178,39 @@ Repl::Repl(learn::Setup setup, std::vector<std::string> future)
 std::string Repl::format_banner() {
   std::string text =
       wrap_text("", fmt::format("{}, {}. 'help' lists the commands.", session_.scenario().title,
-                                session_.driver().model().dialect)) +
+                                session_.executor().model().dialect)) +
       format_state();
   if (history_.empty()) return text;
   return text + fmt::format("Use 'redo', or 'goto N' with N up to {}.\n", history_.size());
 }
 
 std::string Repl::format_state() {
-  learn::Driver& driver = session_.driver();
-  const sim::World& world = driver.world();
-  std::string text = format_node_table(driver);
-  for (const learn::PendingMessage& pending : driver.list_messages()) {
+  steps::EventExecutor& executor = session_.executor();
+  const sim::World& world = executor.world();
+  std::string text = format_node_table(executor);
+  for (const steps::PendingMessage& pending : executor.list_messages()) {
     const sim::LinkSpec& link = world.system().spec().links[pending.link];
     const char* status = pending.heartbeat ? "due" : "in flight";  // "due": not sent yet
-    if (driver.held().contains({link.from, link.to})) status = "held";
+    if (executor.held().contains({link.from, link.to})) status = "held";
     const sim::EventLabel delivery =
         world.system().describe_delivery(pending.link, world.actor(link.to), *pending.message);
     text += wrap_text(fmt::format("  {}: ", status), delivery.text());
   }
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
-    const bool is_node = index(action.actor()) < driver.model().roles->nodes.size();
+    const bool is_node = index(action.actor()) < executor.model().roles->nodes.size();
     if (is_node) continue;  // Lists operators and clients, which are numbered after the nodes.
-    text += wrap_text("  next step: ", learn::format_event(world.describe(action)));
+    text += wrap_text("  next step: ", steps::format_event(world.describe(action)));
   }
   return text;
 }
 
 std::string Repl::format_views(const std::string& actor) const {
-  if (!actor.empty() && session_.driver().find_actor(actor) == sim::kNoActor) {
+  if (!actor.empty() && session_.executor().find_actor(actor) == sim::kNoActor) {
     throw InputError("unknown node " + quote_input(actor));
   }
   std::string text, current;
-  const std::vector<sim::Fact> facts = sim::collect_local_views(session_.driver().world());
+  const std::vector<sim::Fact> facts = sim::collect_local_views(session_.executor().world());
   for (auto fact = facts.begin(), end = fact; fact != facts.end(); fact = end) {
     end = std::find_if(fact, facts.end(), [&](const sim::Fact& next) {
       return next.actor != fact->actor || split_subject(next).first != split_subject(*fact).first;
@@ -223,8 +224,8 @@ std::string Repl::format_views(const std::string& actor) const {
 
 std::string Repl::format_properties() const {
   std::vector<TableRow> rows;
-  const sim::World& world = session_.driver().world();
-  for (const sim::Property& property : session_.driver().model().properties) {
+  const sim::World& world = session_.executor().world();
+  for (const sim::Property& property : session_.executor().model().properties) {
     const bool holds = property.holds(world);
     const bool explains = !holds && property.modality != sim::Modality::sometimes;
     rows.push_back({property.name, holds ? "true" : "false"});
@@ -239,18 +240,18 @@ std::string Repl::format_properties() const {
 
 // Returns the reply to the line, its events, and the invariants whose values it has changed.
 std::string Repl::run_session_line(const std::string& text, std::string& events) {
-  const learn::Line line = session_.parse(text, node_);
-  const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
-  const std::vector<bool> held_before = evaluate_session_properties(session_.driver());
+  const scenario::Step line = session_.parse(text, node_);
+  const bool is_command = std::holds_alternative<scenario::SendAction>(line.action);
+  const std::vector<bool> held_before = evaluate_session_properties(session_.executor());
   std::string replies;
-  const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
-    events += format_session_event(line, driver, record);
+  const auto on_event = [&](steps::EventExecutor& executor, const steps::EventRecord& record) {
+    events += format_session_event(line, executor, record);
   };
-  const sim::TraceLevel level = std::holds_alternative<learn::TakeEvent>(line.request)
+  const sim::TraceLevel level = std::holds_alternative<scenario::TakeAction>(line.action)
                                     ? sim::TraceLevel::local_views
                                     : sim::TraceLevel::notes;
   for (const auto& answer : session_.execute(line, {level, on_event})) {
-    if (answer.line == line.text) {
+    if (line.text.ends_with(answer.line)) {
       replies += answer.reply + "\n";
     } else {  // The line has let the reply to an earlier command arrive.
       events += fmt::format("{}\n{}\n", answer.line, answer.reply);
@@ -260,9 +261,10 @@ std::string Repl::run_session_line(const std::string& text, std::string& events)
     replies = "(no reply yet; 'next' or 'settle' lets time pass)\n";
   history_.resize(session_.lines().size() - 1);  // A new line discards the undone ones.
   history_.push_back(line.text);
-  events += format_changed_invariants(session_.driver(), held_before);
-  const bool settles = std::holds_alternative<serve::Settle>(line.request);
-  if (settles && session_.driver().find_next_change()) events += "The cluster is still changing.\n";
+  events += format_changed_invariants(session_.executor(), held_before);
+  const bool settles = std::holds_alternative<scenario::SettleAction>(line.action);
+  if (settles && session_.executor().find_next_change())
+    events += "The cluster is still changing.\n";
   events += record_omission();
   return replies + events + (settles ? format_state() : "");
 }
@@ -270,7 +272,7 @@ std::string Repl::run_session_line(const std::string& text, std::string& events)
 // Returns a line for the first change of members that the dialect does not model, only once.
 std::string Repl::record_omission() {
   const std::string change = properties::describe_membership_change(
-      *session_.driver().model().roles, session_.driver().world());
+      *session_.executor().model().roles, session_.executor().world());
   if (change.empty() || std::exchange(has_omission_, true)) return {};
   return fmt::format("Inconclusive from here on: {}.\n", change);
 }
@@ -343,7 +345,7 @@ std::string Repl::dispatch(const std::string& line, std::string& events) {
   if (name == "save") return save(argument);
   if (name == "help") return format_repl_help();
   if (name == "log") return format_history(history_, position);
-  if (name == "events") return format_enabled_events(session_.driver().world());
+  if (name == "events") return format_enabled_events(session_.executor().world());
   has_quit_ = true;  // Only "quit" is left.
   return "";
 }
@@ -358,7 +360,7 @@ std::vector<std::string> Repl::complete(const std::string& before,
     typed += to_upper(word) + " ";
   }
   std::set<std::string> words;  // The next word of each Redis command that starts with `typed`.
-  for (const std::string& command : learn::list_redis_commands()) {
+  for (const std::string& command : scenario::list_redis_commands()) {
     if (!command.starts_with(typed)) continue;
     const std::string rest = command.substr(typed.size());
     words.insert(rest.substr(0, rest.find(' ')));
@@ -367,7 +369,8 @@ std::vector<std::string> Repl::complete(const std::string& before,
   // If no keyword fits, or after "CLUSTER SETSLOT 7 NODE" (four words), a node probably follows.
   if (words.empty() || split_whitespace(typed).size() > 3) words = {nodes.begin(), nodes.end()};
   if (split_whitespace(before).empty()) {
-    for (const auto& each : learn::list_controls()) words.emplace(each.name);
+    for (const auto& each : scenario::list_step_words(scenario::kInSession))
+      words.emplace(each.name);
     for (const auto& each : kReplCommands) words.emplace(each.name);
   }
   std::vector<std::string> any_case, same_case;

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <sstream>
 
+#include "models/scenario/step_syntax.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "tools/analysis/judge/trace_replay.h"
@@ -27,24 +28,24 @@ struct StepOptions {
 };
 
 // Echoes and executes each command. Continues after a failed one, but then returns bad_input.
-// `location` precedes the command number in errors, for example "standard input: line".
+// `location` precedes the line number in errors, for example "standard input: line".
 ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, const char* location) {
   ExitStatus status = ExitStatus::success;
+  const auto goes_on = [&] { return !repl.has_quit() && !Interrupt::flag(); };
   std::string line;
-  for (std::size_t number = 1; !repl.has_quit() && std::getline(script, line, separator);
-       ++number) {
-    if (Interrupt::flag()) break;
-    if (split_whitespace(line).empty()) continue;
-    write_out(fmt::format("\n> {}\n", line.substr(line.find_first_not_of(' '))));
-    std::string output;
-    try {
-      output = repl.execute(line);
-    } catch (const InputError& error) {
-      write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.what()));
-      status = ExitStatus::bad_input;
+  for (std::size_t number = 1; goes_on() && std::getline(script, line, separator); ++number) {
+    for (const std::string& command : scenario::split_steps(line)) {
+      if (!goes_on()) break;
+      write_out(fmt::format("\n> {}\n", command));
+      std::string output;
+      try {
+        output = repl.execute(command);
+      } catch (const InputError& error) {
+        write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.what()));
+        status = ExitStatus::bad_input;
+      }
+      write_out(output);  // outside the try block: a write error ends the script
     }
-    write_out(output);  // outside the try block: a write error ends the script
-    if (Interrupt::flag()) break;
   }
   if (Interrupt::flag()) write_err("slotlab: interrupted\n");
   const bool is_partial = Interrupt::flag() || repl.has_omission();
@@ -86,9 +87,11 @@ ExitStatus run_interactive(Repl& repl) {
     if (*line != '\0') ::add_history(line.get());
     std::string output;
     try {
-      output = repl.execute(line.get());
+      for (const std::string& command : scenario::split_steps(line.get())) {
+        if (!repl.has_quit() && !Interrupt::flag()) output += repl.execute(command);
+      }
     } catch (const InputError& error) {
-      output = fmt::format("error: {}\n", error.what());
+      output += fmt::format("error: {}\n", error.what());
     }
     write_out(output);
   }
@@ -125,8 +128,8 @@ ExitStatus run_step(const StepOptions& options) {
   const Interrupt interrupt;
   write_out(repl.format_banner());
   if (options.commands) {
-    std::istringstream script(*options.commands);
-    return run_step_script(repl, script, ';', "--do: command");
+    std::istringstream script(join(scenario::split_steps(*options.commands), std::string(1, '\0')));
+    return run_step_script(repl, script, '\0', "--do: command");
   }
   if (::isatty(STDIN_FILENO) != 0) return run_interactive(repl);
   const ExitStatus status = run_step_script(repl, std::cin, '\n', "standard input: line");

@@ -14,7 +14,7 @@
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::cli {
 namespace {

@@ -43,16 +43,16 @@ Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotM
   return json;
 }
 
-Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
+Json node_card_to_json(const steps::EventExecutor& executor, sim::ActorId id,
                        std::optional<protocol::Slot> slot) {
-  const properties::ActorRoles& roles = *driver.model().roles;
-  const node::Node& actor = driver.get_node(id);
+  const properties::ActorRoles& roles = *executor.model().roles;
+  const node::Node& actor = executor.get_node(id);
   const node::NodeState& state = actor.state();
   const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
   Json json;
-  json["name"] = driver.world().system().name(id);
+  json["name"] = executor.world().system().name(id);
   json["id"] = roles.directory[state.config.me].id;
-  json["status"] = cluster::format_status(driver.world().environment().status[index(id)]);
+  json["status"] = cluster::format_status(executor.world().environment().status[index(id)]);
   json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
   json["epoch"] = mine.config_epoch;
   const auto slot_class = slot ? roles.slots.find_class(*slot) : std::nullopt;
@@ -95,7 +95,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
 // "text" is the reply as the console prints it. The other keys depend on its type.
 Json reply_to_page_json(const protocol::Reply& reply, const protocol::Directory& directory) {
   using Type = protocol::Reply::Type;
-  Json json{{"text", learn::format_reply(reply, directory)},
+  Json json{{"text", steps::format_reply(reply, directory)},
             {"is_ok", reply == protocol::Reply::ok()},
             {"is_nil", reply.type == Type::nil},
             {"is_string", reply.type == Type::bulk}};
@@ -103,7 +103,7 @@ Json reply_to_page_json(const protocol::Reply& reply, const protocol::Directory&
   if (!reply.is_error()) return json;
   json["error"] = {
       {"code", reply.text.substr(0, reply.text.find(' '))},
-      {"message", learn::format_reply(protocol::Reply::status(reply.text), directory)}};
+      {"message", steps::format_reply(protocol::Reply::status(reply.text), directory)}};
   if (const auto redirection = protocol::parse_redirection(reply.text)) {
     const auto target = protocol::replace_addresses(redirection->address, directory.identities);
     json["redirection"] = {{"slot", redirection->slot}, {"target", target}};
@@ -112,12 +112,12 @@ Json reply_to_page_json(const protocol::Reply& reply, const protocol::Directory&
 }
 
 // Returns nullopt if the node is down or does not reply at once.
-std::optional<protocol::Reply> send_probe(const learn::Driver& driver, sim::ActorId id,
+std::optional<protocol::Reply> send_probe(const steps::EventExecutor& executor, sim::ActorId id,
                                           const std::string& key, bool is_asking) {
-  const learn::Model& model = driver.model();
+  const steps::Model& model = executor.model();
   std::optional<protocol::Reply> reply;
-  if (!model.system->is_up(driver.world().environment(), id)) return reply;
-  node::Node copy = driver.get_node(id);
+  if (!model.system->is_up(executor.world().environment(), id)) return reply;
+  node::Node copy = executor.get_node(id);
   protocol::Command command;
   command.connection = kProbeConnection;
   command.args = {"ASKING"};
@@ -133,34 +133,35 @@ std::optional<protocol::Reply> send_probe(const learn::Driver& driver, sim::Acto
 }
 
 // Sends GET to the node `first`, and follows redirections as a cluster client does.
-Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
+Json probe_to_json(const steps::EventExecutor& executor, sim::ActorId first,
+                   const std::string& key) {
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
   std::set<std::pair<sim::ActorId, bool>> visited;  // each node, and whether ASKING was sent
-  const protocol::Directory& directory = driver.model().roles->directory;
+  const protocol::Directory& directory = executor.model().roles->directory;
   bool is_asking = false;
   for (sim::ActorId id = first; id != sim::kNoActor;) {
     if (!visited.emplace(id, is_asking).second) {
       json["loops"] = true;
       break;
     }
-    const std::optional<protocol::Reply> reply = send_probe(driver, id, key, is_asking);
+    const std::optional<protocol::Reply> reply = send_probe(executor, id, key, is_asking);
     const Json shown = reply ? reply_to_page_json(*reply, directory) : Json{{"text", "no reply"}};
-    json["hops"].push_back({{"node", driver.model().system->name(id)}, {"reply", shown}});
+    json["hops"].push_back({{"node", executor.model().system->name(id)}, {"reply", shown}});
     if (!reply || !reply->is_error()) break;
     const auto redirection = protocol::parse_redirection(reply->text);
     if (!redirection) break;
     is_asking = redirection->is_ask;
     const auto node_name = protocol::replace_addresses(redirection->address, directory.identities);
-    id = driver.find_actor(node_name);
+    id = executor.find_actor(node_name);
   }
   return json;
 }
 
 // Returns what a client gets for the first keys of `slot`. The client first asks the slot's initial
 // owner, or another running node if that owner is down.
-Json probes_to_json(const learn::Driver& driver, protocol::Slot slot,
+Json probes_to_json(const steps::EventExecutor& executor, protocol::Slot slot,
                     const std::set<std::string>& expected) {
-  const properties::ActorRoles& roles = *driver.model().roles;
+  const properties::ActorRoles& roles = *executor.model().roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
   Json json = Json::array();
   if (!slot_class) return json;
@@ -169,28 +170,30 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot,
     entries.insert(entries.begin(), roles.directory[owner].actor);
   }
   const sim::ActorId* first = find_first_if(entries, [&](sim::ActorId id) {
-    return driver.world().system().is_up(driver.world().environment(), id);
+    return executor.world().system().is_up(executor.world().environment(), id);
   });
   std::set<std::string> keys;  // includes those that are lost
   for (const std::string& key : expected) {
     if (roles.slots.find_class(protocol::key_slot(key)) == slot_class) keys.insert(key);
   }
   for (const sim::ActorId id : roles.nodes) {
-    for (const auto& [key, value] : driver.get_node(id).state().keys[*slot_class]) keys.insert(key);
+    for (const auto& [key, value] : executor.get_node(id).state().keys[*slot_class])
+      keys.insert(key);
   }
   for (const std::string& key : keys) {
     if (first == nullptr || json.size() == kMaxProbedKeys) break;
-    json.push_back(probe_to_json(driver, *first, key));
+    json.push_back(probe_to_json(executor, *first, key));
   }
   return json;
 }
 
 // Returns their "count", and the first "names".
-Json lost_keys_to_json(const learn::Driver& driver, const std::set<std::string>& expected) {
-  const properties::ActorRoles& roles = *driver.model().roles;
+Json lost_keys_to_json(const steps::EventExecutor& executor,
+                       const std::set<std::string>& expected) {
+  const properties::ActorRoles& roles = *executor.model().roles;
   std::vector<std::string> lost = filter_to_vector(expected, [&](const std::string& key) {
     const auto slot = roles.slots.find_class(protocol::key_slot(key));
-    return slot && !properties::key_exists(roles, driver.world(), *slot, key);
+    return slot && !properties::key_exists(roles, executor.world(), *slot, key);
   });
   const std::size_t count = lost.size();
   lost.resize(std::min(count, kMaxProbedKeys));
@@ -199,47 +202,47 @@ Json lost_keys_to_json(const learn::Driver& driver, const std::set<std::string>&
 
 }  // namespace
 
-Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot,
+Json cluster_to_json(steps::EventExecutor& executor, std::optional<protocol::Slot> slot,
                      const std::set<std::string>& keys) {
-  const sim::System& system = driver.world().system();
-  const std::vector<sim::ActorId>& nodes = driver.model().roles->nodes;
+  const sim::System& system = executor.world().system();
+  const std::vector<sim::ActorId>& nodes = executor.model().roles->nodes;
   Json json;
-  json["ms"] = driver.now().us / 1000;
+  json["ms"] = executor.now().us / 1000;
   json["slot"] = value_or_null(slot);
-  json["probes"] = slot ? probes_to_json(driver, *slot, keys) : Json::array();
-  json["lost_keys"] = lost_keys_to_json(driver, keys);
+  json["probes"] = slot ? probes_to_json(executor, *slot, keys) : Json::array();
+  json["lost_keys"] = lost_keys_to_json(executor, keys);
   for (const char* key : {"nodes", "messages", "partitions", "held", "violations"}) {
     json[key] = Json::array();
   }
   for (const sim::ActorId id : nodes) {
-    json["nodes"].push_back(node_card_to_json(driver, id, slot));
+    json["nodes"].push_back(node_card_to_json(executor, id, slot));
     for (const sim::ActorId peer : nodes) {
       const Json pair = Json::array({system.name(id), system.name(peer)});
-      if (!system.is_open(driver.world().environment(), id, peer)) {
+      if (!system.is_open(executor.world().environment(), id, peer)) {
         json["partitions"].push_back(pair);
       }
-      if (driver.held().contains({id, peer})) json["held"].push_back(pair);  // the user's `hold`
+      if (executor.held().contains({id, peer})) json["held"].push_back(pair);  // the user's `hold`
     }
   }
-  for (const learn::PendingMessage& pending : driver.list_messages()) {
+  for (const steps::PendingMessage& pending : executor.list_messages()) {
     const sim::LinkSpec& link = system.spec().links[pending.link];
-    const node::Node& receiver = driver.get_node(link.to);
+    const node::Node& receiver = executor.get_node(link.to);
     Json& message = json["messages"].emplace_back();
     message["from"] = system.name(link.from);
     message["to"] = system.name(link.to);
-    message["connection"] = learn::connection_name(link.stream);
+    message["connection"] = steps::connection_name(link.stream);
     message["args"] = receiver.identify_message(*pending.message);
     message["text"] = receiver.describe_message(*pending.message);
   }
-  for (const sim::Property& property : driver.model().properties) {
-    if (property.modality != sim::Modality::always || property.holds(driver.world())) continue;
-    const std::string text = property.explain(driver.world());
+  for (const sim::Property& property : executor.model().properties) {
+    if (property.modality != sim::Modality::always || property.holds(executor.world())) continue;
+    const std::string text = property.explain(executor.world());
     json["violations"].push_back({{"property", property.name}, {"text", text}});
   }
   return json;
 }
 
-Json session_event_to_json(const learn::EventRecord& record, const properties::ActorRoles& roles,
+Json session_event_to_json(const steps::EventRecord& record, const properties::ActorRoles& roles,
                            bool shows_epochs) {
   const protocol::Directory& directory = roles.directory;
   const sim::EventLabel& label = record.event.label;
@@ -266,7 +269,7 @@ Json session_event_to_json(const learn::EventRecord& record, const properties::A
     json["scenario_replies"].push_back(message ? reply_to_page_json(message->reply, directory)
                                                : Json{{"text", each.text}});
   }
-  for (const learn::Answer& answer : record.answers) {
+  for (const steps::Answer& answer : record.answers) {
     json["console_answers"].push_back(
         {{"line", answer.line}, {"reply", reply_to_page_json(answer.value, directory)}});
   }

@@ -5,18 +5,18 @@
 #include <set>
 #include <string>
 
-#include "tools/analysis/learn/driver.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/cluster/steps/event_executor.h"
 
 namespace slotlab::cli {
 
 // Returns the clock, each node's local view and keys, the messages, the partitions, and what a
 // client gets for a key in `slot`. `keys` are those that should exist; any that does not is lost.
-Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot,
+Json cluster_to_json(steps::EventExecutor& executor, std::optional<protocol::Slot> slot,
                      const std::set<std::string>& keys);
 
 // Returns an event, with a sentence in Markdown on each node that it concerns.
-Json session_event_to_json(const learn::EventRecord& record, const properties::ActorRoles& roles,
+Json session_event_to_json(const steps::EventRecord& record, const properties::ActorRoles& roles,
                            bool shows_epochs);
 
 }  // namespace slotlab::cli

@@ -167,15 +167,16 @@ class PageApi::Attempt {
         session_(make_setup(request)),
         slot_(level_ ? level_->slot
                      : find_first_single_slot(scenario::named_slots(session_.scenario()))) {
-    for (const auto& [slot, key] : session_.driver().model().roles->initial_keys) keys_.insert(key);
+    for (const auto& [slot, key] : session_.executor().model().roles->initial_keys)
+      keys_.insert(key);
     const PageLines setup = level_ ? level_->setup : PageLines();
     PageLines all = read_page_lines(request);
     append_range(all, setup);
     session_.prepare(all);  // rebuilds the model once, rather than for each new kind of command
     for (const std::string& text : setup) {
-      const std::vector<learn::Answer> answers = execute_and_track_keys(session_.parse(text), {});
-      make_referee().update_steps(session_.driver(), answers, progress_);
-      for (const learn::Answer& each : answers) setup_commands_.push_back(each.line);
+      const std::vector<steps::Answer> answers = execute_and_track_keys(session_.parse(text), {});
+      make_referee().update_steps(session_.executor(), answers, progress_);
+      for (const steps::Answer& each : answers) setup_commands_.push_back(each.line);
     }
   }
 
@@ -188,19 +189,20 @@ class PageApi::Attempt {
 
   // Executes a line and returns its entry, with one frame per visible event.
   Json run(const std::string& text, const std::string& default_node) {
-    const learn::Line line = session_.parse(text, default_node);
+    const scenario::Step line = session_.parse(text, default_node);
     const bool shows_epochs = !level_ || !contains(level_->hidden, "epochs");
     Json frames = Json::array();
-    const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
+    const auto add_frame = [&](steps::EventExecutor& executor, const steps::EventRecord& record) {
       if (!record.is_visible) return;
       if (frames.size() >= kMaxFrames && record.answers.empty()) return;
       Json& frame =
-          frames.emplace_back(session_event_to_json(record, *driver.model().roles, shows_epochs));
-      frame["cluster"] = cluster_to_json(driver, choose_slot(line), keys_);
+          frames.emplace_back(session_event_to_json(record, *executor.model().roles, shows_epochs));
+      frame["cluster"] = cluster_to_json(executor, choose_slot(line), keys_);
     };
     execute(line, add_frame);
     // Most events of a trace (`take` lines) are invisible, and their entries omit the state.
-    const bool is_silent = frames.empty() && std::holds_alternative<learn::TakeEvent>(line.request);
+    const bool is_silent =
+        frames.empty() && std::holds_alternative<scenario::TakeAction>(line.action);
     Json entry = is_silent ? Json::object() : describe_state();
     entry["line"] = line.text;
     entry["frames"] = std::move(frames);
@@ -209,13 +211,13 @@ class PageApi::Attempt {
 
   // Returns the part of an entry that describes the state after its line.
   Json describe_state() {
-    learn::Driver& driver = session_.driver();
-    const sim::World& world = driver.world();
+    steps::EventExecutor& executor = session_.executor();
+    const sim::World& world = executor.world();
     Json json;
-    json["cluster"] = cluster_to_json(driver, slot_, keys_);
-    const std::optional<sim::Duration> wait = driver.find_next_change();
+    json["cluster"] = cluster_to_json(executor, slot_, keys_);
+    const std::optional<sim::Duration> wait = executor.find_next_change();
     json["next_ms"] = wait ? Json(wait->us / 1000) : Json();
-    json["unanswered"] = driver.list_unanswered();
+    json["unanswered"] = executor.list_unanswered();
     // The next commands of the scenario's operators and clients, and the faults that it allows.
     json["next_commands"] = json["allowed_faults"] = Json::array();
     for (const sim::Action action : world.enabled_actions()) {
@@ -223,7 +225,7 @@ class PageApi::Attempt {
       const bool is_fault = kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
       // The IDs of operators and clients come after those of the nodes.
       const bool is_command = kind == sim::ActionKind::step &&
-                              index(action.actor()) >= driver.model().roles->nodes.size();
+                              index(action.actor()) >= executor.model().roles->nodes.size();
       if (is_fault && !session_.setup().allows_all_faults) {  // otherwise the page offers them all
         const sim::EventId id = world.identify(action);
         json["allowed_faults"].push_back(
@@ -231,7 +233,7 @@ class PageApi::Attempt {
       } else if (is_command) {
         const sim::EventLabel label = world.describe(action);
         json["next_commands"].push_back(
-            Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
+            Json::array({steps::format_event(label), "take " + sim::format_event_id(label.id)}));
       }
     }
     if (!level_) return json;
@@ -249,8 +251,8 @@ class PageApi::Attempt {
     json["title"] = session_.scenario().title;
     json["description"] = session_.scenario().description;
     json["scenario"] = session_.setup().text;
-    json["dialect"] = session_.driver().model().dialect;
-    json["base_dialect"] = protocol::strip_switches(session_.driver().model().dialect);
+    json["dialect"] = session_.executor().model().dialect;
+    json["base_dialect"] = protocol::strip_switches(session_.executor().model().dialect);
     json["allows_all_faults"] = session_.setup().allows_all_faults;
     json["omitted_slots"] = Json::array();
     for (const scenario::NodeSpec& node : session_.scenario().nodes) {
@@ -276,11 +278,11 @@ class PageApi::Attempt {
   }
 
  private:
-  using EventHandler = decltype(learn::Driver::Observer::on_event);
+  using EventHandler = decltype(steps::EventExecutor::Observer::on_event);
 
   // A key should exist from when it is stored until a client deletes it. One with a TTL need not,
   // since it can expire while its node is down.
-  void track_keys(const learn::Driver& driver, const sim::World::Event& event) {
+  void track_keys(const steps::EventExecutor& executor, const sim::World::Event& event) {
     using protocol::Effect, protocol::Trigger;
     for (const sim::Note& note : event.notes) {
       const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
@@ -290,18 +292,18 @@ class PageApi::Attempt {
         if (reason->effect == Effect::remove_key) keys_.erase(key);
       }
     }
-    for (const sim::ActorId id : driver.model().roles->nodes) {
-      for (const auto& [key, expiry] : driver.get_node(id).state().expires) keys_.erase(key);
+    for (const sim::ActorId id : executor.model().roles->nodes) {
+      for (const auto& [key, expiry] : executor.get_node(id).state().expires) keys_.erase(key);
     }
   }
 
   // As in the session, a line that fails changes nothing.
-  std::vector<learn::Answer> execute_and_track_keys(const learn::Line& line,
+  std::vector<steps::Answer> execute_and_track_keys(const scenario::Step& line,
                                                     const EventHandler& on_event) {
     const std::set<std::string> before = keys_;
-    const auto observe = [&](learn::Driver& driver, const learn::EventRecord& record) {
-      track_keys(driver, record.event);
-      if (on_event) on_event(driver, record);
+    const auto observe = [&](steps::EventExecutor& executor, const steps::EventRecord& record) {
+      track_keys(executor, record.event);
+      if (on_event) on_event(executor, record);
     };
     try {
       return session_.execute(line, {sim::TraceLevel::notes, observe});
@@ -311,18 +313,18 @@ class PageApi::Attempt {
     }
   }
 
-  void execute(const learn::Line& line, const EventHandler& on_event) {
+  void execute(const scenario::Step& line, const EventHandler& on_event) {
     if (level_) make_referee().require_allowed(line, progress_);
-    const std::vector<learn::Answer> answers = execute_and_track_keys(line, on_event);
+    const std::vector<steps::Answer> answers = execute_and_track_keys(line, on_event);
     slot_ = choose_slot(line);
     lines_.push_back(line.text);
-    if (level_) make_referee().update(session_.driver(), answers, progress_);
+    if (level_) make_referee().update(session_.executor(), answers, progress_);
   }
 
   // Returns the slot that the page shows on each node after `line`: the one that a command names,
   // or else the previous one. A level with goals always shows its own slot.
-  std::optional<protocol::Slot> choose_slot(const learn::Line& line) const {
-    const auto* command = std::get_if<learn::RedisCommand>(&line.request);
+  std::optional<protocol::Slot> choose_slot(const scenario::Step& line) const {
+    const auto* command = std::get_if<scenario::SendAction>(&line.action);
     if (command == nullptr || (level_ && !level_->goals.empty())) return slot_;
     const std::optional<protocol::Slot> named = find_first_single_slot(command->command.slots);
     return named ? named : slot_;
@@ -335,7 +337,7 @@ class PageApi::Attempt {
     return {"level", level_->scenario, dialect, /*allows_all_faults=*/is_sandbox};
   }
 
-  learn::Referee make_referee() const { return {*level_, session_.driver().model()}; }
+  learn::Referee make_referee() const { return {*level_, session_.executor().model()}; }
 
   std::vector<std::string> key_;  // see identify_page_session()
   std::optional<learn::Level> level_;

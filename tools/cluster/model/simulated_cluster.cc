@@ -92,10 +92,14 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            std::shared_ptr<const sim::Actor> external_client,
                                            std::function<sim::Instant()> clock) {
   prepare_for_timed_runs(scenario);
-  scenario::LiveOptions live{.slots = options.slots,
-                             .extra_actors = {{"client", std::move(external_client)}},
-                             .retransmits = options.timing.has_value(),
-                             .is_timed_run = options.timing.has_value()};
+  if (options.has_unlisted_steps && scenario.nodes.size() > 1)
+    scenario.faults.emplace_back(make_any_node_fault(sim::FaultKind::partition)).symmetric = false;
+  scenario::LiveOptions live{
+      .slots = options.slots,
+      .extra_actors = {{"client", std::move(external_client)}},
+      .retransmits = options.timing.has_value(),
+      .is_timed_run = options.timing.has_value(),
+      .has_unlisted_commands = !options.timing || options.has_unlisted_steps};
   if (options.timing) {
     live.random_seed = options.seed;
     live.clock = clock;
@@ -357,11 +361,22 @@ void SimulatedCluster::report_role_changes(std::span<const sim::ActorId> actors)
   }
 }
 
+bool SimulatedCluster::has_messages_in_flight() {
+  if (next_due() == now()) return true;  // such as a command that has just been sent
+  for (sim::LinkId link = 0; link < world_->system().link_count(); ++link) {
+    if (world_->is_enabled(sim::Action::make(sim::ActionKind::deliver, link))) return true;
+  }
+  return false;
+}
+
 bool SimulatedCluster::is_partitioned(const std::string& node) const {
   const sim::ActorId actor = find_actor(node);
+  const auto is_open = [&](sim::ActorId from, sim::ActorId to) {
+    return world_->system().is_open(world_->environment(), from, to);
+  };
   return std::ranges::any_of(nodes(), [&](sim::ActorId peer) {
     return peer != actor && world_->environment().status[index(peer)] < sim::Status::down &&
-           !world_->system().is_open(world_->environment(), actor, peer);
+           !(is_open(actor, peer) && is_open(peer, actor));
   });
 }
 
@@ -380,24 +395,31 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
 
 sim::Action SimulatedCluster::prepare_fault(const sim::Fault& fault, std::size_t count) {
   if (!sim::is_modelled(fault.kind)) {
-    throw FaultError(scenario::fault_keyword(fault) + " needs server binaries; add --server");
+    throw NeedsBinary(scenario::fault_keyword(fault) + " needs server binaries; add --server");
   }
-  if (fault.power_loss) throw FaultError("this backend does not support power loss");
-  if (fault.one_way) throw FaultError("this backend does not support one-way faults");
-  if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
+  if (fault.power_loss) throw NeedsBinary("this backend does not support power loss");
+  if (fault.one_way && !options_.has_unlisted_steps)
+    throw NeedsBinary("this backend does not support one-way faults");
+  if (!fault.binary.empty()) throw NeedsBinary("this backend cannot change a node's binary");
   const sim::ActorId target = find_actor(fault.actor);
   if (fault.kind == sim::FaultKind::partition) {
     const sim::ActorId peer = find_actor(fault.peer);
-    check_partition(fault, world_->system().is_open(world_->environment(), target, peer));
+    const bool forward = world_->system().is_open(world_->environment(), target, peer);
+    const bool backward =
+        fault.one_way ? forward : world_->system().is_open(world_->environment(), peer, target);
+    check_partition(fault, fault.recovery ? forward && backward : forward || backward);
   } else {
-    check_process_fault(fault, world_->environment().status[index(target)]);
+    check_process_fault(fault, *this);
   }
-  const std::optional<sim::Action> action = sim::find_action(*world_, fault);
+  sim::Fault recoverable = fault;  // The system has no other rules.
+  recoverable.is_permanent = false;
+  const std::optional<sim::Action> action = sim::find_action(*world_, recoverable);
   if (!action ||
       (!fault.recovery && world_->environment().faults_used[action->rule()] + count > 254))
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
   report_role_changes(nodes());  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
+  if (fault.is_permanent) permanent_crashes_.insert(fault.actor);
   const bool is_killed = fault.kind == sim::FaultKind::crash && !fault.recovery;
   if (is_killed && options_.timing) {  // It stops now, and its links drain.
     driver_->discard_unsent(target);

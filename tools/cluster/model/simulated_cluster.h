@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct ClusterOptions {
   // the write, or when a partition heals. A node does one thing at a time. The clock also runs
   // while no node has a timer or a message, and take_events() returns nothing.
   std::optional<scenario::TimingSpec> timing = {};
+  // A timed run may get commands that its scenario lacks, and partitions in one direction.
+  bool has_unlisted_steps = false;
 };
 
 // A reply, push message or connection failure delivered to an external client.
@@ -81,6 +84,7 @@ class SimulatedCluster final : public Cluster {
   bool may_store_keys(const std::string& node, protocol::Slot slot) const override;
   bool may_time_out() const override;
   bool is_busy(const std::string& name) override { return node(name).next_wakeup().has_value(); }
+  bool has_messages_in_flight() override;
   bool is_partitioned(const std::string& node) const override;
   std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;
@@ -103,6 +107,9 @@ class SimulatedCluster final : public Cluster {
   const std::vector<sim::ActorId>& operators() const { return roles_->operators; }
 
   sim::Status status(const std::string& node) const override;
+  bool is_permanently_down(const std::string& node) const override {
+    return permanent_crashes_.contains(node);
+  }
   const node::Node& node(const std::string& name) const;
   const sim::World& world() const { return *world_; }
   const std::vector<sim::ActorId>& nodes() const { return roles_->nodes; }
@@ -124,6 +131,7 @@ class SimulatedCluster final : public Cluster {
   std::vector<Endpoint> endpoints_;
   const ClusterOptions options_;
   ClusterListener* listener_ = nullptr;
+  std::set<std::string> permanent_crashes_;
   std::vector<const node::Node*> models_;  // in `world_`, in the order of `endpoints_`
   // Of each node, as last reported. Unset for a master.
   std::vector<std::optional<protocol::NodeId>> masters_;

@@ -93,8 +93,10 @@ bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
   std::map<sim::ActorId, ViewSignature> views;
   for (const sim::ActorId actor : nodes()) views[actor] = make_signature(get_node(*world_, actor));
   sim::Instant last_event = driver_->now(), last_change = driver_->now();
+  const sim::Duration fallback_period =
+      select_fallback_period(*this, models_.front()->settings().node_timeout);
   const auto is_stable_at = [&](sim::Instant time) {
-    if (time - last_change >= kFallbackStablePeriod) return true;
+    if (time - last_change >= fallback_period) return true;
     return time - last_change >= kStablePeriod && are_nodes_settled(*world_, nodes());
   };
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};

@@ -28,6 +28,7 @@ struct ProcessCluster::Member {
   std::size_t log_start = 0;      // where the output of the latest process on this host begins
   ClientConnection queries = {};  // used by query()
   sim::process::IpAddress ip = sim::process::kSharedIp;
+  bool is_permanently_down = false;
 };
 
 struct ProcessCluster::State {

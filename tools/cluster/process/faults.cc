@@ -158,7 +158,7 @@ void ProcessCluster::inject(const sim::Fault& fault) {
   if (fault.recovery && !scenario::fault_syntax(fault.kind).has_recovery()) {
     throw FaultError("this kind of fault has no recovery");
   }
-  if (is_process_fault(fault.kind)) check_process_fault(fault, status(fault.actor));
+  if (is_process_fault(fault.kind)) check_process_fault(fault, *this);
   report_log_events();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   end_inspection();
@@ -167,6 +167,7 @@ void ProcessCluster::inject(const sim::Fault& fault) {
 
 void ProcessCluster::inject_crash(const sim::Fault& fault) {
   if (!fault.recovery) {
+    find_member(fault.actor).is_permanently_down = fault.is_permanent;
     const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
     return simulation_.crash(host(fault.actor), kind);
   }
@@ -205,6 +206,29 @@ void ProcessCluster::skip_startup_sleep(const std::string& node) {
 void ProcessCluster::terminate(const std::string& node) {
   check_process_fault({.kind = sim::FaultKind::crash, .actor = node}, status(node));
   simulation_.send_signal(host(node), SIGTERM);
+}
+
+bool ProcessCluster::is_permanently_down(const std::string& node) const {
+  return find_member(node).is_permanently_down;
+}
+
+void ProcessCluster::delete_files(const std::string& node, scenario::DeletedFiles files) {
+  using enum scenario::DeletedFiles;
+  SIM_ASSERT(status(node) == sim::Status::down);
+  for (const std::string& path : simulation_.list_files(host(node))) {
+    const scenario::DeletedFiles kind = path == "nodes.conf" ? nodes_conf : data;
+    if (files == all || files == kind) simulation_.remove_file(host(node), path);
+  }
+}
+
+bool ProcessCluster::edit_nodes_conf(const std::string& node, const std::string& old_text,
+                                     const std::string& new_text) {
+  SIM_ASSERT(status(node) == sim::Status::down);
+  std::string text = read_nodes_conf(node);
+  if (old_text.empty() || text.find(old_text) == std::string::npos) return false;
+  replace_all(text, old_text, new_text);
+  simulation_.write_file(host(node), "nodes.conf", text);
+  return true;
 }
 
 }  // namespace slotlab::cluster

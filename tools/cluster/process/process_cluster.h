@@ -77,6 +77,10 @@ class ProcessCluster final : public Cluster {
   std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                              const std::vector<std::string>& keys) override;
   bool is_busy(const std::string& node) override;
+  bool has_messages_in_flight() override {
+    // A process that is due now, as after a pause, has yet to read its sockets.
+    return network().find_next() != nullptr || next_due() == now();
+  }
   bool is_partitioned(const std::string& node) const override;
   // The events come from the servers' logs, and need the log level `notice`.
   void set_listener(ClusterListener* listener) override;
@@ -93,13 +97,11 @@ class ProcessCluster final : public Cluster {
 
   // Advances time until a started node replies or exits. Valkey 9.1 sleeps before it listens.
   void await_start(const std::string& node, sim::Duration limit);
-  // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
-  void terminate(const std::string& node);
-  // Moves a node to the initial address of the node `former_holder`, or to an unused address if
-  // that name is empty. Its old address stops responding. If another node that is down has the new
-  // address, that node moves to an unused one.
-  // ERRORS: throws FaultError unless the node is down and no running node has the address.
-  void move_node(const std::string& node, const std::string& former_holder = {});
+  void terminate(const std::string& node) override;
+  void move_node(const std::string& node, const std::string& former_holder) override;
+  void delete_files(const std::string& node, scenario::DeletedFiles files) override;
+  bool edit_nodes_conf(const std::string& node, const std::string& old_text,
+                       const std::string& new_text) override;
   // Starts the default binary's redis-cli or valkey-cli on its own host. It runs as time advances.
   // `args` excludes the program name. The name of a tool that has ended can be reused.
   // ERRORS: throws InputError if the name is in use or there is no such program.
@@ -109,6 +111,7 @@ class ProcessCluster final : public Cluster {
   std::optional<int> exit_status(const std::string& name) const;
 
   sim::Status status(const std::string& node_or_tool) const override;
+  bool is_permanently_down(const std::string& node) const override;
   const ServerBinary& binary(const std::string& node) const;  // of the latest start
   const std::string& log(const std::string& node) const;      // across restarts; untrusted
   LogReader follow_log(const std::string& node) const;        // from its present end
@@ -155,7 +158,8 @@ class ProcessCluster final : public Cluster {
   std::unique_ptr<sim::process::Simulation> own_simulation_;  // null if it was taken over
   sim::process::Simulation& simulation_;
   std::unique_ptr<State> state_;
-  bool is_peeking_ = false;  // query() talks only to copies of the servers
+  sim::Duration node_timeout_ = {};  // of the scenario, if there is one
+  bool is_peeking_ = false;          // query() talks only to copies of the servers
   ClusterListener* listener_ = nullptr;
   std::vector<LogReader> listener_logs_;  // of each node, if there is a listener
 };

@@ -156,13 +156,14 @@ bool ProcessCluster::wait_until_stable(sim::Duration limit) {
   const sim::Instant deadline = now() + limit;
   std::optional<std::string> previous;
   sim::Instant last_change;
+  const sim::Duration fallback_period = select_fallback_period(*this, node_timeout_);
   while (true) {
     const properties::ClusterSnapshot state = snapshot();
     const std::optional<std::string> views = encode_views(*this, state);
     if (views != previous) last_change = now();
     previous = views;
     const bool has_settled = views && is_settled(*this, state);
-    const sim::Duration period = has_settled ? kStablePeriod : kFallbackStablePeriod;
+    const sim::Duration period = has_settled ? kStablePeriod : fallback_period;
     if (views && now() - last_change >= period) return true;
     if (now() >= deadline) return false;
     advance(std::min(kInterval, deadline - now()));

@@ -79,7 +79,8 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     : options_(std::move(options)),
       own_simulation_(std::make_unique<sim::process::Simulation>(options_.simulation)),
       simulation_(*own_simulation_),
-      state_(std::make_unique<State>()) {
+      state_(std::make_unique<State>()),
+      node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   SIM_ASSERT(!options_.starts_without_files || starts_empty(scenario));
   if (!options_.password.empty()) {
     options_.config["requirepass"] = options_.config["masterauth"] =
@@ -188,7 +189,7 @@ void ProcessCluster::move_node(const std::string& node, const std::string& forme
   }
   const Endpoint& target = find_setup(former_holder).endpoint;
   const std::string holder = find_name(target.address());
-  if (!holder.empty() && holder != node) move_node(holder);  // frees the address
+  if (!holder.empty() && holder != node) move_node(holder, "");  // frees the address
   set_address(node, target.ip, target.port);
 }
 

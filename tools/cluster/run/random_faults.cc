@@ -241,7 +241,7 @@ void RandomFaults::inject(Injection& injection) {
   if (faults.empty()) return;
   if (!scenario::fault_syntax(rule.kind).command.empty()) return send_command({rule, faults[0]});
   const auto inject_one = [&](const sim::Fault& fault) {
-    return targets_actor ? inject_into_actor(fault) : context_.inject(fault);
+    return targets_actor ? inject_into_actor(fault) : context_.try_inject(fault);
   };
   faults = cluster::is_process_fault(rule.kind) ? context_.inject_together(faults)
                                                 : filter_to_vector(faults, inject_one);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
@@ -16,6 +17,37 @@ namespace {
 
 using properties::kNoLostWrites;
 
+// Like read_on_serving_nodes(), from the state of model nodes, which cannot be queried.
+std::vector<cluster::Exchange> predict_reads(cluster::Cluster& cluster, const std::string& key) {
+  const protocol::Slot slot = protocol::key_slot(key);
+  const auto has_slot = [&](const auto& open) {
+    return contains(open, slot, &protocol::OpenSlot::slot);
+  };
+  std::vector<cluster::Exchange> of_owners, of_importers;
+  bool has_migrated = false;
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    if (cluster.status(node.name) != sim::Status::up) continue;
+    const std::optional<cluster::StoredKeys> stored = cluster.read_stored_keys(node.name, {key});
+    if (!stored || (stored->front() && !stored->front()->value)) continue;
+    const std::optional<properties::LocalView> view = cluster.snapshot_node(node.name).view;
+    if (!view || !view->state_ok || !view->myself().master) continue;
+    const std::optional<cluster::StoredKey>& found = stored->front();
+    const cluster::Exchange read{
+        node.name,
+        {"GET", key},
+        found ? protocol::Reply::bulk(*found->value) : protocol::Reply::nil()};
+    if (!view->claims(slot)) {
+      if (has_slot(view->myself().importing)) of_importers.push_back(read);
+    } else if (!found && has_slot(view->myself().migrating)) {
+      has_migrated = true;
+    } else {
+      of_owners.push_back(read);
+    }
+  }
+  if (has_migrated) append_range(of_owners, of_importers);
+  return of_owners;
+}
+
 // Returns the replies to GET of the nodes that would serve the key to a client: the owners of its
 // slot, and the importing node if an owner replies ASK. Takes no virtual time.
 std::vector<cluster::Exchange> read_on_serving_nodes(cluster::Cluster& cluster,
@@ -26,12 +58,14 @@ std::vector<cluster::Exchange> read_on_serving_nodes(cluster::Cluster& cluster,
     return read.redirection() && read.redirection()->is_ask;
   });
   std::vector<cluster::Exchange> reads;
+  bool has_reply = false;
   for (const cluster::Endpoint& node : cluster.endpoints()) {
     if (has_migrated) cluster.query(node.name, {"ASKING"});
     const cluster::Exchange read{node.name, get, cluster.query(node.name, get)};
+    has_reply |= read.reply.has_value();
     if (read.succeeded()) reads.push_back(read);
   }
-  return reads;
+  return has_reply ? reads : predict_reads(cluster, key);
 }
 
 constexpr std::size_t kMaxSummaryBytes = 120;
@@ -278,14 +312,17 @@ void RunContext::observe_reply(const cluster::Exchange& exchange) {
   }
 }
 
-// If the node has a new ID, binds its name to that, and keeps the previous ID as "NAME.old".
 void RunContext::update_id(const std::string& node) {
   const auto id = cluster.query(node, {"CLUSTER", "MYID"});
   if (!id || id->is_error() || id->text.empty()) return;
+  rebind_id(binding, node, id->text);
+}
+
+void rebind_id(oper::Binding& binding, const std::string& node, const std::string& id) {
   std::vector<protocol::Identity>& identities = binding.nodes.identities;
   protocol::Identity old = binding.find_node(node);
-  if (old.id == id->text) return;
-  identities[index(binding.nodes.by_name(node))].id = id->text;
+  if (old.id == id) return;
+  identities[index(binding.nodes.by_name(node))].id = id;
   old.name = cluster::name_old_identity(node);
   std::erase_if(identities, [&](const auto& each) { return each.name == old.name; });
   identities.push_back(std::move(old));
@@ -305,12 +342,13 @@ sim::Duration RunContext::longest_fault() const {
   return std::ranges::any_of(active_faults_, silences_node) ? elapsed() : longest_fault_;
 }
 
-bool RunContext::apply(const std::vector<sim::Fault>& faults) {
+void RunContext::apply(const std::vector<sim::Fault>& faults) {
   const sim::Fault& fault = faults.front();
   // Operators are not hosts of the simulation. Their partitions exist only in active_faults_.
   const bool is_peer_operator = !fault.peer.empty() && !is_node(fault.peer);
   const bool involves_operator = !is_node(fault.actor) || is_peer_operator;
-  if (involves_operator && fault.kind != sim::FaultKind::partition) return false;
+  if (involves_operator && fault.kind != sim::FaultKind::partition)
+    throw cluster::FaultError("only a partition can affect an operator");
   for (const sim::Fault& each : faults) {
     if (request.ordinary && each.kind == sim::FaultKind::crash && !each.recovery &&
         is_up(each.actor) && cluster.is_busy(each.actor))
@@ -320,30 +358,25 @@ bool RunContext::apply(const std::vector<sim::Fault>& faults) {
       longest_fault_ = std::max(longest_fault_, cluster.now() - start);
     }
   }
-  try {
-    if (!involves_operator) cluster.inject_together(faults);
-  } catch (const cluster::FaultError&) {
-    return false;
-  }
+  if (!involves_operator) cluster.inject_together(faults);
   for (const sim::Fault& each : faults) {
     record_fault(each);
     last_fault_by_node_[each.actor] = last_fault_by_node_[each.peer] = cluster.now();
   }
-  return true;
 }
 
-bool RunContext::inject(const sim::Fault& fault) {
-  std::vector<std::string> peers = {fault.peer};
-  if (is_network_fault(fault) && fault.peer.empty()) peers = scenario.node_names();
+void RunContext::inject(const sim::Fault& fault) {
   const sim::Instant begin = cluster.now();  // On the model, the links drain after a crash.
-  bool applied = false;
-  sim::Fault single = fault;
-  for (const std::string& peer : peers) {
-    single.peer = peer;
-    if (peer != fault.actor && apply({single})) applied = true;
-  }
-  if (applied) report_injection({fault}, begin);
-  return applied;
+  scenario::apply_where_possible(scenario::list_single_faults(scenario.node_names(), fault),
+                                 [&](const sim::Fault& single) { apply({single}); });
+  report_injection({fault}, begin);
+}
+
+bool RunContext::try_inject(const sim::Fault& fault) try {
+  inject(fault);
+  return true;
+} catch (const scenario::ImpossibleStep&) {
+  return false;
 }
 
 std::vector<sim::Fault> RunContext::inject_together(std::vector<sim::Fault> faults) {
@@ -351,7 +384,12 @@ std::vector<sim::Fault> RunContext::inject_together(std::vector<sim::Fault> faul
     return !cluster::is_applicable(fault, cluster.status(fault.actor));
   });
   const sim::Instant begin = cluster.now();
-  if (faults.empty() || !apply(faults)) return {};
+  if (faults.empty()) return {};
+  try {
+    apply(faults);
+  } catch (const cluster::FaultError&) {
+    return {};
+  }
   report_injection(faults, begin);
   return faults;
 }
@@ -371,7 +409,7 @@ void RunContext::report_injection(const std::vector<sim::Fault>& faults, sim::In
 void RunContext::recover(sim::Fault fault) {
   if (!scenario::fault_syntax(fault.kind).has_recovery()) return;
   fault.recovery = true;
-  inject(fault);
+  try_inject(fault);
 }
 
 bool RunContext::was_faulty(const std::string& node, sim::Instant since) const {
@@ -410,7 +448,8 @@ void RunContext::record_violation(RunViolation violation) {
   violations_.push_back(std::move(violation));
 }
 
-std::string RunContext::summarize(const std::string& text) const {
+std::string summarize(const std::string& text, const oper::Binding& binding,
+                      const cluster::Cluster& cluster) {
   std::string line = binding.replace_ids_with_names(text);
   for (const auto form : {protocol::AddressForm::client, protocol::AddressForm::arguments}) {
     line = protocol::replace_addresses(std::move(line), cluster.endpoints(), form);

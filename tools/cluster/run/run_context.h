@@ -64,6 +64,13 @@ struct CommandTime {
 // A longer command delays the timers of a server, which tick at this interval.
 inline constexpr sim::Duration kSlowCommand = sim::milliseconds(100);
 
+// Replaces node IDs and addresses with names, and makes the text one short printable line.
+std::string summarize(const std::string& text, const oper::Binding& binding,
+                      const cluster::Cluster& cluster);
+
+// Binds the name of `node` to `id`. If that is new, "NAME.old" gets the previous one.
+void rebind_id(oper::Binding& binding, const std::string& node, const std::string& id);
+
 class RunContext {
  public:
   RunContext(const scenario::Scenario& run_scenario, const scenario::CompiledScenario& model,
@@ -93,9 +100,10 @@ class RunContext {
   // For a client that does not use call(): passes a reply to the monitor and the recorder.
   void observe_reply(const cluster::Exchange& exchange);
 
-  // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
-  // network fault without a peer applies to all peers.
-  bool inject(const sim::Fault& fault);
+  // Injects a fault or a recovery. A network fault without a peer applies to all peers.
+  // ERRORS: throws scenario::ImpossibleStep if it is impossible in the current state.
+  void inject(const sim::Fault& fault);
+  bool try_inject(const sim::Fault& fault);  // returns false instead
   // Crashes or pauses different nodes at one instant. Returns the faults that were possible.
   std::vector<sim::Fault> inject_together(std::vector<sim::Fault> faults);
   void recover(sim::Fault fault);
@@ -127,8 +135,9 @@ class RunContext {
   // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
   // keys in that way, and have joined the cluster since.
   std::vector<std::string> list_members_with_untracked_keys();
-  // Replaces node IDs and addresses with names, and makes the text one short printable line.
-  std::string summarize(const std::string& text) const;
+  std::string summarize(const std::string& text) const {
+    return run::summarize(text, binding, cluster);
+  }
 
   const scenario::Scenario& scenario;
   const scenario::CompiledScenario& compiled;
@@ -166,7 +175,8 @@ class RunContext {
   bool is_member(const std::string& node);  // false while it is outside the tested cluster
   void update_node_timeout(const std::string& option, const std::string& value);
   // Injects simultaneous faults, each with at most one peer, without recording an event.
-  bool apply(const std::vector<sim::Fault>& faults);
+  // ERRORS: throws cluster::FaultError.
+  void apply(const std::vector<sim::Fault>& faults);
   void report_injection(const std::vector<sim::Fault>& faults, sim::Instant begin);
 
   DirectWrites direct_writes_{cluster, monitor.history()};

@@ -7,6 +7,7 @@
 
 #include "models/operator/operator.h"
 #include "tools/cluster/serve/cluster_server.h"
+#include "tools/cluster/steps/timed_executor.h"
 
 namespace slotlab::serve {
 namespace {
@@ -40,43 +41,48 @@ bool has_finished_step(const oper::Operator& oper, const std::string& label) {
   return std::ranges::any_of(finished, [&](const auto& step) { return step.label.value == label; });
 }
 
-struct ActionExecutor {
-  ClusterServer& server;
-  Json& reply;
+Json run_operator(ClusterServer& server, const scenario::OperatorAction& action) {
+  const std::size_t position = find_operator(server, action.name);
+  const oper::Operator& oper = *server.nodes().operators()[position].actor;
+  if (action.until.empty()) {
+    for (std::uint32_t i = 0; i < action.count && oper.is_running(); ++i)
+      step_once(server, position);
+  } else {
+    while (oper.is_running() && !has_finished_step(oper, action.until)) step_once(server, position);
+    // If a node has refused a step, the reply carries that error instead.
+    if (!has_finished_step(oper, action.until) && !oper.is_refused())
+      throw InputError("the operator ended without reaching step '" + action.until + "'");
+  }
+  return operator_to_json(oper);
+}
 
-  void operator()(const InjectFault& action) { server.inject(action.fault, action.port_state); }
-  void operator()(const SetClock& action) { server.set_manual_clock(action.manual); }
-  void operator()(const SetPace& action) { server.set_pace(action.time); }
-  void operator()(const Advance& action) { server.run_nodes_for(action.time); }
-  void operator()(const Unblock&) { server.unblock(); }
+// Faults and time also affect the connections of the clients, so they go through the server.
+class ServedExecutor final : public steps::DirectExecutor {
+ public:
+  ServedExecutor(ClusterServer& server, PortState port_state)
+      : DirectExecutor(server.cluster(),
+                       sim::milliseconds(server.scenario().servers.node_timeout_ms)),
+        server_(server),
+        port_state_(port_state) {}
 
-  void operator()(const CommandFault& fault) {
-    server.add_command_fault(fault);
-    if (fault.kind == CommandFault::Kind::block) reply = nullptr;  // the reply is sent later
+ private:
+  void inject_single(const sim::Fault& fault) override { server_.inject(fault, port_state_); }
+  bool advance(sim::Duration time, const std::function<bool()>& until) override {
+    SIM_ASSERT(!until, "no control command has a condition");
+    server_.run_nodes_for(time);
+    return true;
   }
 
-  void operator()(const Settle&) {
-    const sim::Instant before = server.now();
-    if (!server.settle()) throw InputError("the cluster does not become quiescent");
-    reply["elapsed_ms"] = (server.now() - before).us / 1000;
-  }
-
-  void operator()(const StepOperator& action) {
-    const std::size_t position = find_operator(server, action.name);
-    const oper::Operator& oper = *server.nodes().operators()[position].actor;
-    if (action.until.empty()) {
-      for (std::uint32_t i = 0; i < action.count && oper.is_running(); ++i)
-        step_once(server, position);
-    } else {
-      while (oper.is_running() && !has_finished_step(oper, action.until))
-        step_once(server, position);
-      // If a node has refused a step, the reply carries that error instead.
-      if (!has_finished_step(oper, action.until) && !oper.is_refused())
-        throw InputError("the operator ended without reaching step '" + action.until + "'");
-    }
-    reply.update(operator_to_json(oper));
-  }
+  ClusterServer& server_;
+  PortState port_state_;
 };
+
+void run_on_nodes(ClusterServer& server, const Action& action) {
+  const auto* fault = std::get_if<scenario::FaultAction>(&action);
+  ServedExecutor executor(server, fault ? fault->port_state : PortState::refusing);
+  const steps::StepResult result = executor.run({action});
+  if (!result.error.empty()) throw InputError(result.error);
+}
 
 const char* format_progress(oper::Progress progress) {
   if (progress == oper::Progress::running) return "running";
@@ -98,7 +104,23 @@ Json operator_to_json(const oper::Operator& oper) {
 
 Json apply_action(ClusterServer& server, const Action& action) {
   Json reply = {{"ok", true}};
-  std::visit(ActionExecutor{server, reply}, action);
+  const sim::Instant start = server.now();
+  if (const auto* clock = std::get_if<scenario::ClockAction>(&action)) {
+    server.set_manual_clock(clock->manual);
+  } else if (const auto* pace = std::get_if<scenario::PaceAction>(&action)) {
+    server.set_pace(pace->time);
+  } else if (const auto* fault = std::get_if<CommandFault>(&action)) {
+    server.add_command_fault(*fault);
+    if (fault->kind == CommandFault::Kind::block) reply = nullptr;  // the reply is sent later
+  } else if (std::holds_alternative<scenario::UnblockAction>(action)) {
+    server.unblock();
+  } else if (const auto* step = std::get_if<scenario::OperatorAction>(&action)) {
+    reply.update(run_operator(server, *step));
+  } else {
+    run_on_nodes(server, action);
+  }
+  if (std::holds_alternative<scenario::SettleAction>(action))
+    reply["elapsed_ms"] = (server.now() - start).us / 1000;
   return reply;
 }
 

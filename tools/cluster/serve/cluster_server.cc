@@ -12,7 +12,6 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
-#include "tools/cluster/monitor/quiescence.h"
 
 namespace slotlab::serve {
 namespace {
@@ -131,16 +130,6 @@ void ClusterServer::advance_until(sim::Instant end, bool runs_nodes) {
     deliver_output();
     send_due_replies();
   }
-}
-
-bool ClusterServer::settle() {
-  const auto wait = [this](sim::Duration time) {
-    run_nodes_for(time);
-    return true;
-  };
-  const sim::Duration timeout = sim::milliseconds(scenario().servers.node_timeout_ms);
-  return cluster::await_quiescence(*cluster_, {.node_timeout = timeout}, {.advance = wait}) ==
-         cluster::Quiescence::reached;
 }
 
 void ClusterServer::connect(ConnectionId id, std::size_t node) {

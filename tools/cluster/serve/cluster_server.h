@@ -85,7 +85,6 @@ class ClusterServer {
 
   void advance_session_to(sim::Instant time) { advance_until(time, /*runs_nodes=*/!manual_clock_); }
   void run_nodes_for(sim::Duration time) { advance_until(now() + time, /*runs_nodes=*/true); }
-  bool settle();  // runs the nodes until they are quiescent; false if they never are
   sim::Instant now() const { return clock_.to_session_time(cluster_->now()); }
   std::optional<sim::Instant> next_due() const;  // of the next timer or delayed reply
   void set_manual_clock(bool on) { manual_clock_ = on; }
@@ -103,7 +102,7 @@ class ClusterServer {
   // crash, the node's port is in `port_state`; `open` leaves connections hanging.
   // ERRORS: throws cluster::FaultError.
   void inject(const sim::Fault& fault, PortState port_state = PortState::refusing);
-  // Disturbs a node's next commands of some name, as in "next A GET delay 300ms".
+  // Disturbs a node's next commands of some name, as in "intercept A GET delay 300ms".
   void add_command_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
   // Schedules an action for the arrival of the nth command, as in "at 9 crash A".
   // ERRORS: throws InputError if the trigger's command has already arrived.

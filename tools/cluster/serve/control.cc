@@ -2,7 +2,7 @@
 
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::serve {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::serve {
 
@@ -84,7 +84,7 @@ void ClusterServer::fire_triggers(ConnectionId id) {
 
 void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   const FaultTrigger& trigger = scheduled.trigger;
-  const auto* injection = std::get_if<InjectFault>(&trigger.action);
+  const auto* injection = std::get_if<scenario::FaultAction>(&trigger.action);
   const auto* command_fault = std::get_if<CommandFault>(&trigger.action);
   scheduled.attempted = true;
   try {

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "models/scenario/step.h"
+
 namespace slotlab::serve {
 
 using Json = nlohmann::ordered_json;
@@ -13,12 +15,7 @@ using Json = nlohmann::ordered_json;
 // Identifies a client connection. IDs count up from 1 across all nodes of a run.
 using ConnectionId = std::uint32_t;
 
-// The response of a node's port to a connection attempt.
-enum class PortState : std::uint8_t {
-  open,       // accepts the connection, although the node may not reply
-  refusing,   // refuses the connection
-  resetting,  // accepts the connection and then resets it
-};
+using scenario::PortState;
 
 class Transport {
  public:

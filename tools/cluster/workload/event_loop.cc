@@ -55,7 +55,12 @@ bool EventLoop::run(sim::Duration time, const std::function<bool()>& until) {
       return false;
     } else {
       const sim::Instant next = timers_.empty() ? end : std::min(end, timers_.begin()->first);
-      cluster_.advance(next - now, [&] { return has_complete_call() || until(); });
+      const bool has_stopped_early =
+          cluster_.advance(next - now, [&] { return has_complete_call() || until(); });
+      if (has_stopped_early || cluster_.now() >= next) continue;
+      // The clock of model nodes stops if they have nothing to do.
+      if (timers_.empty() || timers_.begin()->first > end) return false;
+      timers_.extract(timers_.begin()).mapped()();
     }
   }
   return true;

@@ -15,17 +15,6 @@ NameMap make_two_nodes() {
   return names;
 }
 
-TEST(NameMap, ExpandsPlaceholdersInCommands) {
-  const NameMap names = make_two_nodes();
-  EXPECT_EQ(names.expand("@A"), kA);
-  EXPECT_EQ(names.expand("%B1"), "127.0.0.1:7601");
-  EXPECT_EQ(names.expand("%B1.ip"), "127.0.0.1");
-  EXPECT_EQ(names.expand("%B1.port"), "7601");
-  for (const char* arg : {"@C", "@", "%", "A", "@A.old", "%A.x", "x@A", ""}) {
-    EXPECT_EQ(names.expand(arg), arg);
-  }
-}
-
 TEST(NameMap, NormalizesReplies) {
   const NameMap names = make_two_nodes();
   EXPECT_EQ(names.normalize("ERR Unknown node " + kB), "ERR Unknown node @B1");
@@ -39,7 +28,7 @@ TEST(NameMap, NormalizesReplies) {
 TEST(NameMap, TracksIdChangeAfterHardReset) {
   NameMap names = make_two_nodes();
   names.change_id("A", kNew);
-  EXPECT_EQ(names.expand("@A"), kNew);
+  EXPECT_EQ(names.find_id("A"), kNew);
   EXPECT_EQ(names.normalize(kA + " " + kNew), "@A.old @A");
   EXPECT_EQ(names.find_name(kA), "A.old");
   EXPECT_EQ(names.find_name(kNew), "A");

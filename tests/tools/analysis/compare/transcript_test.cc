@@ -32,22 +32,34 @@ TEST(TranscriptParser, ParsesAllSections) {
   EXPECT_EQ(t.cluster.nodes[1].epoch->value, 2u);
   EXPECT_EQ(t.cluster.nodes[1].slots[0].value, (protocol::SlotRange{8192, 16383}));
   ASSERT_EQ(t.steps.size(), 4u);
-  const auto& command = std::get<CommandStep>(t.steps[0].action);
-  EXPECT_EQ(command.node, "B");
-  EXPECT_EQ(command.args.back(), "@A");
-  EXPECT_EQ(command.reply["value"], "OK");
+  const auto& command = *t.steps[0].get_if<scenario::SendAction>();
+  EXPECT_EQ(command.node(), "B");
+  EXPECT_EQ(command.command.args.back(), oper::id_arg("A"));
+  EXPECT_EQ(t.steps[0].result["value"], "OK");
   EXPECT_EQ(t.steps[0].line, 12u);
-  EXPECT_EQ(std::get<ViewStep>(t.steps[2].action).nodes, std::vector<std::string>{"B"});
-  EXPECT_EQ(std::get<WaitStep>(t.steps[3].action).timeout_s, 40u);
+  EXPECT_EQ(t.steps[2].get_if<scenario::InspectAction>()->nodes, std::vector<std::string>{"B"});
+  EXPECT_EQ(t.steps[3].get_if<scenario::AwaitAction>()->within, sim::seconds(40));
   EXPECT_EQ(t.final_views["A"]["configEpoch"], 1);
 }
 
+TEST(TranscriptParser, TranslatesThePlaceholdersOfCommands) {
+  const auto translate = [](const std::string& arg) {
+    const Transcript t = parse_transcript(edit_small_transcript("\"@A\"", "\"" + arg + "\""), "t");
+    return t.steps[0].get_if<scenario::SendAction>()->command.args.back();
+  };
+  EXPECT_EQ(translate("%B"), oper::CommandArg("<B.host>:<B.port>"));
+  EXPECT_EQ(translate("%B.ip"), oper::CommandArg("<B.host>"));
+  EXPECT_EQ(translate("%B.port"), oper::CommandArg("<B.port>"));
+  for (const char* arg : {"@C", "@", "%", "A", "@A.old", "%A.x", "x@A", "", ".A"})
+    EXPECT_EQ(translate(arg), oper::CommandArg(arg));
+}
+
 TEST(TranscriptParser, ParsesWaitConditions) {
-  using Kind = Condition::Kind;
+  using Kind = scenario::NodeCondition::Kind;
   const auto wait = [](const std::string& text) {
     const Transcript t = parse_transcript(
         edit_small_transcript("\"wait\": \"converged\"", "\"wait\": \"" + text + "\""), "t");
-    return std::get<WaitStep>(t.steps[3].action).condition;
+    return t.steps[3].get_if<scenario::AwaitAction>()->condition;
   };
   EXPECT_EQ(wait("converged").kind, Kind::converged);
   EXPECT_EQ(wait("A is master").kind, Kind::is_master);
@@ -157,7 +169,7 @@ TEST(TranscriptParser, RejectsUnknownSettingsAndMissingViews) {
 TEST(TranscriptParser, PreservesControlCharactersInReplies) {
   const Transcript t = parse_transcript(
       edit_small_transcript("\"value\": \"OK\"", "\"value\": \"a\\r\\n\\u0001\\\"b\""), "t");
-  EXPECT_EQ(std::get<CommandStep>(t.steps[0].action).reply["value"], "a\r\n\x01\"b");
+  EXPECT_EQ(t.steps[0].result["value"], "a\r\n\x01\"b");
 }
 
 // Two nodes that have not met may both claim the same slot.

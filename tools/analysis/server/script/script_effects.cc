@@ -126,7 +126,7 @@ void ScriptEffects::expect_effect_of(const Step& step, const std::optional<std::
 
 bool ScriptEffects::has_pending_effect() const {
   // The script neither waits for such a step nor needs it to succeed, so its effect is not awaited.
-  const auto is_optional = [](const auto& spec) { return spec.background && spec.ignores_errors; };
+  const auto is_optional = [](const auto& spec) { return spec.background && spec.is_optional; };
   for (const auto& [step, node] : failovers_) {
     if (is_optional(step->spec) || was_promoted_since(*step, node)) continue;
     if (context_.cluster.now() < step->start + kManualFailoverTimeout) return true;

@@ -106,9 +106,9 @@ void execute(const Step& step, const scenario::MigrateAction& migrate, const Res
   // Two tools that move the same slot key by key would lose it through no fault of the servers.
   std::map<protocol::Slot, std::string>& running = step.script.manual_migrations;
   if (!migrate.atomic && running.contains(slot))
-    return end(step.trace_failure(running.at(slot) + " is migrating the slot"));
+    return end(steps::make_impossible(running.at(slot) + " is migrating the slot"));
   oper::ToolPlan plan = plan_migration(step.context, migrate);
-  if (!plan.error.empty()) return end(step.trace_failure(plan.error));
+  if (!plan.error.empty()) return end(steps::make_impossible(plan.error));
   if (!migrate.atomic) running[slot] = step.name;
   step.count_operation(migrate.atomic ? kAtomicMigration : kManualMigration);
   oper::OperatorConfig config;

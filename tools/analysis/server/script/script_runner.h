@@ -1,6 +1,8 @@
-// Executes a scenario's script, a list of steps such as commands and faults, on a running cluster.
+// Executes a scenario's script on server binaries. It adds the steps that only a script has to
+// those of steps::TimedExecutor, and records what the verdict of the run needs to know about each.
 #pragma once
 
+#include <deque>
 #include <list>
 #include <map>
 #include <string>
@@ -22,7 +24,6 @@ struct ScriptState {
   // Where a `log` step with `since: N` starts to search, by N and node: the end of the log at
   // the start of step N or, if that step found a line itself, the end of that line.
   std::map<std::size_t, std::map<std::string, cluster::LogReader>> log_positions = {};
-  oper::ReportedEpochs epochs = {};      // from earlier replies, for assertions about epochs
   std::list<ActorGroup> operators = {};  // execute the `migrate` steps
   // These three hold the names of steps.
   std::map<protocol::Slot, std::string> manual_migrations = {};  // that are running
@@ -30,43 +31,29 @@ struct ScriptState {
   std::set<std::string> overlapping_tools = {};  // have moved slots at the same time as another
 };
 
-// A step that has started.
-struct Step {
+struct Step : steps::StartedStep {
   ServerContext& context;
   ScriptState& script;
-  const scenario::ScriptStep& spec;
-  std::size_t index = 0;
-  std::uint32_t connection = 0;
-  std::string name = name_step(index);  // "step 3"
-  sim::Instant start = context.cluster.now();
 
-  StepResult trace_failure(const std::string& reason) const;  // "step 3 has no effect: REASON"
-  void trace(const std::string& text) const;                  // adds the event "step 3 TEXT"
+  void trace(const std::string& text) const;  // adds the event "step 3 TEXT"
   std::size_t number() const { return index + 1; }
   void count_operation(std::string kind) const { script.history.operations.push_back(kind); }
-  std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
 };
 
 // Each of these starts a step, which callbacks of the event loop continue. The last of them calls
 // `end` with the result.
-using ResultHandler = std::function<void(const StepResult&)>;
-inline void execute(const Step&, const scenario::SleepAction&, const ResultHandler& end) {
-  end({});
-}
-void execute(const Step& step, const scenario::SendAction& send, const ResultHandler& end);
+using steps::ResultHandler;
 void execute(const Step& step, const scenario::LogAction& log, const ResultHandler& end);
-void execute(const Step& step, const scenario::FaultAction& action, const ResultHandler& end);
-void execute(const Step& step, const scenario::EditAction& edit, const ResultHandler& end);
 void execute(const Step& step, const scenario::MigrateAction& migrate, const ResultHandler& end);
 void execute(const Step& step, const scenario::CliAction& cli, const ResultHandler& end);
 void execute(const Step& step, const scenario::WorkloadAction& spec, const ResultHandler& end);
 
-class ScriptRunner {
+class ScriptRunner final : public steps::MonitoredExecutor {
  public:
-  ScriptRunner(ServerContext& context, std::function<void()> after_step)
-      : context_(context), after_step_(std::move(after_step)) {}
+  ScriptRunner(ServerContext& context, std::function<void()> after_step);
 
-  void start();  // schedules the first step; the caller then advances the context's time
+  // Schedules the first step of the scenario's script. The caller then advances the context's time.
+  void start_script() { schedule_step(0); }
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
   bool has_stopped() const { return has_stopped_; }    // at an error
   void await_effects();  // Atomic migrations and manual failovers outlast their steps.
@@ -78,6 +65,12 @@ class ScriptRunner {
   cluster::Task add_results(cluster::Task task);
 
  private:
+  void execute(const steps::StartedStep& started, const ResultHandler& end) override;
+  void call(const steps::StartedStep& step, const std::string& node, const protocol::Args& args,
+            cluster::ReplyHandler on_reply) override;
+  void update_id(const std::string&) override {}  // The context follows the IDs.
+  void record(const HostChange& change) override;
+
   void schedule_step(std::size_t index);  // starts it after its delay, or ends the script
   void start_step(std::size_t index);
   void end_step(const Step& step, const StepResult& result);  // continues or stops the script
@@ -86,10 +79,9 @@ class ScriptRunner {
 
   ServerContext& context_;
   std::function<void()> after_step_;
-  const std::vector<scenario::ScriptStep>& specs_ = scenario::script_steps(context_.scenario);
-  std::uint32_t connection_ = context_.loop.allocate_connection();  // of all foreground steps
+  const std::vector<scenario::Step>& specs_ = scenario::script_steps(context_.scenario);
   ScriptState state_{ScriptEffects(context_)};
-  std::list<Step> steps_;  // all that have started; a list, because callbacks refer to them
+  std::deque<Step> steps_;  // all that have started; callbacks refer to them
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;
 };

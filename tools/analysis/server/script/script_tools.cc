@@ -46,7 +46,7 @@ struct ToolRun {
     std::vector<std::string> args = {"--cluster"};
     for (const std::string& arg : cli.args) {
       args.push_back(context.is_node(arg) ? context.cluster.endpoint(arg).address()
-                                          : step.expand_placeholders(arg));
+                                          : steps::expand_placeholders(context.binding, arg));
     }
     // Any tool but del-node may move keys unseen, so the monitor first reads where they are.
     if (subcommand != "del-node") context.monitor.history().observe_all();

@@ -135,8 +135,8 @@ std::vector<protocol::SlotRange> select_state_columns(cluster::Cluster& cluster,
 
 }  // namespace
 
-std::string format_node_table(const learn::Driver& driver) {
-  const properties::ActorRoles& roles = *driver.model().roles;
+std::string format_node_table(const steps::EventExecutor& executor) {
+  const properties::ActorRoles& roles = *executor.model().roles;
   const auto name = [&](protocol::NodeId id) {
     return id == protocol::kNoNode ? kNoName : roles.directory[id].name;
   };
@@ -148,10 +148,10 @@ std::string format_node_table(const learn::Driver& driver) {
   }
   std::vector<TableRow> rows;
   for (const sim::ActorId id : roles.nodes) {
-    const node::NodeState& state = driver.get_node(id).state();
+    const node::NodeState& state = executor.get_node(id).state();
     const node::DurableState& config = state.config;
     const node::NodeRecord& mine = config.nodes.at(config.me);
-    rows.push_back(begin_node_row(name(config.me), driver.world().environment().status[index(id)],
+    rows.push_back(begin_node_row(name(config.me), executor.world().environment().status[index(id)],
                                   mine.replica ? name(mine.master) : "", mine.config_epoch));
     for (SlotGroup& group : groups) {
       const protocol::SlotClass slot = *roles.slots.find_class(group.slots[0].first);

@@ -5,12 +5,12 @@
 #include <string>
 
 #include "models/scenario/scenario.h"
-#include "tools/analysis/learn/driver.h"
 #include "tools/cluster/cluster.h"
+#include "tools/cluster/steps/event_executor.h"
 
 namespace slotlab::cli {
 
-std::string format_node_table(const learn::Driver& driver);
+std::string format_node_table(const steps::EventExecutor& executor);
 // Also has a column for each range whose owner is no longer that of `scenario` in some view.
 std::string format_node_table(cluster::Cluster& cluster, const scenario::Scenario& scenario);
 

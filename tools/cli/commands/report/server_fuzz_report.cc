@@ -60,8 +60,8 @@ std::string format_trigger(const run::ShrunkFailure& finding) {
   if (!has_only_script) return format_server_events(finding.trace, kMaxReportedServerEvents);
   std::string text;
   std::size_t number = 0;
-  for (scenario::ScriptStep step : scenario::script_steps(scenario)) {
-    step.background = step.ignores_errors = false;  // Print the step without these modifiers.
+  for (scenario::Step step : scenario::script_steps(scenario)) {
+    step.background = step.is_optional = false;  // Print the step without these modifiers.
     text += fmt::format("{:>4}  {}\n", ++number, printable(scenario::format_script_step(step)));
   }
   return text;

@@ -27,7 +27,7 @@
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cluster/serve/syntax/control_syntax.h"
+#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::cli {
 namespace {

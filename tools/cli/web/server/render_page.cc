@@ -7,6 +7,7 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
+#include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
 #include "tools/analysis/answer/need_text.h"
 #include "tools/analysis/judge/trace_replay.h"
@@ -57,8 +58,8 @@ Json list_page_findings() {
 Json make_page_catalog(bool has_engine) {
   Json data;
   data["dialects"] = protocol::dialect_names();
-  data["commands"] = learn::list_redis_commands();
-  for (const learn::ControlHelp& control : learn::list_controls()) {
+  data["commands"] = scenario::list_redis_commands();
+  for (const scenario::StepHelp& control : scenario::list_step_words(scenario::kInSession)) {
     data["controls"].push_back(Json::array({control.name, control.arguments, control.description}));
   }
   data["levels"] = data["findings"] = Json::array();

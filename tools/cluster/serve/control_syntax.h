@@ -1,4 +1,5 @@
-// Parses and formats the control language of a served cluster. See docs/reference/cli.md.
+// The control language of a served cluster: a step (models/scenario/step_syntax.h), "at N" before a
+// step, or a command about the session. See docs/reference/cli.md.
 #pragma once
 
 #include <string>
@@ -6,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "models/scenario/step_syntax.h"
 #include "tools/cluster/cluster.h"
 #include "tools/cluster/serve/actions.h"
 
@@ -30,7 +32,7 @@ ControlRequest parse_control_request(const protocol::Args& args,
 // Parses the arguments of the `at` command, such as "5 crash B".
 FaultTrigger parse_trigger(std::string_view text, const std::vector<cluster::Endpoint>& nodes);
 
-std::string format_action(const Action& action);          // "crash B"
+using scenario::format_action;
 std::string format_trigger(const FaultTrigger& trigger);  // the inverse of parse_trigger()
 std::string format_control_help();                        // one line per command
 

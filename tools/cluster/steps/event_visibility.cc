@@ -4,9 +4,9 @@
 #include "models/protocol/packet.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/learn/driver.h"
+#include "tools/cluster/steps/event_executor.h"
 
-namespace slotlab::learn {
+namespace slotlab::steps {
 namespace {
 
 constexpr sim::Duration kLatency = sim::milliseconds(1);  // per delivered message
@@ -45,7 +45,7 @@ bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
 
 }  // namespace
 
-bool Driver::take(sim::Action action) {
+bool EventExecutor::take(sim::Action action) {
   sim::ActorId actor = sim::kNoActor;
   if (action.kind() == sim::ActionKind::step) actor = action.actor();
   if (action.kind() == sim::ActionKind::deliver) {
@@ -60,7 +60,7 @@ bool Driver::take(sim::Action action) {
   return record(std::move(result));
 }
 
-bool Driver::record(EventRecord result) {
+bool EventExecutor::record(EventRecord result) {
   ++event_count_;
   for (const sim::ActorId actor : result.event.touched) ++versions_[sim::index(actor)];
   for (const auto& [actor, code] : result.event.rearmed) {  // timers that start again
@@ -79,15 +79,15 @@ bool Driver::record(EventRecord result) {
   return result.is_visible;
 }
 
-bool Driver::can_flow(sim::LinkId link) const {
+bool EventExecutor::can_flow(sim::LinkId link) const {
   if (world_.link(link).empty()) return false;
   const sim::LinkSpec& spec = world_.system().spec().links[link];
   return !held_.contains({spec.from, spec.to}) && world_.is_enabled(make_delivery(link));
 }
 
 // Runs the heartbeat, and any reply to it, on copies of the two nodes.
-const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
-                                                   const sim::EnabledStep& step) {
+const EventExecutor::Heartbeat& EventExecutor::predict_heartbeat(sim::ActorId sender,
+                                                                 const sim::EnabledStep& step) {
   sim::BudgetScope::poll();
   Heartbeat& result = heartbeats_[world_.system().link(sender, step.peer, step.stream)];
   const std::size_t from = versions_[sim::index(sender)], to = versions_[sim::index(step.peer)];
@@ -111,7 +111,7 @@ const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
 }
 
 // False for a timer that would fire forever: a heartbeat without an update, or a refused full sync.
-bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
+bool EventExecutor::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
   if (is_heartbeat(timer))
     return !held_.contains({id, timer.peer}) && predict_heartbeat(id, timer).effect != Effect::none;
   if (node::step_kind(timer.code) != node::StepKind::full_sync) return true;
@@ -120,7 +120,7 @@ bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
   return trial.encode_state() != world_.encode_state();
 }
 
-std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) const {
+std::optional<PendingMessage> EventExecutor::find_queued_message(sim::LinkId link) const {
   const std::span<const sim::MessagePtr> queue = world_.link(link);
   if (queue.empty()) return std::nullopt;
   const sim::LinkSpec& spec = world_.system().spec().links[link];
@@ -143,7 +143,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   return std::nullopt;
 }
 
-std::vector<PendingMessage> Driver::list_messages() {
+std::vector<PendingMessage> EventExecutor::list_messages() {
   std::vector<PendingMessage> messages;
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     if (auto queued = find_queued_message(link)) messages.push_back(std::move(*queued));
@@ -166,14 +166,14 @@ std::vector<PendingMessage> Driver::list_messages() {
   return messages;
 }
 
-void Driver::deliver_routine_messages() {
+void EventExecutor::deliver_routine_messages() {
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     while (can_flow(link) && !find_queued_message(link)) take(make_delivery(link));
   }
 }
 
 // MIGRATE takes several events. They follow its command at once, unless a link is held or broken.
-void Driver::complete_migrate_commands() {
+void EventExecutor::complete_migrate_commands() {
   for (bool has_advanced = true; has_advanced;) {
     has_advanced = false;
     for (const sim::ActorId id : model_->roles->nodes) {
@@ -193,4 +193,4 @@ void Driver::complete_migrate_commands() {
   }
 }
 
-}  // namespace slotlab::learn
+}  // namespace slotlab::steps

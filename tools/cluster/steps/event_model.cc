@@ -1,4 +1,4 @@
-#include "tools/analysis/learn/model.h"
+#include "tools/cluster/steps/event_model.h"
 
 #include <cstdint>
 
@@ -7,7 +7,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
-namespace slotlab::learn {
+namespace slotlab::steps {
 namespace {
 
 constexpr std::size_t kConsoles = 4;
@@ -45,11 +45,29 @@ void Console::receive(sim::ActorId, std::uint8_t, const sim::Message& message, s
   ++reply_count_;
 }
 
-bool Extensions::add(const RedisCommand& command) {
+bool Extensions::add(const scenario::SendAction& command) {
   const auto is_same = [&](auto& known) { return is_same_kind(known.command, command.command); };
   if (std::ranges::any_of(commands, is_same)) return false;
   commands.push_back(command);
   return true;
+}
+
+bool Extensions::add(const sim::Fault& fault) {
+  if (!fault.is_permanent && !fault.power_loss) return !std::exchange(has_all_faults, true);
+  const scenario::FaultSpec crash{.any = true,
+                                  .actors = {},
+                                  .recovers = !fault.is_permanent,
+                                  .power_loss = fault.power_loss,
+                                  .max_count = kPracticallyUnlimited,
+                                  .window = {}};
+  if (contains(special_crashes, crash)) return false;
+  has_all_faults = true;  // whose rule comes first, and so remains that of a plain crash
+  special_crashes.push_back(crash);
+  return true;
+}
+
+std::string name_sender(const scenario::SendAction& command) {
+  return "to-" + command.node() + (command.connection.empty() ? "" : "-" + command.connection);
 }
 
 void allow_many_elections(scenario::Scenario& scenario) {
@@ -58,10 +76,10 @@ void allow_many_elections(scenario::Scenario& scenario) {
   }
 }
 
-void append_console_step(scenario::OperatorSpec& console, const RedisCommand& command) {
+void append_console_step(scenario::OperatorSpec& console, const scenario::SendAction& command) {
   oper::Step& step = console.steps.emplace_back();
   step.label.value = console.name.value + " " + std::to_string(console.steps.size());
-  step.to.value = command.node;
+  step.to.value = command.node();
   step.send = command.command;
   step.error_policy = oper::kContinueOnFailure;
 }
@@ -79,12 +97,14 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
     fault.any = true;  // on any node
     fault.max_count = kPracticallyUnlimited;
   }
+  append_range(scenario.faults, extensions.special_crashes);
   // scenario::build() derives what the nodes track from the operators' steps. So the typed commands
   // are declared as an operator, whose actor is then replaced by the first Console.
   const std::vector<std::string> names = choose_console_names(scenario);
   scenario::OperatorSpec& declared = scenario.operators.emplace_back();
   declared.name.value = names.front();
-  for (const RedisCommand& command : extensions.commands) append_console_step(declared, command);
+  for (const scenario::SendAction& command : extensions.commands)
+    append_console_step(declared, command);
   allow_many_elections(scenario);
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
 
@@ -99,7 +119,8 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
     spec.names.push_back(names[i]);
     spec.actors.push_back(std::make_shared<Console>());
   }
-  model->scenario_fault_rules = spec.faults.size() - added_faults.size();
+  model->scenario_fault_rules =
+      spec.faults.size() - added_faults.size() - extensions.special_crashes.size();
   model->system = std::make_shared<const sim::System>(std::move(spec));
   model->roles = roles;
   model->dialect = compiled.dialect;
@@ -111,4 +132,4 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
   return model;
 }
 
-}  // namespace slotlab::learn
+}  // namespace slotlab::steps

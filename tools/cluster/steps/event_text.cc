@@ -4,12 +4,13 @@
 
 #include <algorithm>
 
+#include "models/protocol/packet.h"
 #include "models/protocol/resp.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/learn/driver.h"
+#include "tools/cluster/steps/event_executor.h"
 
-namespace slotlab::learn {
+namespace slotlab::steps {
 namespace {
 
 // Matches whole words, so that "A" selects "A crashes" but not "MIGRATING".
@@ -63,6 +64,11 @@ std::string format_reply(const protocol::Reply& reply, const protocol::Directory
   return text;
 }
 
+std::string_view connection_name(std::uint8_t stream) {
+  if (stream == protocol::kReplication) return "replication";
+  return stream < protocol::kReplication ? "bus" : "migration";  // MIGRATE or atomic migration
+}
+
 std::string format_event(const sim::EventLabel& label) {
   return label.step.empty() ? label.text() : fmt::format("{} (step {})", label.text(), label.step);
 }
@@ -82,10 +88,11 @@ sim::Action find_event_by_keywords(const sim::World& world, const std::string& q
   }
   if (exact.size() == 1) return exact.front();
   if (matches.size() == 1) return matches.front();
-  if (matches.empty()) throw InputError("no enabled event matches " + quote_input(query));
+  if (matches.empty())
+    throw scenario::ImpossibleStep("no enabled event matches " + quote_input(query));
   throw InputError(fmt::format("{} match {}; add keywords to select one:{}",
                                format_count(matches.size(), "enabled event"), quote_input(query),
                                labels));
 }
 
-}  // namespace slotlab::learn
+}  // namespace slotlab::steps

@@ -10,12 +10,12 @@
 #include "models/properties/registry.h"
 #include "models/protocol/command.h"
 #include "models/scenario/scenario.h"
-#include "tools/analysis/learn/line.h"
+#include "models/scenario/step.h"
 
-namespace slotlab::learn {
+namespace slotlab::steps {
 
-// The sender of typed commands. learn::Driver sends them on its behalf, so a console takes no
-// steps. It keeps the last reply, which is not part of the system's state.
+// The sender of typed commands. steps::EventExecutor sends them on its behalf, so a console takes
+// no steps. It keeps the last reply, which is not part of the system's state.
 class Console final : public sim::Actor {
  public:
   std::size_t reply_count() const { return reply_count_; }
@@ -37,19 +37,22 @@ class Console final : public sim::Actor {
 // What a session adds to its scenario. A model tracks only the state that its declared commands and
 // faults can observe, so a new kind of command or fault needs a new model.
 struct Extensions {
-  std::vector<RedisCommand> commands = {};
+  std::vector<scenario::SendAction> commands = {};
   bool has_all_faults = false;  // any node may crash or pause, and any two may be partitioned
+  std::vector<scenario::FaultSpec> special_crashes = {};  // permanent, or with a power loss
 
   // Returns false, and adds nothing, if a listed command has the same name, slots and arity.
   // For CLUSTER, the name is the first three words.
-  bool add(const RedisCommand& command);
+  bool add(const scenario::SendAction& command);
+  bool add(const sim::Fault& fault);  // returns false if it has this kind of fault
 };
 
 struct Model {
   std::shared_ptr<const sim::System> system;
   properties::ActorRolesPtr roles;  // which actors are nodes, operators or clients; omits consoles
-  std::vector<sim::Property> properties;
-  std::vector<sim::ActorId> consoles;    // each is busy until its command has a reply
+  std::vector<sim::Property> properties = {};
+  // Each is busy until its command has a reply. The model of a directed run has none.
+  std::vector<sim::ActorId> consoles = {};
   std::size_t scenario_fault_rules = 0;  // how many fault rules precede those of Extensions
   std::string dialect;
 };
@@ -59,10 +62,13 @@ struct Model {
 std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std::string& dialect,
                                          const Extensions& extensions);
 
+// Returns the operator that sends a command in a directed run, such as "to-A" or "to-A-2".
+std::string name_sender(const scenario::SendAction& command);
+
 // Lifts the default bound on the number of elections, which only a search needs.
 void allow_many_elections(scenario::Scenario& scenario);
 
 // Appends a step to an operator that stands for a console.
-void append_console_step(scenario::OperatorSpec& console, const RedisCommand& command);
+void append_console_step(scenario::OperatorSpec& console, const scenario::SendAction& command);
 
-}  // namespace slotlab::learn
+}  // namespace slotlab::steps

@@ -1,7 +1,11 @@
-// Executes the lines of a session. A Driver is a copyable value: the model's state (sim::World), a
-// clock, and the links on which the user holds back messages with `hold`.
+// Executes steps event by event on the model, for `slotlab step`, the page and directed runs. The
+// other executor is TimedExecutor. An EventExecutor is a copyable value: the model's state
+// (sim::World), a clock, and the links on which `hold` keeps back messages.
+//
 // Time passes only on request. Messages in flight then arrive first, and each timer fires after its
-// shortest delay. A heartbeat is sent only if it has an effect, so a cluster can settle.
+// shortest delay. A heartbeat is sent only if it has an effect, so a cluster can settle. In a model
+// with consoles, the events of a MIGRATE and messages without a visible effect follow by
+// themselves.
 #pragma once
 
 #include <functional>
@@ -14,13 +18,13 @@
 
 #include "models/node/node.h"
 #include "sim/system/world.h"
-#include "tools/analysis/learn/model.h"
+#include "tools/cluster/steps/event_model.h"
 
-namespace slotlab::learn {
+namespace slotlab::steps {
 
 // The reply to a typed command.
 struct Answer {
-  std::string line;   // Line::text of the command
+  std::string line;   // Step::text of the command
   std::string reply;  // format_reply() of `value`
   protocol::Reply value;
 };
@@ -47,19 +51,20 @@ struct FaultNotAllowed : InputError {
   using InputError::InputError;
 };
 
-class Driver {
+class EventExecutor {
  public:
   struct Observer {
     sim::TraceLevel level = sim::TraceLevel::none;
-    std::function<void(Driver&, const EventRecord&)> on_event = nullptr;  // after each event
+    std::function<void(EventExecutor&, const EventRecord&)> on_event = nullptr;  // after each event
   };
 
-  explicit Driver(std::shared_ptr<const Model> model);
+  explicit EventExecutor(std::shared_ptr<const Model> model);
 
-  // Executes the line. Returns the replies that arrived, including those to earlier commands.
-  // REQUIRES: the model was built with the line's Redis command, if any.
-  // ERRORS: throws InputError if the line is not possible now. The state is then unspecified.
-  std::vector<Answer> execute(const Line& line, const Observer& observer);
+  // Executes the step, unless it is optional and impossible. Returns the replies that arrived,
+  // including those to earlier commands. REQUIRES: the model was built with the step's Redis
+  // command, if any. ERRORS: throws InputError if the step is not possible now. The state is then
+  // unspecified.
+  std::vector<Answer> execute(const scenario::Step& step, const Observer& observer);
 
   std::vector<PendingMessage> list_messages();
   // Returns the time until the next visible change, or nullopt if the cluster has settled.
@@ -96,19 +101,33 @@ class Driver {
     std::size_t replies_before = 0;  // Console::reply_count() when the command was sent
   };
 
-  void run(const Line& line, const RedisCommand& command);
-  void run(const Line& line, const LinkCommand& command);
-  void run(const Line& line, const NextChange&);
-  void run(const Line& line, const TakeEvent& request);
-  void run(const Line& line, const sim::Fault& fault);
-  void run(const Line& line, const serve::StepOperator& request);
-  void run(const Line& line, const serve::Advance& request);
-  void run(const Line& line, const serve::Settle&);
+  void run(const scenario::Step& step);
+  void run(const scenario::SendAction& command);
+  void run(const scenario::LinkAction& command);
+  void run(const scenario::NextAction&);
+  void run(const scenario::TakeAction& request);
+  void run(const scenario::FaultAction& action);
+  void run(const scenario::FlushAction& action);
+  void run(const scenario::OperatorAction& request);
+  void run(const scenario::AdvanceAction& request);
+  void run(const scenario::SettleAction&);
+  template <class Other>
+  void run(const Other&) {
+    throw InputError("this step cannot be executed event by event");
+  }
+  void inject(const sim::Fault& fault);
+  std::vector<std::string> list_nodes() const;
+  void gossip(const std::string& from, const std::string& to);
+  // Takes the first enabled action that matches. Returns false if there is none.
+  bool take_first(const std::function<bool(sim::Action)>& matches);
+  bool is_immediate(sim::Action action, bool includes_bus) const;
+  std::vector<PendingMessage> list_messages(const NodePair& pair, const std::string& connection);
+  bool is_directed() const { return model_->consoles.empty(); }
 
   bool take(sim::Action action);    // executes and records it; returns whether it is visible
   bool record(EventRecord record);  // reports it to the observer; returns whether it is visible
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
-  // ERRORS: throws InputError if there are too many for one console line.
+  // ERRORS: throws InputError if there are too many for one step.
   bool pass_time(sim::Duration limit, Until until);
   std::optional<Due> find_due_event();
   std::optional<Due> update_timers();  // starts newly enabled timers; returns the earliest
@@ -140,6 +159,9 @@ class Driver {
   std::vector<Answer> answers_;         // collected during execute()
 };
 
+// Returns "bus", "replication" or "migration" for a stream number of models/protocol/packet.h.
+std::string_view connection_name(std::uint8_t stream);
+
 // Formats a reply as redis-cli does, with node names for IDs and for the address in a redirection.
 std::string format_reply(const protocol::Reply& reply, const protocol::Directory& directory);
 
@@ -150,4 +172,4 @@ std::string format_event(const sim::EventLabel& label);
 // ERRORS: throws InputError unless there is exactly one.
 sim::Action find_event_by_keywords(const sim::World& world, const std::string& query);
 
-}  // namespace slotlab::learn
+}  // namespace slotlab::steps

@@ -1,27 +1,15 @@
-// States the preconditions under which no slot is left without an owner, and tests the claim on
-// generated cases. Each precondition has a control: without it alone, the claim must be refuted.
-// See docs/internals/conformance.md.
-#include <fmt/format.h>
-#include <gtest/gtest.h>
-#include <rapidcheck.h>
-
+// On generated clusters that satisfy the preconditions, no slot is left without an owner. Each
+// precondition has a control: without it alone, the claim must be refuted.
+// See docs/internals/conformance.md#no-slot-is-left-without-an-owner.
 #include <algorithm>
-#include <boost/math/distributions/binomial.hpp>
-#include <filesystem>
-#include <fstream>
-#include <map>
-#include <optional>
+#include <iostream>
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
-#include "tests/properties/cluster_case.h"
-#include "tools/analysis/judge/timeline.h"
-#include "tools/analysis/search/engines.h"
+#include "tests/properties/property_check.h"
 
 namespace slotlab::generators {
 namespace slot_ownership_test {
-
-constexpr const char* kFailureFile = "build/ownership-failure.yaml";
 
 enum class Precondition {
   destination_first,    // The destination receives SETSLOT NODE before the source.
@@ -37,6 +25,39 @@ enum class Precondition {
   one_migration,        // At most one slot migrates.
   no_delay,             // No delay occurs if a failover can coincide with the migration.
 };
+
+// Changes `cluster` so that it satisfies all preconditions except `waived`.
+ClusterCase enforce_preconditions(ClusterCase cluster, std::optional<Precondition> waived);
+bool permits_delays(const ClusterCase& cluster);  // Precondition::no_delay
+
+const ClusterProperty kOwnership{"eventually-always", "slot-has-owner", permits_delays};
+
+rc::Gen<ClusterCase> generate_clusters() {
+  constexpr CaseLimits kLimits{.masters = 5, .replicas = 5};
+  return rc::gen::map(
+      rc::gen::oneOf(generate_cluster_case(kLimits), generate_failover_case(kLimits)),
+      [](ClusterCase raw) { return enforce_preconditions(std::move(raw), std::nullopt); });
+}
+
+TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
+  const CaseSummary searched = check_property(kOwnership, generate_clusters(), search_case);
+  ASSERT_TRUE(searched.holds);
+  const CaseSummary scheduled = check_property(kOwnership, generate_clusters(), schedule_case);
+  ASSERT_TRUE(scheduled.holds);
+
+  // The claim would also hold for cases in which nothing happens.
+  EXPECT_TRUE(searched.has_share(searched.failovers, 0.5));
+  EXPECT_TRUE(searched.has_share(searched.equal_epochs, 0.12));
+  EXPECT_TRUE(searched.has_share(searched.delays, 0.35));
+  EXPECT_TRUE(scheduled.has_share(scheduled.failovers, 0.35));
+  EXPECT_TRUE(scheduled.has_share(scheduled.equal_epochs, 0.08));
+  EXPECT_TRUE(scheduled.has_share(scheduled.delays, 0.14));
+  EXPECT_TRUE(scheduled.has_share(scheduled.moved_slots, 0.6));
+  for (std::size_t step = 1; step < kLastStep; ++step)
+    EXPECT_TRUE(scheduled.has_share(scheduled.faults_after_step[step], 0.08)) << "step " << step;
+  std::cout << "No slot is left without an owner in the search of " << searched.statistics
+            << "Nor is one under the scheduler, in the same " << scheduled.statistics;
+}
 
 bool is_master_fault(const ClusterCase& cluster, const FaultCase& fault) {
   return fault.kind < FaultCase::Kind::abort && fault.node % cluster.nodes() < cluster.masters;
@@ -55,7 +76,6 @@ bool shares_epoch(const ClusterCase& cluster, std::size_t master) {
                                   (*cluster.shared_epoch + 1) % cluster.masters == master);
 }
 
-// Changes `cluster` so that it satisfies all preconditions except `waived`.
 ClusterCase enforce_preconditions(ClusterCase cluster, std::optional<Precondition> waived) {
   for (MigrationCase& migration : cluster.migrations) {
     if (waived != Precondition::destination_first) migration.assigns_source_first = false;
@@ -107,144 +127,30 @@ ClusterCase enforce_preconditions(ClusterCase cluster, std::optional<Preconditio
   return cluster;
 }
 
-bool has_failover_and_migration(const ClusterCase& cluster) {
+bool permits_delays(const ClusterCase& cluster) {
   const bool has_failover =
       !cluster.replicas.empty() && std::ranges::any_of(cluster.faults, [&](const FaultCase& fault) {
         return is_master_fault(cluster, fault);
       });
-  return has_failover && !cluster.migrations.empty();
+  return !has_failover || cluster.migrations.empty();
 }
 
-std::string format_claim(const ClusterCase& cluster) {
-  return format_scenario(cluster) +
-         "check: {eventually-always: [slot-has-owner], sometimes: [promoted, epoch-collision]}\n"
-         "expect: {slot-has-owner: holds, promoted: reached, epoch-collision: reached}\n";
-}
-
-struct Outcome {
-  sim::Verdict verdict = sim::Verdict::inconclusive;
-  std::string counterexample;  // only on request
-  // What occurred in at least one of the runs.
-  bool has_failover = false, has_equal_epochs = false, has_delay = false;
-};
-
-// Searches all runs that follow the case's default schedule and, if delays are permitted, a sample
-// of the others.
-Outcome check_ownership(const ClusterCase& cluster, bool permits_delays, bool explains = false) {
-  const CheckTarget target = parse_target("generated", format_claim(cluster), {}, {});
-  sim::BoundedModel model = make_bounded_model(target);
-  model.make_classifier = nullptr;
-  model.history.reset();
-  Outcome outcome;
-  // The goals are only observed, because the search would spend its time on their witnesses.
-  const auto observe = [&](std::size_t goal, bool& is_reached) {
-    model.properties.at(goal).holds =
-        [&is_reached, holds = model.properties.at(goal).holds](const sim::SystemView& view) {
-          is_reached = is_reached || holds(view);
-          return false;
-        };
-  };
-  observe(1, outcome.has_failover);
-  observe(2, outcome.has_equal_epochs);
-  const sim::BoundedResult result =
-      sim::search_bounded(model, {.max_delays = 0,
-                                  .max_total_work = UINT64_MAX,
-                                  .max_walks = permits_delays ? 100u : 0u,
-                                  .settles_every_walk = true,
-                                  .stop_at = sim::Severity::transient,
-                                  .shrinks_counterexamples = explains});
-  const sim::PropertyResult& ownership = result.search.properties.at(0);
-  outcome.verdict = ownership.verdict;
-  outcome.has_delay = result.summary.walks > 0;
-  if (explains && ownership.run) {
-    outcome.counterexample = format_timeline(make_timeline(target.system, *ownership.run));
-  }
-  return outcome;
-}
-
-// Returns a scenario file on which `slotlab check` fails if it finds the violation.
-std::string format_failure(const ClusterCase& cluster) {
-  return format_scenario(cluster) + (has_failover_and_migration(cluster) ? "max-delays: 0\n" : "") +
-         "check: {eventually-always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n";
-}
-
-// Whether `count` of `cases` is plausible for a generator with at least this share. The chance of a
-// false alarm is below 1e-7.
-testing::AssertionResult has_share(int count, int cases, double share) {
-  if (cdf(boost::math::binomial(cases, share), count) >= 1e-7) return testing::AssertionSuccess();
-  return testing::AssertionFailure() << "only " << count << " of " << cases << " cases";
-}
-
-TEST(SlotOwnership, NoSlotIsLeftWithoutAnOwner) {
-  std::optional<ClusterCase> smallest;
-  constexpr CaseLimits kLimits{.masters = 5, .replicas = 5};
-  int cases = 0, failovers = 0, delays = 0, equal_epochs = 0, five_masters = 0, two_replicas = 0;
-  std::map<std::size_t, int> dialects;
-  const bool holds = rc::check([&] {
-    const ClusterCase cluster = *rc::gen::map(
-        rc::gen::oneOf(generate_cluster_case(kLimits), generate_failover_case(kLimits)),
-        [](ClusterCase raw) { return enforce_preconditions(std::move(raw), std::nullopt); });
-    const Outcome outcome = check_ownership(cluster, !has_failover_and_migration(cluster));
-    if (outcome.verdict != sim::Verdict::bounded) {
-      smallest = cluster;
-      RC_FAIL(outcome.verdict == sim::Verdict::violated ? "a slot is left without an owner"
-                                                        : "the search is inconclusive");
-    }
-    ++cases;
-    ++dialects[cluster.dialect];
-    failovers += outcome.has_failover;
-    delays += outcome.has_delay;
-    equal_epochs += outcome.has_equal_epochs;
-    five_masters += cluster.masters == 5;
-    two_replicas += std::ranges::any_of(cluster.replicas, [&](std::size_t master) {
-      return std::ranges::count(cluster.replicas, master) > 1;
-    });
-  });
-  if (smallest) {
-    std::filesystem::create_directories(std::filesystem::path(kFailureFile).parent_path());
-    std::ofstream(kFailureFile) << format_failure(*smallest);
-    const Outcome outcome =
-        check_ownership(*smallest, !has_failover_and_migration(*smallest), /*explains=*/true);
-    FAIL() << outcome.counterexample << "To repeat it: slotlab check " << kFailureFile;
-  }
-  ASSERT_TRUE(holds);
-  // The claim would also hold for cases in which nothing happens.
-  ASSERT_TRUE(has_share(failovers, cases, 0.5));
-  ASSERT_TRUE(has_share(equal_epochs, cases, 0.12));
-  ASSERT_TRUE(has_share(delays, cases, 0.35));
-  fmt::print(
-      "No slot is left without an owner in {} cases of {} server versions.\n"
-      "{} had a failover, {} a delay, and {} two masters with equal config epochs.\n"
-      "{} had five masters, and {} a master with several replicas.\n",
-      cases, dialects.size(), failovers, delays, equal_epochs, five_masters, two_replicas);
-}
+const ClusterProperty kOwnershipWithDelays{kOwnership.modality, kOwnership.name};
 
 // Returns the shrunk case that refutes the claim without one precondition.
-std::optional<ClusterCase> refute_without(Precondition waived, const rc::Gen<ClusterCase>& cases) {
-  std::optional<ClusterCase> smallest;
-  std::map<std::string, sim::Verdict> verdicts;  // shrinking repeats many scenarios
-  const auto claim = [&] {
-    const ClusterCase cluster = enforce_preconditions(*cases, waived);
-    const std::string text = format_scenario(cluster);
-    const bool is_delay_forbidden = has_failover_and_migration(cluster);
-    const bool breaks_precondition =
-        waived == Precondition::no_delay
-            ? is_delay_forbidden
-            : text != format_scenario(enforce_preconditions(cluster, std::nullopt));
-    if (!breaks_precondition) return true;
-    if (!verdicts.contains(text)) {
-      verdicts[text] =
-          check_ownership(cluster, waived == Precondition::no_delay || !is_delay_forbidden).verdict;
-    }
-    if (verdicts[text] == sim::Verdict::violated) smallest = cluster;
-    return verdicts[text] != sim::Verdict::violated;
+std::optional<ClusterCase> refute_without(Precondition waived, const rc::Gen<ClusterCase>& cases,
+                                          CaseEngine engine = search_case) {
+  const ClusterProperty& property =
+      waived == Precondition::no_delay ? kOwnershipWithDelays : kOwnership;
+  const auto enforce = [=](ClusterCase raw) {
+    return enforce_preconditions(std::move(raw), waived);
   };
-  rc::detail::TestParams parameters = rc::detail::configuration().testParams;
-  // The rarest refutation needs a few hundred cases. False alarm, at one in 3,000: below 1e-7.
-  parameters.maxSuccess = 50'000;
-  rc::detail::checkTestable(claim, rc::detail::TestMetadata{}, parameters);
-  if (smallest) std::cout << "Refuted by:\n" << *smallest;
-  return smallest;
+  const auto breaks_precondition = [=](const ClusterCase& cluster) {
+    if (waived == Precondition::no_delay) return !permits_delays(cluster);
+    return format_scenario(cluster) !=
+           format_scenario(enforce_preconditions(cluster, std::nullopt));
+  };
+  return refute_property(property, rc::gen::map(cases, enforce), engine, breaks_precondition);
 }
 
 TEST(OwnershipControls, FailsIfTheSourceIsAssignedFirst) {
@@ -305,6 +211,60 @@ TEST(OwnershipControls, FailsWithDelaysDuringAFailover) {
 TEST(OwnershipControls, FailsWithTwoMigrations) {
   EXPECT_TRUE(refute_without(Precondition::one_migration,
                              generate_cluster_case({.replicas = 0, .faults = 0})));
+}
+
+// Counts only the README's failure: the destination crashes permanently between steps 4 and 5, its
+// replica is promoted, and no node claims the slot.
+CaseResult schedule_for_readme_failure(const ClusterProperty& property, const ClusterCase& cluster,
+                                       bool explains) {
+  CaseResult run = schedule_case(property, cluster, explains);
+  const FaultCase& fault = cluster.faults.at(0);
+  const bool loses_destination = fault.kind == FaultCase::Kind::permanent_crash &&
+                                 fault.node == cluster.destination(cluster.migrations.at(0));
+  if (!loses_destination || !run.steps_before_faults.contains(4) || !run.has_failover ||
+      !run.claimants.empty())
+    run.verdict = sim::Verdict::inconclusive;
+  return run;
+}
+
+TEST(OwnershipControls, SchedulerFindsTheReadmeFailureWithDelays) {
+  const auto with_permanent_crash = [](ClusterCase raw) {  // saves three quarters of the cases
+    raw.faults[0].kind = FaultCase::Kind::permanent_crash;
+    return raw;
+  };
+  const auto cluster = refute_without(
+      Precondition::no_delay,
+      rc::gen::map(generate_failover_case({.replicas = 1, .migrations = 1}), with_permanent_crash),
+      schedule_for_readme_failure);
+  ASSERT_TRUE(cluster);
+  std::cout << schedule_case(kOwnershipWithDelays, *cluster, /*explains=*/true).counterexample;
+  // The delay is the only cause.
+  const CaseResult without_delay = schedule_case(kOwnership, *cluster, /*explains=*/true);
+  EXPECT_EQ(without_delay.verdict, sim::Verdict::bounded) << without_delay.counterexample;
+}
+
+TEST(OwnershipControls, SchedulerFailsIfTheSourceIsAssignedFirst) {
+  EXPECT_TRUE(
+      refute_without(Precondition::destination_first, generate_cluster_case({}), schedule_case));
+}
+
+TEST(OwnershipControls, SchedulerFailsWithoutTheEpochBump) {
+  EXPECT_TRUE(refute_without(Precondition::bumps_epoch, generate_cluster_case({.replicas = 0}),
+                             schedule_case));
+}
+
+TEST(OwnershipControls, SchedulerFailsIfTheDestinationDoesNotBroadcast) {
+  EXPECT_TRUE(refute_without(Precondition::broadcasts_claim,
+                             generate_failover_case({.replicas = 1, .migrations = 1}),
+                             schedule_case));
+}
+
+TEST(OwnershipControls, SchedulerFailsWithoutAReplica) {
+  EXPECT_TRUE(refute_without(Precondition::has_replica, generate_cluster_case({}), schedule_case));
+}
+
+TEST(OwnershipControls, SchedulerFailsWithoutAMajority) {
+  EXPECT_TRUE(refute_without(Precondition::has_majority, generate_cluster_case({}), schedule_case));
 }
 
 }  // namespace slot_ownership_test

@@ -1,0 +1,192 @@
+// Runs a generated case on a TestCluster. The operators are those of the search: one stops at an
+// error, waits for a node that will return, and repeats a command whose reply is lost.
+#include <fmt/format.h>
+#include <slotlab.h>
+
+#include "models/operator/plan.h"
+#include "sim/base/assert.h"
+#include "sim/base/ranges.h"
+#include "tests/properties/property_check.h"
+
+namespace slotlab::generators {
+namespace {
+
+class ScheduledRun {
+ public:
+  ScheduledRun(const ClusterCase& input, bool permits_delays)
+      : case_(input),
+        permits_delays_(permits_delays),
+        nodes_({.seed = input.seed,
+                .dialect = format_dialect(input),
+                .scenario = format_nodes(input)}),
+        has_stopped_(input.migrations.size()) {}
+
+  CaseResult run(const std::string& property, bool explains) {
+    result_.has_equal_epochs = !nodes_.holds("unique-epochs");
+    for (std::size_t position = 0; position <= kLastStep; ++position) {
+      const auto faults = filter_to_vector(case_.faults, [&](const FaultCase& fault) {
+        return fault.timing.after_step == position;
+      });
+      for (const FaultCase& fault : faults) begin_delay(fault);
+      for (std::size_t migration = 0; migration < case_.migrations.size(); ++migration) {
+        for (const OperatorStep& step : list_steps(case_, migration)) {
+          if (step.position == position && !has_stopped_[migration]) take(migration, step);
+        }
+      }
+      for (const FaultCase& fault : faults) inject(fault);
+      end_faults_if([&](const FaultCase& fault) {
+        return position == std::min(fault.timing.after_step + fault.timing.steps_during, kLastStep);
+      });
+    }
+    nodes_.run("settle");
+    observe_end();
+    result_.verdict = nodes_.holds(property) ? sim::Verdict::bounded : sim::Verdict::violated;
+    if (explains) result_.counterexample = nodes_.story();
+    return result_;
+  }
+
+ private:
+  using Kind = FaultCase::Kind;
+
+  std::string name_target(const FaultCase& fault) const { return name_node(case_, fault.node); }
+  std::string name_pair(const FaultCase& fault) const {
+    return name_target(fault) + " " + name_node(case_, fault.node + 1);
+  }
+
+  void advance(std::size_t ms) {
+    if (ms > 0) nodes_.run(fmt::format("advance {}ms", ms));
+  }
+
+  // Executes a command, a fault or the end of one. This is the meaning of "no delay".
+  std::string act(const std::string& step) {
+    advance(case_.pace_ms);
+    return nodes_.run(permits_delays_ ? step : "drain; " + step);
+  }
+
+  bool is_delayed(const FaultCase& fault) const {
+    return permits_delays_ && fault.timing.follows_delay;
+  }
+  void begin_delay(const FaultCase& fault) {
+    if (!is_delayed(fault)) return;
+    nodes_.run("hold " + name_target(fault) + " any");
+    result_.has_delay = true;
+  }
+
+  void inject(const FaultCase& fault) {
+    const std::string node = name_target(fault);
+    // The messages of a node that never returns stay held, as if they were lost with its host.
+    if (is_delayed(fault) && fault.kind != Kind::permanent_crash)
+      nodes_.run("release " + node + " any");
+    if (!has_stopped_.empty() && !has_stopped_[0] && list_steps(case_, 0).size() > 1)
+      result_.steps_before_faults.insert(fault.timing.after_step);
+    switch (fault.kind) {
+      case Kind::crash:
+      case Kind::power_loss:
+        act("crash " + node + (fault.kind == Kind::power_loss ? " power-loss" : ""));
+        active_faults_.push_back({fault, "restart " + node});
+        break;
+      case Kind::permanent_crash:
+        act("crash " + node + " forever");
+        lost_nodes_.push_back(node);
+        break;
+      case Kind::pause:
+        act("pause " + node);
+        active_faults_.push_back({fault, "resume " + node});
+        break;
+      case Kind::partition:
+        act("partition " + name_pair(fault));
+        active_faults_.push_back({fault, "heal " + name_pair(fault)});
+        break;
+      case Kind::abort:
+        if (!has_stopped_.empty()) has_stopped_[0] = true;
+        break;
+      case Kind::drop_reply:
+        ++replies_to_drop_;
+        break;
+    }
+    advance(fault.timing.first_wait_ms);
+  }
+
+  template <class Predicate>
+  void end_faults_if(const Predicate& ends) {
+    for (const ActiveFault& active : active_faults_) {
+      if (!ends(active.fault)) continue;
+      advance(active.fault.timing.last_wait_ms);
+      act(active.recovery);
+    }
+    std::erase_if(active_faults_, [&](const ActiveFault& active) { return ends(active.fault); });
+  }
+
+  void take(std::size_t migration, const OperatorStep& step) {
+    end_faults_if([&](const FaultCase& fault) {
+      return fault.kind != Kind::partition && name_target(fault) == step.receiver;
+    });
+    if (contains(lost_nodes_, step.receiver)) {  // The operator waits forever.
+      has_stopped_[migration] = true;
+      return;
+    }
+    for (; migration == 0 && replies_to_drop_ > 0; --replies_to_drop_) send(migration, step);
+    has_stopped_[migration] = !send(migration, step);
+  }
+
+  // Returns whether the reply is OK, or no key is left to migrate.
+  bool send(std::size_t migration, const OperatorStep& step) {
+    std::string command = step.command;
+    if (command.empty()) {  // The slot has at most one key.
+      const std::string key = act(fmt::format("{}> CLUSTER GETKEYSINSLOT {} 1", step.receiver,
+                                              kFirstMovedSlot + migration));
+      if (key.empty()) return true;
+      command = fmt::format("MIGRATE {} \"\" 0 {} KEYS {}",
+                            name_node(case_, case_.destination(case_.migrations[migration])),
+                            oper::MigrateKeys{}.timeout_ms, key);
+    }
+    const std::string reply = act(fmt::format("try {}> {}", step.receiver, command));
+    if (reply.empty()) throw Error("a running node has not replied\n" + nodes_.story());
+    return reply == "OK" || reply == "NOKEY";
+  }
+
+  void observe_end() {
+    std::vector<std::string> destinations;  // the first one, and its replicas
+    if (!case_.migrations.empty()) {
+      destinations = {name_node(case_, case_.destination(case_.migrations[0]))};
+      result_.claimants = nodes_.claimants(kFirstMovedSlot);
+    }
+    for (std::size_t i = 0; i < case_.replicas.size(); ++i) {
+      const std::string replica = name_node(case_, case_.masters + i);
+      if (contains(destinations, name_node(case_, case_.replicas[i] % case_.masters)))
+        destinations.push_back(replica);
+      if (!contains(lost_nodes_, replica) && nodes_.run(replica + "> ROLE").starts_with("master"))
+        result_.has_failover = true;
+    }
+    result_.has_moved_slot =
+        result_.claimants.size() == 1 && contains(destinations, result_.claimants[0]);
+  }
+
+  struct ActiveFault {
+    FaultCase fault;
+    std::string recovery;  // the step that ends it
+  };
+
+  const ClusterCase& case_;
+  const bool permits_delays_;
+  TestCluster nodes_;
+  std::vector<bool> has_stopped_;  // by migration
+  std::vector<ActiveFault> active_faults_;
+  std::vector<std::string> lost_nodes_;
+  int replies_to_drop_ = 0;  // to the first operator
+  CaseResult result_;
+};
+
+}  // namespace
+
+CaseResult schedule_case(const ClusterProperty& property, const ClusterCase& cluster,
+                         bool explains) {
+  SIM_ASSERT(property.modality == "eventually-always");
+  try {
+    return ScheduledRun(cluster, property.permits_delays(cluster)).run(property.name, explains);
+  } catch (const Error& error) {
+    return {.verdict = sim::Verdict::inconclusive, .counterexample = error.what()};
+  }
+}
+
+}  // namespace slotlab::generators

@@ -16,6 +16,7 @@ from harness import (
     WRONG_ORDER,
     install_server,
     patch_server,
+    record_trace,
     wait_for_sigint_handler,
 )
 
@@ -196,6 +197,31 @@ def test_command_reports_a_replica_that_lacks_the_link_of_the_model(slotlab, tmp
     args = ("--against", install_server("valkey-9.1.0"), "--only", "directed/sync-with-open-slots")
     (found,) = slotlab.json("compare", new, *args, status=1)["findings"]
     assert "on N, connection to A (old: opened; new: none)" in json.dumps(found)
+
+
+def test_command_names_a_packet_that_the_model_lacks(slotlab, tmp_path, write_file):
+    """In the new binary, PEXPIRE is PUBLISH. Both reply 0, so only a packet differs."""
+    without = patch_server("redis-server", "pexpire\0", "pexpirx\0", tmp_path / "1")
+    new = patch_server(without, "publish\0", "pexpire\0", tmp_path / "2")
+    path = write_file("""title: t
+cluster: {A: {slots: [3300]}, B: {slots: [7, anchor]}}
+operator: {steps: [{step: 1, to: A, send: PEXPIRE b 9}]}
+check: {sometimes: [procedure-done]}
+expect: {procedure-done: reached}
+""")
+    args = ("--against", "redis-server", "--run", path, "--only", "own")
+    slotlab.expect(1, "type 4", "compare", new, *args)
+    trace = record_trace(slotlab, path, "redis-7.0", "operator")
+    slotlab.expect(0, "confirmed", "check", trace, "--server", "redis-server")
+    slotlab.expect(3, "type 4", "check", trace, "--server", new)
+
+
+def test_command_sends_commands_to_several_databases_of_an_open_slot(slotlab, tmp_path):
+    """Both keys exist, so only the other database makes the source reply TRYAGAIN."""
+    old = install_server("valkey-9.1.0")
+    new = patch_server(old, "rehashing of slot", "rehashing of SLOT", tmp_path)
+    args = ("--against", old, "--only", "timed/databases-in-open-slot/copy-db-first")
+    slotlab.expect(1, "of SLOT", "compare", new, *args)
 
 
 def test_command_adds_a_script(slotlab, tmp_path, write_file):

@@ -8,10 +8,12 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/ownership/slot_table.h"
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {
@@ -83,15 +85,20 @@ NodeId shard_master(const NodeRecord& record, NodeId node) {
   return record.replica ? record.master : node;
 }
 
+// SOURCE: Redis 7.0.15, clusterGetNodesServingMySlots, and Valkey 9.1.0, clusterGetNodesInMyShard.
+bool is_in_my_shard(Context& context, NodeId node, const NodeRecord& record) {
+  if (context.rule(Rule::shard_ids)) return same_shard(context, context.me(), node);
+  return shard_master(record, node) == shard_master(context.my_record(), context.me());
+}
+
 Reply publish(Context& context, const Args& args) {
   auto published = std::make_shared<PublishMessage>();
   published->channel = args[1];
   published->message = args[2];
   published->sharded = equals_ignore_case(args[0], "SPUBLISH");
-  const NodeId shard = shard_master(context.my_record(), context.me());
   for (const auto& [node, record] : context.config().nodes) {
     if (node == context.me() || record.handshake || record.no_addr) continue;
-    if (published->sharded && shard_master(record, node) != shard) continue;
+    if (published->sharded && !is_in_my_shard(context, node, record)) continue;
     context.effects.send(context.actor_of(node), protocol::kOutbound, published);
   }
   return Reply::integer(deliver(context, *published));

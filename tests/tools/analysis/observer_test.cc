@@ -23,5 +23,21 @@ TEST(Inspection, ReadsAnAbsentKeyInTheSlotOfEachKey) {
   }
 }
 
+TEST(Inspection, ComparesTheCounterOfANewTypeOfPacket) {
+  const auto query = [](const std::vector<Args>& commands) {
+    return map_to_vector(commands, [](const Args& each) {
+      if (each != Args{"CLUSTER", "INFO"}) return Reply::bulk("");
+      return Reply::bulk(
+          "cluster_stats_messages_ping_sent:7\r\ncluster_stats_messages_refusal_sent:2\r\n"
+          "cluster_stats_messages_sent:9\r\ncluster_stats_bytes_sent:20304\r\n");
+    });
+  };
+  std::vector<std::string> counters;
+  for (const auto& [field, value] : inspect_server({.query = query, .name_of = {}})) {
+    if (field.kind == FieldKind::cluster_info) counters.push_back(field.name + " " + value);
+  }
+  EXPECT_EQ(counters, Args{"CLUSTER INFO: cluster_stats_messages_refusal_sent 2"});
+}
+
 }  // namespace observer_test
 }  // namespace slotlab::replay

@@ -16,8 +16,10 @@
 #include "sim/os/memory.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/tools/cluster/two_masters.h"
+#include "tools/analysis/replay/replay.h"
 #include "tools/analysis/server/reason_recorder.h"
 #include "tools/cluster/process/reference_run.h"
+#include "tools/cluster/steps/directed_run.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
@@ -111,6 +113,30 @@ TEST(Binaries, AreValidated) {
 TEST(Binaries, ThatReadTheRealClockAreRejected) {
   EXPECT_PRED_FORMAT2(IsSubstring, "two runs with the same seed differ",
                       capture_error([] { validate_server(test_guest_path()); }));
+}
+
+// The model does not run scripts, so it lacks this PUBLISH. Only its header can tell B the epoch.
+TEST(Binaries, GetUnmodelledPacketsInAReplay) {
+  const scenario::Scenario cluster = steps::load_run_cluster(
+      kTwoMasters + "views: {A: {current-epoch: 9}}\nfaults: [{partition: [A, B]}]");
+  const std::string publish = "A> EVAL \"redis.call('publish', 'c', 'x')\" 0";
+  const auto find_arrival = [&](const std::string& script) -> std::size_t {
+    const steps::DirectedRun run = steps::resolve_steps(
+        cluster, steps::parse_directed_steps(script, cluster), server().dialect);
+    const replay::ReplayResult result = replay::replay_on_servers(
+        run.scenario, *run.system, run.actions, server(), {.observes = true});
+    EXPECT_TRUE(std::ranges::any_of(result.observations, [](const replay::Observation& each) {
+      return each.field.name == "packets sent to B" && each.value.starts_with("type 4");
+    }));
+    const auto* epoch = find_first_if(result.observations, [](const replay::Observation& each) {
+      return each.node == "B" && each.field == replay::kCurrentEpochField && each.value == "9";
+    });
+    return epoch == nullptr ? 0 : epoch->event;
+  };
+  EXPECT_EQ(find_arrival(publish), 1u);
+  EXPECT_EQ(find_arrival("partition A B; " + publish + "; B> PING; heal A B"), 4u);
+  // It does not overtake a heartbeat that is still in flight.
+  EXPECT_EQ(find_arrival("take step A: heartbeat B; " + publish + "; B> PING"), 0u);
 }
 
 TEST(Binaries, StartInTheScenariosState) {

@@ -72,7 +72,9 @@ bool ChangeGroup::may_have_late_effect(const TestCase& run, const Mismatch& prim
     const bool can_have_later_effects = known.affects_state() && !known.ends_run();
     if (!can_have_later_effects) continue;
     // While a timed run waits, any packet can be sent, including the one that is known to differ.
-    if (known.field.kind == FieldKind::packet && primary.event_kind == kTimePasses) return true;
+    const bool is_packet =
+        known.field.kind == FieldKind::packet || known.field.kind == FieldKind::unmodelled_packet;
+    if (is_packet && primary.event_kind == kTimePasses) return true;
     if (known.event_kind == kDataCommand) continue;  // GET and SET are too common to count.
     if (timed->has_event_up_to(known.event_kind, primary.event)) return true;
   }

@@ -46,6 +46,7 @@ KindTraits find_traits(const replay::Field& field) {
       {atomic_migration, {"atomic-migration", "CLUSTER GETSLOTMIGRATIONS or MIGRATION STATUS ALL"}},
       {keys, {"keys", "KEYS *", "has other keys, values or TTLs"}},
       {packet, {"packet", "", "sends other packets on the cluster bus"}},
+      {unmodelled_packet, {"packet", "", "sends other packets on the cluster bus"}},
       {info_replication, {"replication", "INFO replication", "has another replication state"}},
       {info_stats, {"replication", "INFO stats", "has another replication state"}},
       {cluster_links, {"cluster-links", "CLUSTER LINKS", "has other links on the cluster bus"}},

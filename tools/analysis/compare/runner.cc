@@ -191,15 +191,18 @@ class TranscriptRunner {
   // Gossip is a random sample, so the packet is sent until the replies have all possible entries.
   StepOutput run(const scenario::PacketAction& step, const RecordedStep&) {
     const auto heartbeats = exchange_packets(step.sender, replay::make_probe_packet());
-    if (heartbeats.empty())
-      throw scenario::ImpossibleStep(step.sender + " does not reply to a PING");
-    std::string packet = heartbeats.back().bytes;  // a genuine PONG of the sender, as a template
-    replay::set_packet_field(packet, "type", 0);   // PING
+    const auto* pong = find_by(heartbeats, &replay::BusPacket::type, protocol::PacketType::pong);
+    if (pong == nullptr) throw scenario::ImpossibleStep(step.sender + " does not reply to a PING");
+    std::string packet = pong->bytes;             // a genuine PONG of the sender, as a template
+    replay::set_packet_field(packet, "type", 0);  // PING
     for (const auto& [name, value] : step.fields) replay::set_packet_field(packet, name, value);
     std::set<std::string> parts;
     for (int i = 0; i < kGossipSamples; ++i) {
       for (const replay::BusPacket& reply : exchange_packets(step.node, packet)) {
-        if (reply.type != protocol::PacketType::pong) continue;
+        if (reply.type != protocol::PacketType::pong) {
+          parts.insert(replay::format_packet_type(reply));
+          continue;
+        }
         parts.insert("PONG " + replay::format_wire_details(reply.bytes));
         for (const auto& [id, is_failing] : reply.gossip) parts.insert("gossip about " + id);
       }

@@ -4,15 +4,17 @@
 
 namespace slotlab::replay {
 
-std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
-  std::vector<BusPacket> packets = take_bus_packets(servers_.peek_input(socket));
-  for (BusPacket& packet : packets) {
-    capabilities_ = packet.capabilities;
+std::vector<BusPacket> BusLinks::read_packets(Socket& socket, Peer& peer) try {
+  std::vector<BusPacket> packets;
+  for (BusPacket& packet : take_bus_packets(servers_.peek_input(socket))) {
+    if (packet.type) capabilities_ = packet.capabilities;
+    packet.is_reply = &socket != &peer.outbound;
     packet.fields.master = servers_.to_model_ids(packet.fields.master);
     packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
     for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
       packet.gossip[servers_.to_model_ids(id)] = failing;
     }
+    (packet.type ? packets : peer.unmodelled).push_back(std::move(packet));
   }
   return packets;
 } catch (const std::out_of_range&) {
@@ -20,7 +22,7 @@ std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
 }
 
 void BusLinks::store_packets(Socket& socket, Peer& peer) {
-  for (BusPacket& packet : read_packets(socket)) {
+  for (BusPacket& packet : read_packets(socket, peer)) {
     if (packet.type == protocol::PacketType::meet) peer.last_meet = packet;
     peer.packets.push_back(std::move(packet));
   }
@@ -91,7 +93,7 @@ BusPacket BusLinks::request_heartbeat(ActorId from, ActorId to, const BusPacket&
   Socket& probe = probes_[from];
   if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
   servers_.send(probe, make_probe_packet());
-  const std::vector<BusPacket> replies = read_packets(probe);
+  const std::vector<BusPacket> replies = read_packets(probe, at(from, to));
   if (replies.empty()) throw make_packet_divergence(model_, from, to, &wanted, nullptr);
   // Some versions omit the extensions in a reply to an unknown node.
   const bool lacks_extensions = wanted.has_extensions && !replies.back().has_extensions;

@@ -14,13 +14,14 @@ class BusLinks {
     Socket outbound;
     std::map<protocol::NodeId, Socket> inbound;  // one for each ID that the peer has had
     std::vector<BusPacket> packets;              // sent by the server to the peer, oldest first
+    std::vector<BusPacket> unmodelled;           // the same, for the packets without a PacketType
     std::optional<BusPacket> last_meet;          // remains when the caller empties `packets`
   };
 
   BusLinks(const ModelExecutor& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
   Peer& at(ActorId node, ActorId peer) { return peers_[{node, peer}]; }
-  void poll(ActorId node);  // appends the server's new packets to Peer::packets
+  void poll(ActorId node);  // appends the server's new packets to the lists of its peers
   void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
 
   // Lets the server connect to each node in `state` to which it has no link.
@@ -47,7 +48,8 @@ class BusLinks {
   void end_redundant_handshakes(const Activation& activation);
 
  private:
-  std::vector<BusPacket> read_packets(Socket& socket);
+  // Returns the new packets, except the unmodelled ones, which go to `peer`.
+  std::vector<BusPacket> read_packets(Socket& socket, Peer& peer);
   void store_packets(Socket& socket, Peer& peer);
   void accept_links();
 

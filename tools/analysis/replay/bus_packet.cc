@@ -6,8 +6,10 @@
 
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
+#include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::replay {
@@ -54,7 +56,11 @@ constexpr std::uint64_t kForgottenNodeExtension = 2, kBlacklistTtlSeconds = 60;
 constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;  // kMessageFlags
 constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;         // node flags
 constexpr std::uint64_t kCapabilityFlags = 0x1c00;  // in kNodeFlags; see BusPacket::capabilities
-constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
+constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4, kPublishShardCode = 10;
+// In kType, this says that the header ends after that field and two unused bytes.
+// SOURCE: Valkey 9.1.0, clusterMsgLight in src/cluster_legacy.h.
+constexpr std::uint64_t kLightHeaderFlag = 0x8000;
+constexpr std::size_t kLightHeaderSize = 16;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
     {kPingCode, PacketType::ping}, {kPongCode, PacketType::pong}, {2, PacketType::meet},
     {3, PacketType::fail},         {5, PacketType::auth_request}, {6, PacketType::auth_ack},
@@ -92,7 +98,7 @@ std::string read_slots(std::string_view bytes, WireField field) {
   return format_slot_ranges(ranges);
 }
 
-PacketFields read_packet_fields(PacketType type, std::string_view bytes) {
+PacketFields read_packet_fields(std::optional<PacketType> type, std::string_view bytes) {
   const std::uint64_t flags = read_integer(bytes, kMessageFlags);
   PacketFields fields{.current_epoch = read_integer(bytes, kCurrentEpoch),
                       .config_epoch = read_integer(bytes, kConfigEpoch),
@@ -109,7 +115,32 @@ PacketFields read_packet_fields(PacketType type, std::string_view bytes) {
   return fields;
 }
 
-BusPacket read_packet(PacketType type, const std::string& bytes) {
+std::uint64_t read_type_code(std::string_view bytes) {
+  return read_integer(bytes, kType) & ~kLightHeaderFlag;
+}
+
+bool has_usual_header(std::string_view bytes) {
+  return (read_integer(bytes, kType) & kLightHeaderFlag) == 0 && bytes.size() >= kHeaderSize;
+}
+
+BusPacket read_unmodelled_packet(const std::string& bytes) {
+  BusPacket packet{.type = std::nullopt, .bytes = bytes};
+  if (has_usual_header(bytes)) packet.fields = read_packet_fields(std::nullopt, bytes);
+  return packet;
+}
+
+std::string format_unmodelled_body(std::string_view bytes) {
+  const std::size_t start = has_usual_header(bytes) ? kHeaderSize : kLightHeaderSize;
+  if (bytes.size() <= start) return "";
+  const std::string_view body = bytes.substr(start);
+  return fmt::format(", body of {} bytes with CRC16 {:#06x}", body.size(), protocol::crc16(body));
+}
+
+BusPacket read_packet(const std::string& bytes) {
+  const auto* known = find_first_if(
+      kTypeCodes, [&](const auto& each) { return each.first == read_integer(bytes, kType); });
+  if (known == nullptr) return read_unmodelled_packet(bytes);
+  const PacketType type = known->second;
   BusPacket packet{.type = type,
                    .fields = read_packet_fields(type, bytes),
                    .has_extensions = read_integer(bytes, kExtensionCount) > 0,
@@ -167,9 +198,7 @@ std::vector<BusPacket> take_bus_packets(std::string& input) {
   while (input.size() >= length_end && input.size() >= read_integer(input, kLength)) {
     const std::string bytes = input.substr(0, read_integer(input, kLength));
     input.erase(0, bytes.size());
-    for (const auto& [code, type] : kTypeCodes) {
-      if (code == read_integer(bytes, kType)) packets.push_back(read_packet(type, bytes));
-    }
+    packets.push_back(read_packet(bytes));
   }
   return packets;
 }
@@ -196,11 +225,23 @@ BusPacket to_bus_packet(const protocol::Packet& packet, const node::NodeSettings
   return result;
 }
 
+bool is_publish(const BusPacket& packet) {
+  const std::uint64_t code = read_type_code(packet.bytes);
+  return code == kPublishCode || code == kPublishShardCode;
+}
+
+std::string format_packet_type(const BusPacket& packet) {
+  if (packet.type) return std::string(protocol::packet_name(*packet.type));
+  return fmt::format("type {}", read_type_code(packet.bytes));
+}
+
 std::string format_bus_packet(const BusPacket& packet, const protocol::Directory& directory) {
+  if (!packet.type && !has_usual_header(packet.bytes))
+    return format_packet_type(packet) + ", light header" + format_unmodelled_body(packet.bytes);
   const PacketFields& fields = packet.fields;
-  std::string text = fmt::format("{} currentEpoch {} configEpoch {} slots {{{}}}",
-                                 protocol::packet_name(packet.type), fields.current_epoch,
-                                 fields.config_epoch, fields.slots);
+  std::string text =
+      fmt::format("{} currentEpoch {} configEpoch {} slots {{{}}}", format_packet_type(packet),
+                  fields.current_epoch, fields.config_epoch, fields.slots);
   if (!fields.master.empty()) text += ", replica of " + fields.master;
   if (fields.paused) text += ", paused";
   if (fields.force_ack) text += ", FORCEACK";
@@ -208,6 +249,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
   if (packet.type == PacketType::update) {
     text += fmt::format(" configEpoch {} slots {{{}}}", fields.subject_epoch, fields.subject_slots);
   }
+  if (!packet.type) text += format_unmodelled_body(packet.bytes);
   return protocol::replace_ids(std::move(text), directory.identities);
 }
 
@@ -235,7 +277,7 @@ BusPacket adapt_to_model(BusPacket sent, const protocol::Header& model, bool is_
   // The replay sets cluster-replica-no-failover to delay elections. Peers must not see that flag.
   if (!model.no_failover)
     write_integer(sent.bytes, kNodeFlags, read_integer(sent.bytes, kNodeFlags) & ~kNoFailoverFlag);
-  if (node::is_heartbeat(sent.type)) reset_blacklist_ttls(sent.bytes);
+  if (node::is_heartbeat(sent.type.value())) reset_blacklist_ttls(sent.bytes);
   return sent;
 }
 

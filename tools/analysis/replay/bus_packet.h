@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,21 +26,29 @@ struct PacketFields {
 };
 
 struct BusPacket {
-  protocol::PacketType type = protocol::PacketType::pong;
+  // nullopt for an *unmodelled* packet: one of Pub/Sub, of a module, or of a type that is unknown.
+  std::optional<protocol::PacketType> type = protocol::PacketType::pong;
   PacketFields fields = {};
   std::map<std::string, bool> gossip = {};  // by node ID: whether it is flagged PFAIL or FAIL
   bool has_extensions = false;
   std::uint64_t capabilities = 0;  // node flags that Valkey reads from every packet
   std::string bytes = {};          // empty for a packet of the model
+  bool is_reply = false;           // it was sent on a link that its receiver has opened
 };
 
-// Removes and returns the complete packets at the start of `input`, except types the model lacks.
+// Removes and returns the complete packets at the start of `input`, whatever their type. Of an
+// unmodelled one, only the header is decoded, and only if it is the usual one.
 // ERRORS: throws std::out_of_range if a packet is shorter than its contents.
 std::vector<BusPacket> take_bus_packets(std::string& input);
 
 BusPacket to_bus_packet(const protocol::Packet& packet, const node::NodeSettings& settings);
 
-// Formats a packet on one line, without its gossip.
+// Whether a server's packet is a PUBLISH or PUBLISHSHARD.
+bool is_publish(const BusPacket& packet);
+// Formats the type of a server's packet: "PONG", or "type 11" for an unmodelled one.
+std::string format_packet_type(const BusPacket& packet);
+// Formats a packet on one line, without its gossip. The body of an unmodelled packet is shown as
+// its length and its checksum.
 std::string format_bus_packet(const BusPacket& packet, const protocol::Directory& directory);
 
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.

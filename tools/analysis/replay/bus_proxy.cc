@@ -45,6 +45,13 @@ bool arrives_on_outbound_link(const Activation& activation) {
   return has_one_link_per_peer || activation.stream == protocol::kReplies;
 }
 
+// On the bus, the model sends only packets and the messages of Pub/Sub.
+bool is_published_message(const sim::Output& output, const ModelExecutor& model) {
+  return output.kind == sim::Output::Kind::send && model.is_node(output.to) &&
+         output.stream == protocol::kOutbound &&
+         message_as<protocol::Packet>(output.message) == nullptr;
+}
+
 }  // namespace
 
 std::size_t BusProxy::collect(const Activation& activation) {
@@ -53,7 +60,9 @@ std::size_t BusProxy::collect(const Activation& activation) {
   for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
     const sim::Output& output = activation.outputs[i];
     const auto* packet = message_as<protocol::Packet>(output.message);
-    if (packet == nullptr || output.to == activation.node) continue;
+    if (output.to == activation.node) continue;
+    if (is_published_message(output, model_)) pair_publish(activation.node, output.to);
+    if (packet == nullptr) continue;
     servers_.catch_and_report([&] {
       const BusPacket wanted = to_bus_packet(*packet, model_.settings());
       const BusPacket sent = obtain_server_packet(activation, i, wanted);
@@ -65,8 +74,34 @@ std::size_t BusProxy::collect(const Activation& activation) {
   }
   gossip_.discard_saved_gossip();  // If the input was a PING, its reply has now been handled.
   report_unpaired(activation);
+  report_unmodelled(activation.node);
   drop_unpaired(activation.node);
   return count;
+}
+
+// The packet stays in flight, because a replay ends as inconclusive if the model delivers its own.
+void BusProxy::pair_publish(ActorId from, ActorId to) {
+  std::vector<BusPacket>& unpaired = links_.at(from, to).unmodelled;
+  const auto sent = std::ranges::find_if(unpaired, is_publish);
+  if (sent == unpaired.end())
+    return servers_.report(
+        {from, {FieldKind::packet, "packet to", model_.name(to)}, "PUBLISH", "none"});
+  dropped_[{from, to}].insert(format_bus_packet(*sent, model_.settings().directory));
+  unpaired.erase(sent);
+}
+
+void BusProxy::report_unmodelled(ActorId node) {
+  for (const ActorId peer : model_.nodes()) {
+    const std::vector<BusPacket>& sent = links_.at(node, peer).unmodelled;
+    if (sent.empty()) continue;
+    const Field field(FieldKind::unmodelled_packet, "unmodelled packet to", model_.name(peer));
+    servers_.report({node, field, "none", format_bus_packet(sent[0], model_.settings().directory)});
+  }
+}
+
+void BusProxy::collect_unmodelled(ActorId node) {
+  links_.poll(node);
+  report_unmodelled(node);
 }
 
 // Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
@@ -78,7 +113,7 @@ void BusProxy::report_unpaired(const Activation& activation) {
   }
   for (const ActorId peer : model_.nodes()) {
     for (const BusPacket& sent : links_.at(activation.node, peer).packets) {
-      if (!node::is_heartbeat(sent.type) && !unlinked.contains(peer))
+      if (!node::is_heartbeat(sent.type.value()) && !unlinked.contains(peer))
         servers_.report(make_packet_divergence(model_, activation.node, peer, nullptr, &sent));
     }
   }
@@ -89,7 +124,8 @@ BusPacket BusProxy::obtain_server_packet(const Activation& activation, std::size
                                          const BusPacket& wanted) {
   const ActorId from = activation.node, to = activation.outputs[output_index].to;
   const bool can_be_prompted = !is_blocked(activation.after);  // not while it is inside MIGRATE
-  if (!node::is_heartbeat(wanted.type) || !can_be_prompted) return take_sent(from, to, wanted);
+  if (!node::is_heartbeat(wanted.type.value()) || !can_be_prompted)
+    return take_sent(from, to, wanted);
   const bool must_request = must_request_heartbeat(activation, to, model_);
   const BusPacket heartbeat =
       must_request ? links_.request_heartbeat(from, to, wanted) : take_sent(from, to, wanted);
@@ -122,9 +158,54 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   const BusPacket chosen = choose_packet(activation, *paired);
   // A PONG completes a handshake or clears a failure flag only on the receiver's outbound link.
   const bool is_reply = chosen.type == PacketType::pong && arrives_on_outbound_link(activation);
-  const Socket& outbound = links_.at(receiver, /*peer=*/sender).outbound;
-  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, chosen.bytes);
-  links_.send_inbound(receiver, packet.header.sender, chosen.bytes);
+  send(sender, receiver, packet.header.sender, chosen.bytes, is_reply);
+}
+
+void BusProxy::send(ActorId from, ActorId to, protocol::NodeId sender, const std::string& bytes,
+                    bool is_reply) {
+  const Socket& outbound = links_.at(to, /*peer=*/from).outbound;
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
+  links_.send_inbound(to, sender, bytes);
+}
+
+// Returns the messages on the model's link for the replies of `from`, or for its other packets.
+std::vector<sim::MessagePtr> BusProxy::list_in_flight(ActorId from, ActorId to,
+                                                      bool is_reply) const {
+  const bool has_own_link = is_reply && model_.settings().streams > 1;
+  const sim::LinkId link = model_.world().system().link(
+      from, to, has_own_link ? protocol::kReplies : protocol::kOutbound);
+  if (link == sim::kNoLink) return {};
+  const auto messages = model_.world().link(link);
+  return {messages.begin(), messages.end()};
+}
+
+std::set<ActorId> BusProxy::deliver_unmodelled() {
+  const sim::System& system = model_.world().system();
+  const sim::Environment& faults = model_.world().environment();
+  std::set<ActorId> receivers;
+  for (auto& [link, queue] : queued_) {
+    const auto [from, to] = link;
+    if (!system.is_connected(faults, from, to)) {
+      if (!model_.is_alive(from) || !model_.is_alive(to))
+        queue.clear();  // lost with the connection
+      continue;
+    }
+    if (!system.is_up(faults, to) || is_blocked(model_.state(to))) continue;
+    for (QueuedPacket& each : std::exchange(queue, {})) {
+      const auto ahead = list_in_flight(from, to, each.packet.is_reply);
+      if (std::ranges::find_first_of(ahead, each.predecessors) != ahead.end()) {
+        queue.push_back(std::move(each));
+        continue;
+      }
+      send(from, to, model_.state(from).config.me, each.packet.bytes, each.packet.is_reply);
+      receivers.insert(to);
+    }
+  }
+  for (const ActorId node : receivers) {  // Whatever it has sent in return is unpaired.
+    links_.poll(node);
+    drop_unpaired(node);
+  }
+  return receivers;
 }
 
 // Returns a packet that affects the receiving server as the model's packet affects its node.
@@ -145,6 +226,11 @@ void BusProxy::drop_unpaired(ActorId node) {
     for (const BusPacket& sent : std::exchange(links_.at(node, peer).packets, {})) {
       if (sent.type == PacketType::ping || sent.type == PacketType::meet) continue;
       dropped_[{node, peer}].insert(format_bus_packet(sent, model_.settings().directory));
+    }
+    for (BusPacket& sent : std::exchange(links_.at(node, peer).unmodelled, {})) {
+      dropped_[{node, peer}].insert(format_bus_packet(sent, model_.settings().directory));
+      std::vector<sim::MessagePtr> predecessors = list_in_flight(node, peer, sent.is_reply);
+      queued_[{node, peer}].push_back({std::move(sent), std::move(predecessors)});
     }
   }
 }

@@ -13,6 +13,7 @@ enum class FieldKind : std::uint8_t {
   crash,  // whether the server or its child process has crashed or hangs
   exit_status,
   reply,
+  unmodelled_packet,  // which a replay delivers in the same event
   role,
   master,
   slots,

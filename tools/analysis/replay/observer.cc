@@ -101,10 +101,14 @@ void describe_nodes_reply(const Reply& reply, const Inspection& inspection, Fiel
   fields[other_field("cluster", "CLUSTER NODES: syntax")] = error.what();
 }
 
-// Whether a field of CLUSTER INFO counts packets whose number does not depend on random gossip.
+// Whether a field of CLUSTER INFO counts the packets of one type, and their number is not known to
+// depend on random gossip. So the counter of a new type is compared.
 bool is_stable_counter(std::string_view name) {
-  return std::ranges::any_of(std::array{"_meet_", "_publish", "_mfstart_", "_auth-"},
-                             [&](const char* type) { return name.find(type) != name.npos; });
+  const std::string prefix = "cluster_stats_messages_";
+  const auto counts = [&](const char* type) { return name.starts_with(prefix + type); };
+  return name.starts_with(prefix) &&
+         std::ranges::none_of(std::array{"sent", "received", "ping_", "pong_", "fail_", "update_"},
+                              counts);
 }
 
 void describe_cluster_info(const Reply& reply, const Inspection& inspection, Fields& fields) {

@@ -138,6 +138,10 @@ class Replayer {
       compare_or_record(node, model_.state(node));
       affected.insert(node);
     }
+    for (const ActorId node : bus_.deliver_unmodelled()) {
+      compare_or_record(node, model_.state(node));
+      affected.insert(node);
+    }
     if (options_.observes) observer_.record_event(result_.event, affected);
   }
 
@@ -231,7 +235,8 @@ class Replayer {
       if (activation.before.memory.migration != activation.after.memory.migration)
         data_.reset_migrate(activation.node, activation.from);
     } else {
-      throw UnsupportedEvent{"the message has no counterpart on a server"};
+      const sim::Process& receiver = model_.world().process(activation.node);
+      throw UnsupportedEvent{"a replay cannot deliver " + receiver.describe_message(*message)};
     }
   }
 
@@ -283,7 +288,9 @@ class Replayer {
       take(*next);
     }
     for (const ActorId node : model_.nodes()) {
-      if (model_.is_alive(node)) compare_or_record(node, model_.state(node), /*is_final=*/true);
+      if (!model_.is_alive(node)) continue;
+      compare_or_record(node, model_.state(node), /*is_final=*/true);
+      bus_.collect_unmodelled(node);
     }
   }
 

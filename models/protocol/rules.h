@@ -202,6 +202,10 @@ namespace slotlab::protocol {
     "After a restart, a replica's config epoch is that of its master instead of 0.") \
   X(todo_read_live, "before-sleep-rereads-flags", kOther, \
     "Flags set during clusterBeforeSleep take effect in the same call or are lost.") \
+  /* Merged upstream, but in no release that has been measured. */ \
+  X(bump_on_tie, "bump-on-tie", kOwner, \
+    "A bump without consensus takes a new config epoch unless the node's is greater than all " \
+    "others.", "Without this rule, a node also keeps an epoch that ties for the greatest.") \
   /* The dialect `handover`, a proposal that no server implements. The others need the first. */ \
   X(slot_records, "slot-records", kOwner, \
     "Proposal: each slot has a record (version, shard) that all nodes pass on.", \
@@ -227,7 +231,7 @@ enum class Rule : std::uint8_t {
   SLOTLAB_RULES(SLOTLAB_ENUMERATOR)
 #undef SLOTLAB_ENUMERATOR
 };
-// The rules of released servers come first.
+// The rules of servers come first, and those of the proposal last.
 inline constexpr std::size_t kReleasedRuleCount = static_cast<std::size_t>(Rule::slot_records);
 // Must refer to the last enumerator.
 inline constexpr std::size_t kRuleCount =

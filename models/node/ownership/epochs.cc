@@ -14,6 +14,14 @@ bool keeps_epoch(Context& context) {
          !context.my_record().replica;
 }
 
+// Whether another node has this node's config epoch.
+bool shares_epoch(Context& context) {
+  return std::ranges::any_of(context.config().nodes, [&](const auto& entry) {
+    const auto& [id, record] = entry;
+    return id != context.me() && record.config_epoch == context.my_record().config_epoch;
+  });
+}
+
 }  // namespace
 
 Epoch greatest_config_epoch(const DurableState& config) {
@@ -30,10 +38,13 @@ bool bump_config_epoch_without_consensus(Context& context, Trigger trigger) {
       std::max(context.config().current_epoch, greatest_config_epoch(context.config()));
   // A new term must exceed the last one, which can have this replica's epoch.
   const bool starts_term = context.uses_handover() && mine.replica;
-  if (!starts_term && mine.config_epoch != 0 && mine.config_epoch == max_epoch) {
+  // SOURCE: valkey#4092, which also raises the current epoch to the greatest config epoch first.
+  const bool breaks_tie = context.rule(Rule::bump_on_tie) && shares_epoch(context);
+  if (!starts_term && !breaks_tie && mine.config_epoch != 0 && mine.config_epoch == max_epoch) {
     context.record(Effect::keep_epoch, Trigger::greatest, {.epoch = mine.config_epoch});
     return false;
   }
+  if (context.rule(Rule::bump_on_tie)) context.config().current_epoch = max_epoch;
   mine.config_epoch = ++context.config().current_epoch;
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);

@@ -49,6 +49,24 @@ TEST(Bump, AlwaysBumpsEpochZero) {
   EXPECT_EQ(a.myself().config_epoch, 1u);
 }
 
+TEST(Bump, BreaksATieOnlyWithTheRule) {
+  TestNode released(C, {.epoch_b = 3});
+  EXPECT_FALSE(bump(released));
+  TestNode c(C, {.dialect = "valkey-9+bump-on-tie", .epoch_b = 3});
+  EXPECT_TRUE(bump(c));
+  EXPECT_EQ(c.myself().config_epoch, 4u);
+  EXPECT_FALSE(bump(c));
+}
+
+// The second case of valkey#4092.
+TEST(Bump, OvertakesAllConfigEpochsWithTheTieRule) {
+  TestNode c(C, {.dialect = "valkey-9+bump-on-tie"});
+  c.record(A).config_epoch = 9;
+  EXPECT_TRUE(bump(c));
+  EXPECT_EQ(c.myself().config_epoch, 10u);
+  EXPECT_EQ(c.config().current_epoch, 10u);
+}
+
 TEST(Collision, SmallerIdBumpsWithoutBroadcast) {
   TestNode a(A, {.epoch_b = 1});
   a.receive(a.heartbeat_from(B));

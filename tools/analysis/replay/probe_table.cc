@@ -33,6 +33,7 @@ const std::string kLastSlot = R"(cluster:
   A: {epoch: 1, slots: [7]}
   B: {epoch: 2, slots: [8]}
 )";
+const std::string kEqualEpochs = "cluster: {A: {epoch: 1, slots: [7]}, B: {epoch: 1, slots: [8]}}";
 
 const std::string kMigrating = "views: {A: {migrating: {3300: B}}, B: {importing: {3300: A}}}\n";
 const std::string kNoReplicaMigration = "servers: {allow-replica-migration: false}\n";
@@ -84,8 +85,9 @@ const std::vector<Probe> kProbes = {
      "B> CLUSTER SETSLOT 7365 NODE B"},
     {Rule::bump_on_import, kTwoMasters + "views: {A: {importing: {8: B}}}",
      "A> CLUSTER SETSLOT 8 NODE A"},
-    {Rule::epoch_collision_resolved,
-     "cluster: {A: {epoch: 1, slots: [7]}, B: {epoch: 1, slots: [8]}}", "gossip B A"},
+    // Does the first command bump? The second one must not, in either case.
+    {Rule::bump_on_tie, kEqualEpochs, "A> CLUSTER BUMPEPOCH; A> CLUSTER BUMPEPOCH"},
+    {Rule::epoch_collision_resolved, kEqualEpochs, "gossip B A"},
     {Rule::update_to_stale_sender, kTwoMasters + "views: {A: {owners: {8: A}}}", "gossip A B"},
     {Rule::update_to_replicas, kTwoShards + "views: {A1: {owners: {8: A}}}", "gossip A1 B"},
     // A sees that B has dropped slot 7. Does it then accept C's claim, despite the smaller epoch?

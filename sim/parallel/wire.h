@@ -79,7 +79,8 @@ class BufferReader {
   const char* end_;
 };
 
-// Serializes strings, trivially copyable values, structs with members(), optionals and vectors.
+// Serializes strings, trivially copyable values, structs with members(), optionals, sets and
+// vectors.
 template <class T>
 void put_object(SendBuffer& out, T& value) {
   if constexpr (std::is_same_v<T, std::string>) {
@@ -91,6 +92,9 @@ void put_object(SendBuffer& out, T& value) {
   } else if constexpr (requires { value.has_value(); }) {
     put(out, value.has_value());
     if (value) put_object(out, *value);
+  } else if constexpr (requires { typename T::key_type; }) {
+    std::vector<typename T::key_type> elements(value.begin(), value.end());
+    put_object(out, elements);
   } else {
     put(out, value.size());
     for (auto& element : value) put_object(out, element);
@@ -108,6 +112,10 @@ void take_object(BufferReader& reader, T& value) {
   } else if constexpr (requires { value.has_value(); }) {
     value.reset();
     if (reader.take<bool>()) take_object(reader, value.emplace());
+  } else if constexpr (requires { typename T::key_type; }) {
+    std::vector<typename T::key_type> elements;
+    take_object(reader, elements);
+    value = T(elements.begin(), elements.end());
   } else {
     value.resize(reader.take<std::size_t>());
     for (auto& element : value) take_object(reader, element);

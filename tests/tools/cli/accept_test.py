@@ -34,6 +34,10 @@ def read_option(report):
     return "--accept", names
 
 
+def read_own_failures(report):
+    return re.findall(r"(?m)^  (program:\S+)$", report.split("look for a bug in it:")[1])
+
+
 @pytest.mark.long
 @pytest.mark.no_sanitize
 def test_the_printed_option_accepts_only_the_known_failures(run):
@@ -46,7 +50,8 @@ def test_the_printed_option_accepts_only_the_known_failures(run):
     assert "did not occur" not in report
     report = run(IGNORES_ERROR, *option, status=1)
     assert report.startswith("FAIL  Data loss: 120 keys are lost")
-    assert "program:no-key-loss/close/A:migrate-B" in read_option(report)[1].split(",")
+    assert "program:no-key-loss/close/A:migrate-B" in read_own_failures(report)
+    assert "\n--accept" not in report
 
 
 def test_a_name_has_the_property_the_fault_its_node_and_the_command(run):
@@ -88,10 +93,22 @@ def test_a_failure_of_the_protocol_does_not_hide_a_bug_after_the_same_fault(run)
     option = read_option(run(MOVE, "--inject", "6 crash B", status=1))
     open_other_slot = 'r "$1" CLUSTER SETSLOT 1 MIGRATING "$destination"'
     script = MOVE.replace("KEYS $keys", f"KEYS $keys || {{ {open_other_slot}; exit 1; }}")
-    assert read_option(run(script, "--inject", "6 crash B", *option, status=1))[1] == (
-        "program:" + option[1]
-    )
+    report = run(script, "--inject", "6 crash B", *option, status=1)
+    assert read_own_failures(report) == ["program:" + option[1]]
     records_progress = MOVE.replace("while true", 'r "$1" SET {b}$RANDOM 1\nwhile true')
     run(records_progress, "--inject", "7 crash B", *option, status=0)
     deletes_key = MOVE.replace("KEYS $keys", 'KEYS $keys || { r "$1" DEL k1{3560}; exit 1; }')
     assert "steps share" not in run(deletes_key, "--inject", "6 crash B", status=1)
+
+
+def test_the_printed_option_leaves_out_the_failures_of_the_program(run):
+    claims_success = MOVE.replace("set -e", "trap 'exit 0' EXIT; set -e")
+    fault = ("--inject", "6 crash B")
+    report = run(claims_success, *fault, status=1)
+    (own,) = read_own_failures(report)
+    assert own == "program:goal/crash-B/A:migrate-B"
+    option = read_option(report)
+    assert option == read_option(run(MOVE, *fault, status=1))  # that of a correct program
+    assert "\n--accept" not in run(claims_success, *fault, *option, status=1)
+    run(claims_success, *fault, *option, "--accept", own, status=0)
+    assert "\n--accept" not in run(MOVE, *fault, "--rerun", status=1)

@@ -1,5 +1,5 @@
-// What a check has found in one run, wherever that run comes from: the search, a timed run, or a
-// run of binaries with random timing.
+// What a check has found in one run, wherever that run comes from: the search, a timed run, a run
+// of binaries with random timing, or a run of a program under `test`.
 #pragma once
 
 #include <algorithm>
@@ -49,7 +49,7 @@ struct StoryLine {
 };
 
 struct Finding {
-  enum class Source : std::uint8_t { search, timed_run, random_run };
+  enum class Source : std::uint8_t { search, timed_run, random_run, program_run };
   // One sentence of the chain of reasons (see ../cause/chain.h).
   struct Link {
     std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state

@@ -52,15 +52,15 @@ std::string name_trigger(serve::FaultTrigger trigger, bool is_named) {
   return name + (trigger.timing == midway ? "-midway" : "-after");
 }
 
-std::string name_failure(const TestViolation& violation, const std::vector<TestFault>& faults,
+std::string name_failure(const properties::Violation& violation, const TestRun& run,
                          const std::set<std::string>& earlier) {
   // An accepted mild violation must not hide a permanent one, nor one of the protocol a bug.
   std::string prefix = violation.property + "/";
   if (violation.severity != sim::Severity::permanent)
     prefix.insert(0, std::string(severity_name(violation.severity)) + ":");
-  if (!violation.is_of_protocol) prefix.insert(0, "program:");
+  if (!run.is_of_protocol(violation)) prefix.insert(0, "program:");
   std::vector<std::string> names;
-  for (const TestFault& fault : faults) {
+  for (const TestFault& fault : run.plan.faults) {
     if (earlier.contains(prefix + fault.name)) return prefix + fault.name;
     append_if_absent(names, fault.name);
   }
@@ -84,14 +84,13 @@ std::string name_fault(std::span<const serve::FaultTrigger> triggers,
 std::vector<TestRun> accept_failures(std::vector<TestRun> runs, const ToolTestOptions& options) {
   std::set<std::string> names;
   for (TestRun& run : runs) {
-    SIM_ASSERT(!run.request.faults.empty());
-    TestOutcome& outcome = run.outcome;
-    const bool has_fault = run.request.faults.size() > 1 || outcome.inapplicable.empty();
-    for (TestViolation& each : std::exchange(outcome.violations, {})) {
-      if (has_fault && each.severity >= options.fail_on)
-        each.name = *names.insert(name_failure(each, run.request.faults, names)).first;
-      const bool is_accepted = !each.name.empty() && contains(options.accepted, each.name);
-      (is_accepted ? outcome.accepted : outcome.violations).push_back(std::move(each));
+    SIM_ASSERT(!run.plan.faults.empty());
+    if (run.plan.faults.size() == 1 && !run.inapplicable.empty()) continue;  // It has had no fault.
+    for (run::RunViolation& each : std::exchange(run.outcome.violations, {})) {
+      const bool fails = each.severity >= options.fail_on;
+      if (fails) run.names[each.property] = *names.insert(name_failure(each, run, names)).first;
+      const bool is_accepted = fails && contains(options.accepted, run.names.at(each.property));
+      (is_accepted ? run.accepted : run.outcome.violations).push_back(std::move(each));
     }
   }
   return runs;

@@ -19,7 +19,7 @@ namespace slotlab::test {
 std::string name_fault(std::span<const serve::FaultTrigger> triggers,
                        std::span<const ToolCommand> commands);
 
-// Names each failing violation, and moves those that the options accept to TestOutcome::accepted.
+// Names each failing violation, and moves those that the options accept to TestRun::accepted.
 // A failure with two faults has the name of one, if that alone violates the same property.
 // REQUIRES: each run has a fault, and those with one fault come first.
 std::vector<TestRun> accept_failures(std::vector<TestRun> runs, const ToolTestOptions& options);

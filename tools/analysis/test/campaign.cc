@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "models/scenario/requests.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/test/accepted_failures.h"
@@ -61,8 +62,7 @@ unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> 
                        double cpu_seconds) {
   if (!options.adds_threads) return options.threads;
   double waited = 0;
-  for (const TestRun& run : baselines)
-    waited += static_cast<double>(run.outcome.real_wait_us) / 1e6;
+  for (const TestRun& run : baselines) waited += static_cast<double>(run.real_wait_us) / 1e6;
   const double runs_per_core = waited / (2 * std::max(cpu_seconds, 0.01));
   const double workers = std::min(runs_per_core, kMaxWorkersPerThread) * options.threads;
   return std::max(options.threads, static_cast<unsigned>(std::min(workers, kMaxWorkers)));
@@ -83,7 +83,7 @@ class Campaign {
   Campaign(const ToolTestOptions& options, const AnalysisContext& context)
       : options_(options), context_(context), search_(options) {}
 
-  CampaignResult run_all() {
+  TestAnswer run_all() {
     result_.assumptions = list_assumptions(options_);
     const double cpu_before = os::cpu_seconds_with_children();
     if (run_baselines()) {
@@ -93,9 +93,12 @@ class Campaign {
       result_.runs = accept_failures(std::move(result_.runs), options_);
     }
     if (const auto ignored = list_untested(options_); !ignored.empty()) {
-      result_.baselines.front().outcome.add_inconclusive(
+      run::RunOutcome& first = result_.baselines.front().outcome;
+      first.is_complete = false;
+      first.unchecked.insert(
           fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
     }
+    for (const TestRun* run : result_.list_all_runs()) add_findings(*run);
     result_.status = compute_status();
     return std::move(result_);
   }
@@ -103,18 +106,17 @@ class Campaign {
  private:
   std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
 
-  OptionalRun run_one(TestRunner& runner, const RunRequest& request) const {
-    const bool has_faults = !request.faults.empty();
-    const TestRun* baseline =
-        has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
+  OptionalRun run_one(TestRunner& runner, const PlannedRun& plan) const {
+    const bool has_faults = !plan.faults.empty();
+    const TestRun* baseline = has_faults ? &result_.baselines[plan.seed - options_.seed] : nullptr;
     OptionalRun result;
     sim::run_within({.interrupt = options_.interrupt},
-                    [&] { result = runner.run(request, baseline); });
+                    [&] { result = runner.run(plan, baseline); });
     if (options_.is_interrupted()) return {};  // the signal may have ended this run
     // A run with the maximum number of faults is not used to plan more, so free its largest parts.
-    if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
+    if (has_faults && options_.requested.empty() && plan.faults.size() == options_.max_faults) {
       result->commands = std::vector<ToolCommand>();
-      result->resolved = std::vector<TestViolation>();
+      result->resolved = std::vector<ViolationPeriod>();
     }
     return result;
   }
@@ -131,7 +133,7 @@ class Campaign {
     sim::share_results(context_.communicator, results);
     OptionalRun& run = results.front();
     if (!run) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-    run->request.seed = seed;  // ranks do not exchange the request
+    run->plan.seed = seed;  // ranks do not exchange the plan
     return std::move(*run);
   }
 
@@ -143,8 +145,8 @@ class Campaign {
     std::uint64_t cost = 0;
     for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
       const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
-      if (run.outcome.compute_status(options_.fail_on) == Status::failed) return false;
-      if (run.outcome.timed_out || run.commands.size() >= kMaxRunCommands) return false;
+      if (run.compute_status(options_.fail_on) == Status::failed) return false;
+      if (run.timed_out || run.commands.size() >= kMaxRunCommands) return false;
       cost += kRunOverhead + run.commands.size();
     }
     return true;
@@ -160,7 +162,7 @@ class Campaign {
     return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
       if (options_.is_interrupted()) return OptionalRun();
       if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
-      return run_one(*runner, batch[i].request);
+      return run_one(*runner, batch[i]);
     });
   }
 
@@ -181,24 +183,23 @@ class Campaign {
           continue;
         }
         result_.runs.push_back(std::move(*results[i]));
-        result_.runs.back().request = batch[i].request;  // ranks do not exchange the request
+        result_.runs.back().plan = batch[i];  // ranks do not exchange the plan
         groups.insert(batch[i].group);
       }
     }
-    result_.coverage.points += plan.point_count;
-    result_.coverage.groups += plan.group_count;
-    result_.coverage.points_run = result_.runs.size();
-    result_.coverage.groups_run += groups.size();
+    result_.points += plan.point_count;
+    result_.groups += plan.group_count;
+    result_.groups_run += groups.size();
     // Groups without a run make the test inconclusive, unless the user has chosen the budget.
     if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
   }
 
   void run_faults() {
     if (!options_.requested.empty()) {  // the user has named the faults
-      const RunRequest request{
+      const PlannedRun run{
           .seed = options_.seed,
           .faults = name_requested_faults(options_.requested, result_.baselines.front())};
-      return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
+      return run_plan({.runs = {run}, .point_count = 1, .group_count = 1});
     }
     if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
     if (options_.max_faults >= 2 && result_.missing == 0) {
@@ -206,26 +207,75 @@ class Campaign {
     }
   }
 
+  void add_findings(const TestRun& run) {
+    for (const run::RunViolation& each : run.outcome.violations) {
+      if (each.severity < options_.fail_on) continue;
+      auto known = std::ranges::find_if(result_.findings, [&](const Finding& other) {
+        return other.violation.property == each.property &&
+               other.violation.severity == each.severity;
+      });
+      if (known == result_.findings.end()) known = result_.findings.emplace(known);
+      if (++known->runs > 1 && each.rank() <= known->violation.rank()) continue;
+      *known = {.source = Finding::Source::program_run,
+                .violation = each,
+                .outcome = {.is_unfinished = true, .permanent = each.outcome()},
+                .headline = describe_failure(run, each),
+                .story = map_to_vector(run.causes, [](auto& text) { return StoryLine{{}, text}; }),
+                .runs = known->runs,
+                .faults = run.plan.faults.size(),
+                .seed = run.plan.seed};
+    }
+  }
+
   Status compute_status() const {
-    const auto has_run = [&](Status status) {
-      const auto judge = [&](auto& run) { return run.outcome.compute_status(options_.fail_on); };
-      return contains(result_.baselines, status, judge) || contains(result_.runs, status, judge);
-    };
-    if (has_run(Status::failed)) return Status::failed;
-    const bool is_incomplete = result_.missing > 0 || result_.exceeds_budget;
-    return is_incomplete || has_run(Status::inconclusive) ? Status::inconclusive : Status::passed;
+    if (!result_.findings.empty()) return Status::failed;
+    const auto is_complete = [](const TestRun* run) { return run->outcome.is_complete; };
+    const bool has_all_runs = result_.missing == 0 && !result_.exceeds_budget;
+    return has_all_runs && std::ranges::all_of(result_.list_all_runs(), is_complete)
+               ? Status::passed
+               : Status::inconclusive;
   }
 
   const ToolTestOptions& options_;
   const AnalysisContext& context_;
   GossipSearch search_;
-  CampaignResult result_;
+  TestAnswer result_;
   unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
 };
 
 }  // namespace
 
-CampaignResult run_campaign(const ToolTestOptions& options, const AnalysisContext& context) {
+std::vector<const TestRun*> TestAnswer::list_all_runs() const {
+  std::vector<const TestRun*> all;
+  for (const TestRun& run : baselines) all.push_back(&run);
+  for (const TestRun& run : runs) all.push_back(&run);
+  return all;
+}
+
+const TestRun& TestAnswer::find_run(const Finding& finding) const {
+  const std::vector<const TestRun*> all = list_all_runs();
+  return **std::ranges::find_if(all, [&](const TestRun* run) {
+    return std::ranges::any_of(run->outcome.violations, [&](const properties::Violation& each) {
+      return each == finding.violation;
+    });
+  });
+}
+
+std::string describe_failure(const TestRun& run, const run::RunViolation& violation) {
+  std::string text = format_violation(violation);
+  const std::size_t count = violation.damaged_keys.size();
+  if (count > 1 && violation.property == properties::kNoKeyLoss) {
+    text = fmt::format("{} are lost, such as {}", format_count(count, "key"),
+                       printable(violation.key));
+  } else if (count > 1) {
+    text += fmt::format(" ({} cannot be read correctly)", format_count(count, "key"));
+  }
+  if (!run.false_success || violation.property != properties::kGoal) return text;
+  return fmt::format("the program exited with status 0{}, but {}",
+                     run.false_success->empty() ? "" : " although " + *run.false_success, text);
+}
+
+TestAnswer run_campaign(const ToolTestOptions& options, const AnalysisContext& context) {
   return Campaign(options, context).run_all();
 }
 

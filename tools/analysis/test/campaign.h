@@ -5,28 +5,31 @@
 #include <vector>
 
 #include "models/scenario/assumptions.h"
+#include "tools/analysis/judge/finding.h"
 #include "tools/analysis/test/options.h"
 
 namespace slotlab::test {
 
-// The fault points and their groups (see fault_plan.h) that exist, and those that were run.
-struct Coverage {
-  std::uint64_t points = 0, points_run = 0;
-  std::uint64_t groups = 0, groups_run = 0;
-};
-
-struct CampaignResult {
+struct TestAnswer {
   Status status = Status::inconclusive;  // a violation takes precedence over an incomplete check
-  std::vector<TestRun> baselines;        // the fault-free runs, one per seed; never empty
-  std::vector<TestRun> runs;             // the runs with faults
-  std::size_t missing = 0;               // runs that were planned but interrupted
-  Coverage coverage;
+  // One for each property and severity that fails, with the first of its worst violations.
+  std::vector<Finding> findings;
+  std::vector<TestRun> baselines;  // the fault-free runs, one per seed; never empty
+  std::vector<TestRun> runs;       // the runs with faults, each of which tries one fault point
+  std::size_t missing = 0;         // runs that were planned but interrupted
+  std::uint64_t points = 0, groups = 0, groups_run = 0;  // see fault_plan.h
   bool exceeds_budget = false;  // the default budget does not cover every group
   std::vector<scenario::Assumption> assumptions;
+
+  std::vector<const TestRun*> list_all_runs() const;
+  const TestRun& find_run(const Finding& finding) const;  // REQUIRES: it is one of `findings`
 };
+
+// Returns a clause such as "120 keys are lost, such as k1" for a violation of `run`.
+std::string describe_failure(const TestRun& run, const run::RunViolation& violation);
 
 // Ends at the first fault-free run that fails or times out.
 // ERRORS: throws InputError; sim::BudgetExceeded if a fault-free run is interrupted.
-CampaignResult run_campaign(const ToolTestOptions& options, const AnalysisContext& context = {});
+TestAnswer run_campaign(const ToolTestOptions& options, const AnalysisContext& context = {});
 
 }  // namespace slotlab::test

@@ -50,28 +50,28 @@ std::string describe_transaction(const Transaction& commands) {
 }
 
 // Returns the violation of the fault-free run that began in the same way, or null.
-const TestViolation* find_in_baseline(const TestViolation& violation, const TestRun& run,
-                                      const TestRun& baseline) {
+const ViolationPeriod* find_in_baseline(const ViolationPeriod& violation, const TestRun& run,
+                                        const TestRun& baseline) {
   if (&run == &baseline) return &violation;
-  return find_first_if(baseline.resolved, [&](const TestViolation& each) {
+  return find_first_if(baseline.resolved, [&](const ViolationPeriod& each) {
     if (each.property != violation.property || each.origin != violation.origin) return false;
-    if (each.origin == TestViolation::Origin::initial_state) return true;
+    if (each.origin == ViolationPeriod::Origin::initial_state) return true;
     const ToolCommand& trigger = run.commands.at(violation.since - 1);
     return baseline.commands.at(each.since - 1).is_same_request(trigger);
   });
 }
 
 // Returns the transaction after which the violation ends in the fault-free run, if it does.
-std::optional<Transaction> find_resolver(const TestViolation& violation, const TestRun& run,
+std::optional<Transaction> find_resolver(const ViolationPeriod& violation, const TestRun& run,
                                          const TestRun& baseline) {
-  const TestViolation* same = find_in_baseline(violation, run, baseline);
+  const ViolationPeriod* same = find_in_baseline(violation, run, baseline);
   if (same == nullptr || !same->has_ended()) return std::nullopt;
   return list_transaction(baseline, same->until);
 }
 
 // For example, SETSLOT NODE on the source (the trigger) leaves slot 7 without an owner, until
 // SETSLOT NODE on the destination (the resolver) follows.
-std::string describe_trigger(const TestViolation& violation, const TestRun& run,
+std::string describe_trigger(const ViolationPeriod& violation, const TestRun& run,
                              const std::optional<Transaction>& resolver) {
   const Transaction trigger = list_transaction(run, violation.since);
   const std::string first = describe_transaction(trigger);
@@ -84,22 +84,25 @@ std::string describe_trigger(const TestViolation& violation, const TestRun& run,
   return fmt::format("{} was executed, but {} did not follow", first, second);
 }
 
-std::string describe_cause(const TestViolation& violation, const TestRun& run,
-                           const TestRun& baseline) {
-  if (violation.kind == TestViolation::Kind::promoted_without_slot)
+std::string describe_cause(const properties::Violation& damage, const TestRun& run,
+                           const TestRun& baseline, const ProgramContext& context) {
+  if (damage.kind == properties::Violation::Kind::promoted_without_slot)
     return "the owner failed before its replica had learned that it owns the slot";
-  if (!violation.former_owner.empty() && violation.follows_mutation()) {
+  const ViolationPeriod violation = context.find_period(damage);
+  const std::string former_owner =
+      damage.property == properties::kNoKeyLoss ? context.find_former_owner(damage.key) : "";
+  if (!former_owner.empty() && violation.follows_mutation()) {
     return fmt::format("after {}, {} lost slot {}, and deleted the keys that it still had there",
-                       describe_transaction(list_transaction(run, violation.since)),
-                       violation.former_owner, protocol::key_slot(violation.key));
+                       describe_transaction(list_transaction(run, violation.since)), former_owner,
+                       protocol::key_slot(damage.key));
   }
-  if (violation.origin == TestViolation::Origin::after_exit) {
+  if (violation.origin == ViolationPeriod::Origin::after_exit) {
     if (!violation.follows_mutation()) return "the violation arises after the program exits";
     return "the violation arises after the program exits; its last change was " +
            describe_transaction(list_transaction(run, violation.since));
   }
   const std::optional<Transaction> resolver = find_resolver(violation, run, baseline);
-  if (violation.origin == TestViolation::Origin::command)
+  if (violation.origin == ViolationPeriod::Origin::command)
     return describe_trigger(violation, run, resolver);
   if (!resolver) return violation.property + " is violated in the initial state";
   return fmt::format("{} is violated in the initial state, and {} did not follow",
@@ -139,7 +142,7 @@ bool was_resent_after_redirection(const ToolCommand& command, std::span<const To
 // also occur without them.
 const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
   const std::set<CommandError> usual =
-      run.request.faults.empty() ? std::set<CommandError>() : list_errors(baseline);
+      run.plan.faults.empty() ? std::set<CommandError>() : list_errors(baseline);
   for (std::size_t number = run.commands.size(); number > 0; --number) {
     const ToolCommand& command = run.commands[number - 1];
     if (command.error.empty() || usual.contains({command.node, command.args, command.error}))
@@ -196,13 +199,14 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
   return std::nullopt;
 }
 
-std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline) {
+std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline,
+                                     const ProgramContext& context) {
   std::vector<std::string> out;
   if (run.commands.empty() || run.outcome.violations.empty()) return out;
-  for (const TestViolation& violation : run.outcome.violations) {   // explains only the most severe
-    if (violation.origin == TestViolation::Origin::none) continue;  // no single command began it
-    if (violation.severity == run.outcome.severity())
-      append_if_absent(out, describe_cause(violation, run, baseline));
+  for (const run::RunViolation& violation : run.outcome.violations) {
+    const bool has_origin = context.find_period(violation).origin != ViolationPeriod::Origin::none;
+    if (has_origin && violation.severity == run.severity())  // explains only the most severe
+      append_if_absent(out, describe_cause(violation, run, baseline, context));
   }
   if (const auto message = find_ignored_failure(run)) out.push_back(*message);
   if (const ToolCommand* last = find_last_error(run, baseline)) {

@@ -7,13 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/test/test_run.h"
+#include "tools/analysis/test/program_context.h"
 
 namespace slotlab::test {
 
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
 // fault-free run, which may be `run` itself.
-std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline);
+std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline,
+                                     const ProgramContext& context);
 
 // Describes a mutating command among `commands` that failed, unlike in the fault-free run.
 std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,

@@ -10,9 +10,9 @@
 namespace slotlab::test {
 namespace {
 
-using properties::kNoOpenSlots, properties::Violation;
+using properties::Violation;
 using sim::Verdict;
-using Origin = TestViolation::Origin;
+using Origin = ViolationPeriod::Origin;
 
 // Every injected fault ends, so only the program can have left a node down.
 std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
@@ -27,7 +27,7 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   return std::nullopt;
 }
 
-// Restates a read that has missed its key as a lost or an orphaned key. The observer has watched
+// Restates a read that has missed its key as a lost or an orphaned key. The context has watched
 // these two properties during the run, and so knows the command that is to blame.
 Violation restate_missed_key(const Violation& read, const ClusterSnapshot& members) {
   const bool is_orphaned = cluster::has_copy(read.key, members).value_or(false);
@@ -56,129 +56,147 @@ bool is_successor(std::string from, const std::string& to, const cluster::Histor
 
 }  // namespace
 
-// Adds the position at which the property was last seen to become false, and the names of nodes.
-TestViolation EndState::attribute_to_command(Violation violation) const {
-  violation.rename_nodes([&](const std::string& text) { return log.substitute_names(text); });
-  // The observer does not see a wrong TTL, so it is attributed to the current position in the run.
-  if (violation.kind == Violation::Kind::expiring_key) return observer.position().locate(violation);
-  const TestViolation* observed = observer.violations().find_active(violation.property);
-  if (observed == nullptr) return {violation};
-  return {violation, observed->origin, observed->since};
-}
-
 std::optional<Violation> EndState::find_unmet_goal() const {
   const auto [verdict, violation, why_unknown] = goal.evaluate();
-  if (verdict == Verdict::inconclusive) run.outcome.add_inconclusive(printable(why_unknown));
+  if (verdict == Verdict::inconclusive) run.outcome.unchecked.insert(printable(why_unknown));
   if (verdict != Verdict::violated) return std::nullopt;
   return violation;
 }
 
 std::optional<Violation> EndState::find_open_slot() const {
-  observer.observe_views();
-  const TestViolation* open = observer.violations().find_active(kNoOpenSlots);
-  if (open == nullptr) return std::nullopt;
-  return attribute_to_command(*open);
+  context.observe_views();
+  const auto* const open = find_or_null(context.active(), properties::kNoOpenSlots);
+  return open ? std::optional(open->violation) : std::nullopt;
 }
 
 void EndState::check_failovers() const {
-  for (const Violation& slot : find_unserved_slots(observer.observe_views())) {
+  for (const Violation& slot : find_unserved_slots(context.observe_views())) {
     if (slot.kind == Violation::Kind::promoted_without_slot)
-      run.outcome.add(observer.position().locate(slot));
+      context.report(slot, context.position());
   }
 }
 
 void EndState::check_owners() const {
-  observer.observe_views_and_keys();
-  const TestViolation* unowned = observer.violations().find_active(properties::kSlotHasOwner);
-  if (unowned && unowned->origin != Origin::initial_state) run.outcome.add(*unowned);
+  context.observe_views_and_keys();
+  const auto* const unowned = find_or_null(context.active(), properties::kSlotHasOwner);
+  if (unowned && unowned->period.origin != Origin::initial_state)
+    context.report(unowned->violation, unowned->period);
 }
 
-void EndState::add_violations(const cluster::FinalJudgement& judgement,
-                              const cluster::Evidence& end, bool must_finish) const {
-  const ClusterSnapshot& members = end.members;
-  TestOutcome& outcome = run.outcome;
-  std::map<std::pair<std::string, sim::Severity>, std::set<std::string>> keys;
-  for (const cluster::Damage& damage : judgement.damage) {
-    Violation each = damage.violation;
-    if (each.property == properties::kNoLostWrites) {  // A final read has failed.
-      if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
-          damage.is_resumable)
-        each.set_rating(rate_unfinished_task(must_finish));
-      if (each.kind != Violation::Kind::wrong_read) each = restate_missed_key(each, members);
-      keys[{each.property, each.severity}].insert(each.key);
-    }
-    outcome.add(attribute_to_command(each));
+// A violation is unfinished work rather than damage if the program was started to repair it, builds
+// a new cluster, or has yet to move a replica.
+cluster::Procedure EndState::describe_procedure(bool must_finish) const {
+  const bool builds_cluster = list_assigned_slots(context.initial_state).empty();
+  std::set<std::string> pending = {properties::kReplicasHaveMaster};
+  for (const properties::PropertyInfo& property : properties::registry()) {
+    if (builds_cluster) pending.emplace(property.name);
   }
-  for (TestViolation& each : outcome.violations) {
-    each.key_count = keys[{each.property, each.severity}].size();
-    if (each.property == properties::kNoKeyLoss)
-      each.former_owner = observer.find_former_owner(each.key);
+  for (const auto& [property, active] : context.active()) {
+    if (active.period.origin != Origin::initial_state) continue;
+    pending.insert(property);
+    if (property != properties::kNoOpenSlots) pending.insert(properties::kStateOk);
   }
-  for (const Violation& bad_reply : judgement.defects) outcome.add(attribute_to_command(bad_reply));
-  // Only a stopped master claims these slots. The observer ignores that, so no command is blamed.
-  for (const Violation& slot : find_unserved_slots(members)) outcome.add({slot});
-  // A violation that has ended still counts if its property must hold at all times.
-  for (const TestViolation& each : observer.violations().resolved()) {
-    if (observer.violations().is_invariant(each.property) && each.origin != Origin::initial_state)
-      outcome.add(each);
+  return {.was_interrupted = !must_finish, .pending_properties = std::move(pending)};
+}
+
+// Also notes the position at which the property was last seen to become false.
+Violation EndState::name_damage(const cluster::Damage& damage, const ClusterSnapshot& members,
+                                bool must_finish) {
+  Violation each = damage.violation;
+  if (each.property == properties::kNoLostWrites) {  // A final read has failed.
+    if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
+        damage.is_resumable)
+      each.set_rating(rate_unfinished_task(must_finish));
+    if (each.kind != Violation::Kind::wrong_read) each = restate_missed_key(each, members);
+    damaged_keys[{each.property, each.severity}].insert(each.key);
   }
-  if (contains(options.scenario.skipped_checks, properties::kMembersRunning)) return;
+  // No sample shows a wrong TTL, so it is attributed to the current position in the run.
+  context.record_period(each, each.kind == Violation::Kind::expiring_key
+                                  ? context.position()
+                                  : find_or_default(context.active(), each.property).period);
+  return each;
+}
+
+void EndState::check_stopped_nodes(const ClusterSnapshot& members, bool must_finish) const {
+  // Only a stopped master claims these slots. The samples ignore that, so no command is blamed.
+  for (const Violation& slot : find_unserved_slots(members)) context.record_violation({slot});
   if (auto stopped = find_stopped_member(members)) {
     stopped->set_rating(rate_unfinished_task(must_finish));
-    outcome.add({*stopped});
+    context.record_violation({*stopped});
   }
+  // While a node is stopped, a write may rightly fail, for example for lack of replicas.
+  if (are_all_running(members)) context.clients.report_unwritable_slots();
 }
 
 // If only empty slots have migrated, no key could be lost, so the run is inconclusive.
 void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const {
   const auto has_migrated = [&](protocol::Slot slot) {
-    const NodeSnapshot* from = find_claimant(observer.initial_state(), slot);
+    const NodeSnapshot* from = find_claimant(context.initial_state, slot);
     const NodeSnapshot* to = find_claimant(snapshot, slot);
-    return from && to && !is_successor(from->name, to->name, observer.monitor().history());
+    return from && to && !is_successor(from->name, to->name, context.monitor.history());
   };
-  if (std::ranges::any_of(observer.traffic().key_slots(), has_migrated)) return;
+  if (std::ranges::any_of(context.key_slots, has_migrated)) return;
   for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
     if (!has_migrated(slot)) continue;
-    return run.outcome.add_inconclusive(fmt::format(
+    run.outcome.unchecked.insert(fmt::format(
         "key loss is not checked: slot {} has moved, but no slot with keys; add 'keys' for it to "
         "the scenario",
         slot));
+    return;
   }
 }
 
-// The test exists to show that the scenario's keys survive, so it cannot pass without them.
-void EndState::report_unchecked_keys() const {
-  const cluster::Values& values = observer.monitor().history().values;
-  run.outcome.unchecked_keys = values.describe_unchecked_keys();
+void EndState::check_all(bool must_finish) {
+  context.finish_commands();
+  // The wait need not go on for an open slot that the program may leave.
+  std::optional<cluster::Evidence> end =
+      execution.observe_end(must_finish ? protocol::SlotRanges() : protocol::kEverySlot);
+  context.observe_views_and_keys();
+  const ClusterSnapshot all_nodes = context.snapshot_with_keys();
+  if (end) {
+    end->task.slots = context.assigned_slots();
+    end->task.procedure = describe_procedure(must_finish);
+  }
+  damaged_keys.clear();
+  const run::RunOutcome judged = execution.judge(end, [&](const cluster::Damage& damage) {
+    return name_damage(damage, end->members, must_finish);
+  });
+  if (end) {
+    const auto unmet_goal = must_finish ? find_unmet_goal() : std::nullopt;
+    check_stopped_nodes(end->members, must_finish);
+    if (unmet_goal) context.record_violation({*unmet_goal});
+  }
+
+  std::set<std::string>& unchecked = run.outcome.unchecked;
+  if (!end && context.must_stop()) unchecked.insert("cannot check the end: a server has failed");
+  for (const std::string& reason : judged.unchecked) {
+    if (!judged.is_complete) unchecked.insert("cannot check " + printable(reason));
+  }
+  if (run.plan.faults.empty()) check_moved_slots_have_keys(all_nodes);
+  // The test exists to show that the scenario's keys survive, so it cannot pass without them.
+  const cluster::Values& values = context.monitor.history().values;
   const auto is_unchecked = [&](const std::string& key) { return values.is_unchecked(key); };
   if (std::ranges::any_of(values.list_scenario_keys(), is_unchecked))
-    run.outcome.add_inconclusive("the program may have changed a key of the scenario");
+    unchecked.insert("the program may have changed a key of the scenario");
+
+  run.outcome.unchecked_keys = judged.unchecked_keys;
+  run.resolved = context.resolved();
+  run.final_masters = list_masters(all_nodes);
+  run.client_writes = context.clients.acknowledged_writes();
 }
 
-void EndState::check_all(bool must_finish) const {
-  // Look at the cluster before observe_end(), which advances time in order to read every key.
-  observer.observe_views_and_keys();
-  const ClusterSnapshot all_nodes = observer.snapshot_with_keys();
-  const auto unmet_goal = must_finish ? find_unmet_goal() : std::nullopt;
-  const cluster::Evidence end = observer.observe_end(must_finish);
-  const cluster::FinalJudgement judgement = judge_end_state(end);
-
-  add_violations(judgement, end, must_finish);
-  if (unmet_goal) run.outcome.add({*unmet_goal});
-  // While a node is stopped, a write may rightly fail, for example for lack of replicas.
-  if (are_all_running(end.members)) observer.traffic().report_unwritable_slots();
-
-  for (const auto& [check, reason, is_due_to_outage] : judgement.unchecked) {
-    // Damage that is already reported, such as a lost slot, explains why a key cannot be read.
-    if (is_due_to_outage && run.outcome.severity() > sim::Severity::transient) continue;
-    run.outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
+void EndState::update_outcome() const {
+  std::vector<run::RunViolation> all = context.violations();
+  std::ranges::stable_sort(all, std::greater(), &Violation::severity);
+  run.outcome.violations.clear();
+  for (run::RunViolation& each : all) {
+    if (contains(run.outcome.violations, each.property, &Violation::property)) continue;
+    each.rename_nodes([&](const std::string& text) { return log.substitute_names(text); });
+    append_range(each.damaged_keys,
+                 find_or_default(damaged_keys, std::pair(each.property, each.severity)));
+    run.outcome.violations.push_back(std::move(each));
   }
-  if (run.request.faults.empty()) check_moved_slots_have_keys(all_nodes);
-  report_unchecked_keys();
-
-  run.resolved = observer.violations().resolved();
-  run.final_masters = list_masters(all_nodes);
-  run.outcome.client_writes = observer.traffic().acknowledged_writes();
+  run.outcome.is_complete = run.outcome.unchecked.empty() && !run.timed_out;
 }
 
 }  // namespace slotlab::test

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/analysis/test/program_goal.h"
+#include "tools/cluster/run/execution.h"
 
 namespace slotlab::test {
 
@@ -11,31 +12,36 @@ inline properties::Rating rate_unfinished_task(bool must_finish) {
   return properties::classify({.is_unfinished = true, .was_interrupted = !must_finish});
 }
 
-// The check_*() functions add violations to `run`; find_*() return one for the caller to judge.
-// REQUIRES: the program has ended, and the cluster has had time to become quiescent.
+// The check_*() functions record violations; find_*() return one for the caller to judge.
+// REQUIRES: the program has ended, and except for check_all(), the cluster is quiescent.
 struct EndState {
-  const ToolTestOptions& options;
   const CommandLog& log;
-  ClusterObserver& observer;
+  ProgramContext& context;
+  run::Execution& execution;
   const ProgramGoal& goal;
   TestRun& run;
+  // By property and severity, as the last check_all() has found them.
+  std::map<std::pair<std::string, sim::Severity>, std::set<std::string>> damaged_keys = {};
 
   // Reports slots that only a crashed master claims, although its replica has been promoted.
   void check_failovers() const;
   void check_owners() const;  // Reports a slot that has lost its owner during the run.
-  // Checks all properties. If the program must finish, also checks its goal.
-  void check_all(bool must_finish) const;
+  // Waits until the cluster is quiescent, and has the execution judge it. If the program must
+  // finish, also checks its goal.
+  void check_all(bool must_finish);
+  // Copies the violations that have been recorded so far to the outcome of the run.
+  void update_outcome() const;
 
   // If the goal cannot be evaluated, marks the run as inconclusive and returns nullopt.
   std::optional<properties::Violation> find_unmet_goal() const;
   std::optional<properties::Violation> find_open_slot() const;
 
  private:
-  TestViolation attribute_to_command(properties::Violation violation) const;
-  void add_violations(const cluster::FinalJudgement& judgement, const cluster::Evidence& end,
-                      bool must_finish) const;
+  cluster::Procedure describe_procedure(bool must_finish) const;
+  properties::Violation name_damage(const cluster::Damage& damage, const ClusterSnapshot& members,
+                                    bool must_finish);
+  void check_stopped_nodes(const ClusterSnapshot& members, bool must_finish) const;
   void check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const;
-  void report_unchecked_keys() const;
 };
 
 }  // namespace slotlab::test

@@ -119,8 +119,8 @@ enum Priority : std::uint8_t {
 };
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
-  for (const TestViolation& violation : run.resolved) {  // those that ended during the run
-    if (violation.origin != TestViolation::Origin::command) continue;
+  for (const ViolationPeriod& violation : run.resolved) {  // those that ended during the run
+    if (violation.origin != ViolationPeriod::Origin::command) continue;
     if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
     // The critical commands are the one that began it (`since`), and at least the next one.
     const std::uint64_t last = std::max(violation.since + 1, violation.until);
@@ -148,8 +148,7 @@ class FaultPlanner {
     }
     std::ranges::sort(selected);
     FaultPlan plan{.runs = {}, .point_count = point_count_, .group_count = group_count_};
-    for (const FaultPoint& point : selected)
-      plan.runs.push_back({make_request(point), point.group});
+    for (const FaultPoint& point : selected) plan.runs.push_back(plan_run(point));
     return plan;
   }
 
@@ -157,8 +156,8 @@ class FaultPlanner {
   // Adds the points of a run, from its last fault on.
   void add_parent(std::uint32_t parent) {
     const TestRun& run = parents_[parent];
-    if (!run.outcome.inapplicable.empty()) return;  // its own fault could not be injected
-    const std::vector<TestFault>& faults = run.request.faults;
+    if (!run.inapplicable.empty()) return;  // its own fault could not be injected
+    const std::vector<TestFault>& faults = run.plan.faults;
     const std::uint64_t last_faulty_command = faults.empty() ? 0 : faults.back().command();
     const std::uint32_t parent_fault = faults.empty() ? 0 : faults.back().index;
     CommandShapes shapes, shapes_at_parent_fault;
@@ -185,7 +184,7 @@ class FaultPlanner {
     for (const FaultGroup& group : groups_.at(situation)) {
       ++point_count_;  // the report also counts the points that are not run
       // Until the program has read a list of nodes, another seed only repeats the same points.
-      if (parents_[parent].request.seed != group.first_seed && !has_listed_nodes) continue;
+      if (parents_[parent].plan.seed != group.first_seed && !has_listed_nodes) continue;
       points_by_priority_[priority].push_back({parent, number, group.fault, group.id});
     }
   }
@@ -198,14 +197,14 @@ class FaultPlanner {
     for (std::uint32_t fault = 0; fault < faults.size(); ++fault) {
       // Two faults at the same command are tried in one order only.
       if (situation.is_at_parent_fault && fault <= situation.parent_fault) continue;
-      groups.push_back({group_count_++, fault, parents_[parent].request.seed});
+      groups.push_back({group_count_++, fault, parents_[parent].plan.seed});
     }
     return groups;
   }
 
   bool shortens(const TestRun& parent) const {
     return !options_.requires_recovery() &&  // such a program must finish its task
-           (parent.request.shorten || parent.faultable_count > kMaxUnshortenedCommands);
+           (parent.plan.shorten || parent.faultable_count > kMaxUnshortenedCommands);
   }
 
   std::uint64_t estimate_cost(const FaultPoint& point) const {
@@ -214,16 +213,16 @@ class FaultPlanner {
            (shortens(parent) ? point.command + kShortenedTail : parent.commands.size());
   }
 
-  RunRequest make_request(const FaultPoint& point) const {
+  PlannedRun plan_run(const FaultPoint& point) const {
     const TestRun& parent = parents_[point.parent];
     const ToolCommand& command = parent.commands[point.command - 1];
-    RunRequest request = parent.request;
-    request.shorten = shortens(parent);
-    request.faults.push_back(list_faults(options_, point.command, command).at(point.fault));
-    request.faults.back().index = point.fault;
-    request.faults.back().name =
-        name_fault(request.faults.back().triggers, parent.faultable_commands());
-    return request;
+    PlannedRun run = parent.plan;
+    run.group = point.group;
+    run.shorten = shortens(parent);
+    run.faults.push_back(list_faults(options_, point.command, command).at(point.fault));
+    run.faults.back().index = point.fault;
+    run.faults.back().name = name_fault(run.faults.back().triggers, parent.faultable_commands());
+    return run;
   }
 
   const ToolTestOptions& options_;

@@ -16,11 +16,6 @@ namespace slotlab::test {
 // The cost of starting a program and checking its result, in commands.
 inline constexpr std::uint64_t kRunOverhead = 100;
 
-struct PlannedRun {
-  RunRequest request;
-  std::size_t group = 0;  // of its last fault; less than FaultPlan::group_count
-};
-
 struct FaultPlan {
   std::vector<PlannedRun> runs;                    // ordered by parent, command and fault
   std::uint64_t point_count = 0, group_count = 0;  // including those that got no run

@@ -86,23 +86,24 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
   return results_.emplace(key, std::move(result)).first->second;
 }
 
-void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome) {
+void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, ProgramContext& context,
+                         TestRun& run) {
   const ClusterSnapshot members = cluster::Membership().select_members(server.cluster().snapshot());
   if (!server.has_model_nodes() || !is_searchable(members)) {
-    outcome.search_skipped = true;
+    run.search_skipped = true;
     return;
   }
   properties::SnapshotResult result = search(members, server.options().dialect, slot);
   // The state limit was reached. Search the much smaller cluster of the masters instead.
   if (result.verdict == sim::Verdict::inconclusive) {
-    outcome.search_skipped = true;
+    run.search_skipped = true;
     result = search(remove_replicas(members), server.options().dialect, slot);
   }
   if (result.verdict == sim::Verdict::violated) {
-    result.violation.kind = TestViolation::Kind::unowned_in_some_order;
-    outcome.add({result.violation, TestViolation::Origin::after_exit});
+    result.violation.kind = properties::Violation::Kind::unowned_in_some_order;
+    context.report(result.violation, {ViolationPeriod::Origin::after_exit});
   } else if (result.verdict != sim::Verdict::holds) {
-    outcome.add_inconclusive(
+    run.outcome.unchecked.insert(
         fmt::format("the search of gossip interleavings after the program's exit stopped at {}; "
                     "raise the state limit",
                     format_count(options_.max_states, "state")));

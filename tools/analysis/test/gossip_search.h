@@ -5,8 +5,7 @@
 #include <mutex>
 #include <string>
 
-#include "tools/analysis/test/options.h"
-#include "tools/cluster/serve/cluster_server.h"
+#include "tools/analysis/test/program_context.h"
 
 namespace slotlab::test {
 
@@ -15,10 +14,11 @@ class GossipSearch {
  public:
   explicit GossipSearch(const ToolTestOptions& options) : options_(options) {}
 
-  // Adds a violation to `outcome` if some order of gossip leaves `slot`, or an open or disputed
+  // Reports a violation if some order of gossip leaves `slot`, or an open or disputed
   // slot, without an owner. The search needs model nodes that all run and know each other. If it
   // cannot run, or must omit the replicas to fit the state limit, this sets `search_skipped`.
-  void check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome);
+  void check(serve::ClusterServer& server, protocol::Slot slot, ProgramContext& context,
+             TestRun& run);
 
  private:
   properties::SnapshotResult search(const properties::ClusterSnapshot& members,

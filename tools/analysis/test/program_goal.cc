@@ -13,9 +13,9 @@ ClusterSnapshot ProgramGoal::swap_names_of_replaced_masters(ClusterSnapshot snap
   if (baseline == nullptr) return snapshot;
   const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
   std::set<std::string> exchanged;  // a second swap would undo the first
-  for (const auto& [name, successor, follows_fault] : observer.monitor().history().failovers()) {
-    const std::size_t old_master = nodes.node_index(name);
-    const std::size_t new_master = nodes.node_index(successor);
+  for (const auto& [name, successor, follows_fault] : context.monitor.history().failovers()) {
+    const std::size_t old_master = context.cluster.node_index(name);
+    const std::size_t new_master = context.cluster.node_index(successor);
     const bool is_still_replaced = masters[old_master] == successor;
     if (!follows_fault || !is_still_replaced) continue;
     const bool occurs_without_faults = baseline->final_masters[old_master] == successor;
@@ -29,26 +29,26 @@ SnapshotResult ProgramGoal::evaluate_named(const ClusterSnapshot& snapshot) cons
   if (*options.goal != kUnchangedGoal)
     return properties::evaluate_goal(*options.goal, swap_names_of_replaced_masters(snapshot));
   // The program must leave the topology as it is.
-  const bool has_only_read = observer.position().command == 0;
-  if (has_only_read || encode_topology(snapshot) == encode_topology(observer.initial_state()))
+  const bool has_only_read = !context.position().follows_mutation();
+  if (has_only_read || encode_topology(snapshot) == encode_topology(context.initial_state))
     return {Verdict::holds};
-  const auto& failovers = observer.monitor().history().failovers();
+  const auto& failovers = context.monitor.history().failovers();
   if (baseline != nullptr && std::ranges::any_of(failovers, &cluster::Failover::follows_fault))
     return {.unknown = "the program's changes cannot be separated from those of the failover"};
   return {Verdict::violated};
 }
 
 SnapshotResult ProgramGoal::evaluate_default(const ClusterSnapshot& snapshot) const {
-  if (encode_topology(snapshot) == encode_topology(observer.initial_state()))
+  if (encode_topology(snapshot) == encode_topology(context.initial_state))
     return {Verdict::violated,
-            {.property = properties::kGoal, .kind = TestViolation::Kind::no_change}};
+            {.property = properties::kGoal, .kind = properties::Violation::Kind::no_change}};
   if (!options.scenario.servers.require_full_coverage) return {Verdict::holds};
   const auto coverage = properties::evaluate_property(properties::kSlotHasOwner, snapshot);
   return coverage.verdict == Verdict::violated ? coverage : SnapshotResult{Verdict::holds};
 }
 
 SnapshotResult ProgramGoal::evaluate() const {
-  const ClusterSnapshot snapshot = observer.snapshot_with_keys();
+  const ClusterSnapshot snapshot = context.snapshot_with_keys();
   if (!options.goal) return evaluate_default(snapshot);
   const SnapshotResult result = evaluate_named(snapshot);
   if (result.verdict != Verdict::violated) return result;
@@ -57,8 +57,8 @@ SnapshotResult ProgramGoal::evaluate() const {
 }
 
 std::optional<std::string> ProgramGoal::encode_topology_if_reached() const {
-  const ClusterSnapshot members = observer.observe_views();
-  for (const auto& [property, violation] : observer.violations().active()) {
+  const ClusterSnapshot members = context.observe_views();
+  for (const auto& [property, violation] : context.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;
   }
   if (evaluate().verdict != Verdict::holds) return std::nullopt;

@@ -1,18 +1,17 @@
 // The goal of a program under test is the topology (slots and roles) that it must reach.
 #pragma once
 
-#include "tools/analysis/test/cluster_observer.h"
+#include "tools/analysis/test/program_context.h"
 
 namespace slotlab::test {
 
 struct ProgramGoal {
   const ToolTestOptions& options;
-  const cluster::Cluster& nodes;
-  ClusterObserver& observer;
+  ProgramContext& context;
   const TestRun* baseline;  // the fault-free run, or null if this is one
 
   // REQUIRES: options.goal is set. ERRORS: throws InputError if it is invalid.
-  void validate() const { evaluate_named(observer.initial_state()); }
+  void validate() const { evaluate_named(context.initial_state); }
   // Evaluates options.goal. By default, the goal is to change the topology and keep full coverage.
   properties::SnapshotResult evaluate() const;
   // Returns the topology as a string that can be compared with an earlier one. Returns nullopt if

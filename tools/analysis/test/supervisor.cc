@@ -47,17 +47,17 @@ std::string format_invocation(const Invocation& invocation) {
 }  // namespace
 
 Supervisor::Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend,
-                       CommandLog& log, ClusterObserver& observer, const ProgramGoal& goal,
+                       CommandLog& log, ProgramContext& context, const ProgramGoal& goal,
                        TestRun& run)
     : options_(options),
       frontend_(frontend),
       server_(frontend.server()),
       log_(log),
-      observer_(observer),
+      context_(context),
       goal_(goal),
       run_(run),
       watchdog_(server_) {
-  for (const TestFault& fault : run.request.faults) {
+  for (const TestFault& fault : run.plan.faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers) server_.add_trigger(trigger);
     last_fault_command_ = std::max(last_fault_command_, fault.command());
   }
@@ -76,17 +76,16 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   Invocation invocation{.status = result.status};
   if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
   if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.busy_time);
-  observer_.record_exit();
-  TestOutcome& outcome = run_.outcome;
-  if (!outcome.termination.empty()) outcome.termination += ", then ";
-  outcome.termination += format_invocation(invocation);
-  outcome.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
-  if (invocation.ending == Ending::timed_out) outcome.timed_out = true;
+  context_.record_exit();
+  if (!run_.termination.empty()) run_.termination += ", then ";
+  run_.termination += format_invocation(invocation);
+  run_.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
+  if (invocation.ending == Ending::timed_out) run_.timed_out = true;
   if (invocation.ending == Ending::spinning) {
-    outcome.add(
-        {{.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_loop}});
+    context_.record_violation({{.property = properties::kProgramSucceeds,
+                                .kind = properties::Violation::Kind::endless_loop}});
   }
-  if (invocation.ending == Ending::shortened) outcome.stopped_at = next_command();
+  if (invocation.ending == Ending::shortened) run_.stopped_at = next_command();
   return invocation;
 }
 
@@ -100,14 +99,14 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
 }
 
 void Supervisor::prepare_command(const protocol::Args& args) {
-  observer_.try_sample();  // first, so that a violation is attributed to an earlier command
-  observer_.record_command(server_.command_count(), *current_, args);
+  context_.try_sample();  // first, so that a violation is attributed to an earlier command
+  context_.record_command(*current_, args);
   if (const auto slot = find_command_slot(args)) last_slot_ = slot;
 }
 
 // The server is about to inject the faults that are planned for `command`. Notes how to end them.
 void Supervisor::record_faults(std::uint64_t command) {
-  for (const TestFault& fault : run_.request.faults) {
+  for (const TestFault& fault : run_.plan.faults) {
     if (fault.command() != command) continue;
     watchdog_.record_fault_or_recovery();
     recovery_due_ = watchdog_.now() + compute_failover_time(options_);
@@ -115,7 +114,7 @@ void Supervisor::record_faults(std::uint64_t command) {
       const auto* action = std::get_if<scenario::FaultAction>(&trigger.action);
       const bool affects_node = action != nullptr && !action->fault.actor.empty();
       if (!affects_node || action->fault.recovery) continue;
-      observer_.observe_views_and_keys();  // while the node still replies
+      context_.observe_views_and_keys();  // while the node still replies
       recoveries_.push_back(action->fault);
       recoveries_.back().recovery = true;  // turns a crash into a restart, for example
     }
@@ -138,7 +137,7 @@ bool Supervisor::recover_nodes() {
 void Supervisor::on_real_wait(sim::Duration real_time) {
   // Language runtimes wait during startup. Ignoring that keeps short programs deterministic.
   if (server_.command_count() == 0) return;
-  run_.outcome.real_wait_us += real_time.us;
+  run_.real_wait_us += real_time.us;
   watchdog_.record_real_wait(real_time);
   // A controller that waits for a failed node could reach its wall-clock timeout before the
   // recovery is due. When half of the timeout is gone, the cluster therefore runs ahead.
@@ -151,7 +150,7 @@ void Supervisor::advance_cluster(sim::Duration time) {
   const sim::Instant end = watchdog_.now() + time;
   for (auto step = sim::milliseconds(1); watchdog_.now() + step < end; step = step + step) {
     server_.run_nodes_for(step);
-    if (!observer_.try_sample()) break;  // it has taken enough samples since the last mutation
+    if (!context_.try_sample()) break;  // it has taken enough samples since the last mutation
   }
   if (watchdog_.now() < end) server_.run_nodes_for(end - watchdog_.now());
   // The clock of model nodes stops early if they have no pending timer.
@@ -192,17 +191,17 @@ void Supervisor::sample_goal() {
 // cause damage, so it waits while a slot has no owner, and up to twice as long while one is open.
 bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
-  if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
-  observer_.observe_views();
-  if (observer_.violations().find_active(properties::kSlotHasOwner)) return false;
-  return !observer_.violations().find_active(properties::kNoOpenSlots) ||
+  if (!run_.plan.shorten || count < last_fault_command_ + kShortenedTail) return false;
+  context_.observe_views();
+  if (context_.active().contains(properties::kSlotHasOwner)) return false;
+  return !context_.active().contains(properties::kNoOpenSlots) ||
          count >= last_fault_command_ + 2 * kShortenedTail;
 }
 
 // A program with real timers may be waiting for one, however much cluster time has passed.
 bool Supervisor::has_stalled() const {
   const sim::Duration limit = sim::seconds(120) + options_.node_timeouts(10);
-  return !run_.outcome.used_real_time() && watchdog_.has_made_no_progress_for(limit);
+  return !run_.used_real_time() && watchdog_.has_made_no_progress_for(limit);
 }
 
 std::optional<Ending> Supervisor::find_reason_to_stop() const {

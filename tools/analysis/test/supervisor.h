@@ -1,5 +1,5 @@
 // Follows a program through one test run. It reports the program's commands and sleeps to the
-// observer, ends the injected faults, and stops a program that has finished or is stuck. A tool is
+// context, ends the injected faults, and stops a program that has finished or is stuck. A tool is
 // a program that exits; a controller need not exit, and instead must keep the cluster at a goal.
 #pragma once
 
@@ -35,7 +35,7 @@ struct Invocation {
 class Supervisor {
  public:
   Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend, CommandLog& log,
-             ClusterObserver& observer, const ProgramGoal& goal, TestRun& run);
+             ProgramContext& context, const ProgramGoal& goal, TestRun& run);
 
   // Runs the program once, and records its termination and output in the run.
   Invocation invoke(const std::vector<std::string>& args);
@@ -69,7 +69,7 @@ class Supervisor {
   serve::SocketFrontend& frontend_;
   serve::ClusterServer& server_;
   CommandLog& log_;
-  ClusterObserver& observer_;
+  ProgramContext& context_;
   const ProgramGoal& goal_;
   TestRun& run_;
   const ToolCommand* current_ = nullptr;  // the last admitted command

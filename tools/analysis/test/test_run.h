@@ -4,18 +4,19 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <tuple>
 #include <vector>
 
-#include "models/properties/violation.h"
 #include "models/protocol/resp.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/context.h"
+#include "tools/cluster/run/run_request.h"
 #include "tools/cluster/serve/actions.h"
 
 namespace slotlab::test {
@@ -58,94 +59,82 @@ struct ToolCommand {
   }
 };
 
-// A violation with its position in the run.
-struct TestViolation : properties::Violation {
+// The commands between which a property was violated.
+struct ViolationPeriod {
   // When it began. `none` is for requirements that no single command violates, such as the goal.
   enum class Origin : std::uint8_t { none, initial_state, command, after_exit };
 
   Origin origin = Origin::none;
-  std::uint64_t since = 0;        // the last mutating command (by number) before the violation
-  std::uint64_t until = 0;        // the last one before it ended; 0 if it outlasted the program
-  bool follows_success = false;   // the program exited with status 0 despite the violation
-  std::string skipped_work = {};  // what the program had left undone at that exit, if anything
-  std::uint64_t key_count = 0;    // the keys with this violation, of which `key` is one, if known
-  std::string former_owner = {};  // the master that had the lost key until it lost the slot
-  bool is_of_protocol = false;    // the program had only followed the documented steps
-  std::string name = {};          // for --accept; empty if it does not fail, or cannot be accepted
+  std::uint64_t since = 0;  // the last mutating command (by number) before the violation
+  std::uint64_t until = 0;  // the last one before it ended; 0 if it outlasted the program
+  std::string property = {};
 
   bool follows_mutation() const { return since > 0; }
   bool has_ended() const { return until > 0; }  // while the program ran
-  auto members() {
-    return std::tuple_cat(Violation::members(),
-                          std::tie(origin, since, until, follows_success, skipped_work, key_count,
-                                   former_owner, is_of_protocol));
-  }
+  auto members() { return std::tie(origin, since, until, property); }
 };
 
-struct TestOutcome {
-  std::vector<TestViolation> violations;    // at most one per property
-  std::vector<TestViolation> accepted;      // those that accept_failures() has taken from them
-  std::vector<std::string> causes;          // see causes.h
-  std::string termination;                  // how the program ended: "status 0"
-  std::vector<std::string> inconclusive;    // reasons why the run was not fully checked
-  std::vector<std::string> inapplicable;    // generated faults that were impossible in their state
-  std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
-  bool timed_out = false;
-  bool search_skipped = false;      // GossipSearch did not cover the whole cluster
-  std::uint64_t real_wait_us = 0;   // how long the cluster followed the wall clock
-  std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
-  std::uint64_t client_writes = 0;  // the number of acknowledged writes
-  std::string output;               // of the program; truncated and escaped
-
-  // A run that used real time may not be reproducible.
-  bool used_real_time() const { return real_wait_us > 0; }
-  // Keeps the first of the most severe violations of each property.
-  void add(TestViolation violation) {
-    TestViolation* known = find_by(violations, &TestViolation::property, violation.property);
-    if (known == nullptr) {
-      violations.push_back(std::move(violation));
-    } else if (known->severity < violation.severity) {
-      *known = std::move(violation);
-    }
-  }
-  void add_inconclusive(std::string reason) { append_if_absent(inconclusive, std::move(reason)); }
-  // Returns the worst severity, or nullopt if there is no violation.
-  std::optional<sim::Severity> severity() const {
-    if (violations.empty()) return std::nullopt;
-    return std::ranges::max_element(violations, {}, &TestViolation::severity)->severity;
-  }
-  Status compute_status(sim::Severity fail_on) const {
-    if (severity() >= fail_on) return Status::failed;
-    return !timed_out && inconclusive.empty() ? Status::passed : Status::inconclusive;
-  }
-  auto members() {
-    return std::tie(violations, causes, termination, inconclusive, inapplicable, unchecked_keys,
-                    timed_out, search_skipped, real_wait_us, stopped_at, client_writes, output);
-  }
-};
-
-struct RunRequest {
+struct PlannedRun {
   std::uint64_t seed = 1;
   std::vector<TestFault> faults = {};
-  bool shorten = false;  // stop the program kShortenedTail commands after the last fault
+  bool shorten = false;   // stop the program kShortenedTail commands after the last fault
+  std::size_t group = 0;  // of its last fault; less than FaultPlan::group_count
 };
 inline constexpr std::uint64_t kShortenedTail = 100;
 
 struct TestRun {
-  RunRequest request;
+  PlannedRun plan;
+  // It has at most one violation of each property, the most severe first. Each reason in
+  // `unchecked` makes it incomplete.
+  run::RunOutcome outcome = {};
+  std::vector<std::string> causes = {};  // see causes.h
+
   std::vector<ToolCommand> commands = {};  // discarded once a generated run has been analysed
   // Faults are injected only at this many leading commands: those before the program is started a
   // second time (--rerun), or before it has reached its goal (--controller).
   std::size_t faultable_count = 0;
-  std::vector<TestViolation> resolved = {};     // violations that ended while the program ran
+  std::vector<ViolationPeriod> resolved = {};   // of the violations that have ended
   std::vector<std::string> final_masters = {};  // each node's master at the end, or ""
-  TestOutcome outcome = {};
+  std::vector<std::string> inapplicable =
+      {};                        // generated faults that were impossible in their state
+  std::string termination = {};  // how the program ended: "status 0"
+  std::string output = {};       // of the program; truncated and escaped
+  // Set if it has exited with status 0 without reaching the goal: what it had left undone, or "".
+  std::optional<std::string> false_success = {};
+  bool follows_documented_steps = false, timed_out = false;
+  bool search_skipped = false;      // GossipSearch did not cover the whole cluster
+  std::uint64_t real_wait_us = 0;   // how long the cluster followed the wall clock
+  std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
+  std::uint64_t client_writes = 0;  // the number of acknowledged writes
+
+  // Set by accept_failures().
+  std::map<std::string, std::string> names = {};  // by property, of the failures
+  std::vector<run::RunViolation> accepted = {};   // taken from `outcome`
 
   std::span<const ToolCommand> faultable_commands() const {
     return std::span(commands).first(std::min(faultable_count, commands.size()));
   }
-  // Omits `request`, which every MPI rank computes itself.
-  auto members() { return std::tie(commands, faultable_count, resolved, final_masters, outcome); }
+  bool used_real_time() const { return real_wait_us > 0; }  // It may then not be reproducible.
+  std::optional<sim::Severity> severity() const {           // the worst, if there is a violation
+    return outcome.violations.empty() ? std::nullopt
+                                      : std::optional(outcome.violations.front().severity);
+  }
+  Status compute_status(sim::Severity fail_on) const {
+    if (severity() >= fail_on) return Status::failed;
+    return outcome.is_complete ? Status::passed : Status::inconclusive;
+  }
+  // Whether the documented steps share the violation. They report no result, so never a wrong one.
+  bool is_of_protocol(const properties::Violation& violation) const {
+    return follows_documented_steps && violation.property != properties::kGoal &&
+           violation.property != properties::kProgramSucceeds;
+  }
+  // Omits `plan` and the names, which every MPI rank computes itself.
+  auto members() {
+    return std::tie(outcome.violations, outcome.unchecked, outcome.unchecked_keys,
+                    outcome.is_complete, causes, commands, faultable_count, resolved, final_masters,
+                    inapplicable, termination, output, false_success, follows_documented_steps,
+                    timed_out, search_skipped, real_wait_us, stopped_at, client_writes);
+  }
 };
 
 }  // namespace slotlab::test

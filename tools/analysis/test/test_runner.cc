@@ -3,6 +3,7 @@
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "tools/analysis/server/run.h"
 #include "tools/analysis/test/causes.h"
 #include "tools/analysis/test/documented_steps.h"
 #include "tools/analysis/test/end_state.h"
@@ -26,31 +27,33 @@ bool is_conclusive(const Invocation& invocation) {
 }  // namespace
 
 // One run: it invokes the program, ends the faults and judges the result. execute() does it all.
-struct TestRunner::Execution {
+struct TestRunner::ProgramRun {
   TestRunner& runner;
   TestRun run;
   const TestRun* baseline;
   const ToolTestOptions& options = runner.options_;
   serve::ClusterServer& server = runner.frontend_->server();
   CommandLog log{server};
-  ClusterObserver observer{options, server, run.outcome};
-  const std::vector<std::string> initial_keys = observer.monitor().history().keys();
-  ProgramGoal goal{options, server.cluster(), observer, baseline};
-  EndState end_state{options, log, observer, goal, run};
-  Supervisor supervisor{options, *runner.frontend_, log, observer, goal, run};
+  ProgramContext context{options, server, runner.compiled_};
+  run::Execution execution{context, sim::World(runner.compiled_.system)};
+  const std::vector<std::string> initial_keys = context.monitor.history().keys();
+  ProgramGoal goal{options, context, baseline};
+  EndState end_state{log, context, execution, goal, run};
+  Supervisor supervisor{options, *runner.frontend_, log, context, goal, run};
 
-  Execution(TestRunner& owner, const RunRequest& request, const TestRun* fault_free_run)
-      : runner(owner), run{.request = request}, baseline(fault_free_run) {}
+  ProgramRun(TestRunner& owner, const PlannedRun& plan, const TestRun* fault_free_run)
+      : runner(owner), run{.plan = plan}, baseline(fault_free_run) {}
 
-  bool has_faults() const { return !run.request.faults.empty(); }
+  bool has_faults() const { return !run.plan.faults.empty(); }
 
+  // Unlike the last wait of a run, this one does not expect the cluster to become healthy.
   void await_quiescence() {
     const auto advance = [&](sim::Duration time) {
       server.run_nodes_for(time);
       return true;  // keep waiting
     };
-    if (observer.monitor().await_quiescence({.advance = advance}) != cluster::Quiescence::reached)
-      run.outcome.add_inconclusive("the cluster did not become quiescent");
+    if (context.monitor.await_quiescence({.advance = advance}) != cluster::Quiescence::reached)
+      run.outcome.unchecked.insert("the cluster did not become quiescent");
   }
 
   void recover_and_wait() {
@@ -63,14 +66,14 @@ struct TestRunner::Execution {
     server.set_pace(kTimePerCommand);
     const Invocation invocation = supervisor.invoke(runner.args_);
     if (invocation.ending == Ending::too_many_commands) {
-      run.outcome.add_inconclusive("the program was stopped after " +
+      run.outcome.unchecked.insert("the program was stopped after " +
                                    format_count(kMaxRunCommands, "command"));
     }
     const auto slot = supervisor.last_slot();
     if (slot && !options.controller && invocation.ending != Ending::shortened) {
-      runner.search_.check(server, *slot, run.outcome);
+      runner.search_.check(server, *slot, context, run);
     } else {
-      run.outcome.search_skipped = true;
+      run.search_skipped = true;
     }
     return invocation;
   }
@@ -78,20 +81,20 @@ struct TestRunner::Execution {
   void check_fault_free_exit(const Invocation& invocation) {
     if (!is_conclusive(invocation)) return;
     if (server.command_count() == 0) {
-      run.outcome.add(
-          {{.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::no_command}});
+      context.record_violation({{.property = properties::kProgramSucceeds,
+                                 .kind = properties::Violation::Kind::no_command}});
     } else if (invocation.ending == Ending::exited && invocation.status != 0) {
-      run.outcome.add({{.property = properties::kProgramSucceeds,
-                        .values = {std::to_string(invocation.status)}}});
+      context.record_violation({{.property = properties::kProgramSucceeds,
+                                 .values = {std::to_string(invocation.status)}}});
     }
   }
 
   // A `stalled` tool kept waiting, although the cluster had time to recover.
   void report_stall(bool must_finish) {
-    TestViolation stall{
-        {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
+    properties::Violation stall{.property = properties::kProgramSucceeds,
+                                .kind = properties::Violation::Kind::endless_wait};
     stall.set_rating(rate_unfinished_task(must_finish));
-    run.outcome.add(stall);
+    context.record_violation({stall});
   }
 
   // Describes how the program did less than in the fault-free run, if it did.
@@ -116,12 +119,10 @@ struct TestRunner::Execution {
     if (options.goal || skipped_work) unmet = end_state.find_unmet_goal();
     if (skipped_work && !unmet) unmet = end_state.find_open_slot();
     if (!unmet) return;
-    TestViolation false_success{*unmet};
-    false_success.report_as(properties::kGoal);
-    false_success.set_rating(rate_unfinished_task(/*must_finish=*/skipped_work.has_value()));
-    false_success.follows_success = true;
-    false_success.skipped_work = skipped_work.value_or("");
-    run.outcome.add(false_success);
+    unmet->report_as(properties::kGoal);
+    unmet->set_rating(rate_unfinished_task(/*must_finish=*/skipped_work.has_value()));
+    context.record_violation({*unmet});
+    run.false_success = skipped_work.value_or("");
   }
 
   // The fault excuses an unfinished task, unless the tool has reported success.
@@ -130,7 +131,7 @@ struct TestRunner::Execution {
     if (has_succeeded(invocation)) {
       recover_and_check_success();
     } else {
-      recover_and_wait();
+      supervisor.recover_nodes();
     }
     if (invocation.ending == Ending::stalled) report_stall(/*must_finish=*/false);
     end_state.check_all(/*must_finish=*/false);
@@ -142,7 +143,6 @@ struct TestRunner::Execution {
     end_state.check_owners();  // now, because the second invocation may hide a lost slot
     const Invocation second = invoke();
     supervisor.recover_nodes();
-    await_quiescence();  // even if no node has recovered, because the tool has sent commands
     if (second.ending == Ending::stalled) report_stall(/*must_finish=*/true);
     end_state.check_all(/*must_finish=*/is_conclusive(second));
   }
@@ -154,7 +154,8 @@ struct TestRunner::Execution {
     if (!has_faults()) {
       check_fault_free_exit(invocation);
       end_state.check_all(/*must_finish=*/is_conclusive(invocation));
-      const bool has_passed = run.outcome.compute_status(options.fail_on) == Status::passed;
+      end_state.update_outcome();
+      const bool has_passed = run.compute_status(options.fail_on) == Status::passed;
       if (options.rerun && has_passed) rerun_tool();  // which must not undo the task
     } else if (options.rerun) {
       rerun_tool();
@@ -188,12 +189,11 @@ struct TestRunner::Execution {
       check_fault_free_exit(invocation);
     }
     if (invocation.ending == Ending::stalled) {
-      run.outcome.add({{.property = properties::kGoal,
-                        .kind = TestViolation::Kind::unstable_goal,
-                        .values = {*options.goal}}});
+      context.record_violation({{.property = properties::kGoal,
+                                 .kind = properties::Violation::Kind::unstable_goal,
+                                 .values = {*options.goal}}});
     }
     supervisor.recover_nodes();
-    await_quiescence();
     end_state.check_all(/*must_finish=*/is_conclusive(invocation));
   }
 
@@ -202,33 +202,27 @@ struct TestRunner::Execution {
       // A generated fault may be impossible at its command. Its command may also never come: in
       // real time, the number of commands for which a program polls varies between runs.
       const bool is_generated = options.requested.empty();  // the user has named no faults
-      if (is_generated && (fault.reached || run.outcome.used_real_time())) {
-        run.outcome.inapplicable.push_back(fault.text);
+      if (is_generated && (fault.reached || run.used_real_time())) {
+        run.inapplicable.push_back(fault.text);
       } else {
-        run.outcome.add_inconclusive("fault never fired: " + printable(fault.text));
+        run.outcome.unchecked.insert("fault never fired: " + printable(fault.text));
       }
     }
   }
 
-  void report_unmodelled() {
+  // Returns false if the model's verdict means nothing.
+  bool check_model_applies() {
     if (const std::string change = server.cluster().describe_membership_change(); !change.empty()) {
-      run.outcome.violations.clear();
-      return run.outcome.add_inconclusive(change);
+      run.outcome.unchecked.insert(change);
+      return false;
     }
     for (const ToolCommand& command : run.commands) {
       if (!is_unmodelled_write(command)) continue;
       const std::string name = printable(to_upper(command.args[0]));
-      run.outcome.add_inconclusive("model nodes do not implement the program's " + name +
+      run.outcome.unchecked.insert("model nodes do not implement the program's " + name +
                                    "; use --server");
     }
-  }
-
-  // The documented steps neither recover from a fault nor report a result.
-  void attribute_to_protocol() {
-    if (options.requires_recovery() || !follows_documented_steps(run.commands, initial_keys))
-      return;
-    for (TestViolation& each : run.outcome.violations)
-      each.is_of_protocol = !each.follows_success && each.property != properties::kProgramSucceeds;
+    return true;
   }
 
   TestRun execute() {
@@ -239,15 +233,18 @@ struct TestRunner::Execution {
       run_tool();
     }
     for (const cluster::ServerFailure& failure : server.cluster().failures()) {
-      run.outcome.add({describe_server_failure(failure)});
+      context.record_violation({describe_server_failure(failure)});
     }
     check_faults_fired();
     run.commands = log.commands();
-    report_unmodelled();
-    if (has_faults()) attribute_to_protocol();
-    std::ranges::stable_sort(run.outcome.violations, std::greater(), &TestViolation::severity);
-    run.outcome.causes = find_causes(run, has_faults() ? *baseline : run);
-    if (run.outcome.compute_status(options.fail_on) == Status::passed) run.outcome.output = {};
+    const bool has_verdict = check_model_applies();
+    end_state.update_outcome();
+    if (!has_verdict) run.outcome.violations.clear();
+    // The documented steps do not recover from a fault.
+    run.follows_documented_steps = has_faults() && !options.requires_recovery() &&
+                                   follows_documented_steps(run.commands, initial_keys);
+    run.causes = find_causes(run, has_faults() ? *baseline : run, context);
+    if (run.compute_status(options.fail_on) == Status::passed) run.output = {};
     return std::move(run);
   }
 };
@@ -265,29 +262,31 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
   options.interrupt = options_.interrupt;
   options.scenario = serve::prepare_for_serving(options_.scenario);
   options.scenario.operators.clear();  // the program is the operator
+  if (!compiled_.system) compiled_ = run::compile_for_servers(options.scenario);
+  options.scenario.checks = filter_to_vector(list_named_checks(options_.scenario), is_testable);
   options.seed = seed;
   options.manual_clock = true;  // only the test and the program's commands advance time
   options.admit_command = [this](std::size_t node, const protocol::Args& args) {
-    return execution_->supervisor.admit_command(node, args);
+    return current_->supervisor.admit_command(node, args);
   };
   options.prepare_command = [this](const protocol::Args& args) {
-    execution_->supervisor.prepare_command(args);
+    current_->supervisor.prepare_command(args);
   };
   options.on_reply = [this](const serve::LogEntry& entry) {
-    if (!execution_) return;
-    execution_->log.record_reply(entry);
-    execution_->observer.record_reply(entry);
+    if (!current_) return;
+    current_->log.record_reply(entry);
+    current_->context.record_reply(entry, current_->log.commands().at(entry.number - 1));
   };
   frontend_.emplace(std::move(options), serve::FrontendOptions{});
   args_ = expand_placeholders(options_.program, frontend_->server(), directory_.path().string());
 }
 
-TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
-  execution_.reset();  // It observes the cluster, which prepare_cluster() resets or replaces.
-  prepare_cluster(request.seed);
+TestRun TestRunner::run(const PlannedRun& plan, const TestRun* baseline) {
+  current_.reset();  // It observes the cluster, which prepare_cluster() resets or replaces.
+  prepare_cluster(plan.seed);
   directory_.clear();
-  execution_ = std::make_unique<Execution>(*this, request, baseline);
-  return execution_->execute();
+  current_ = std::make_unique<ProgramRun>(*this, plan, baseline);
+  return current_->execute();
 }
 
 }  // namespace slotlab::test

@@ -23,19 +23,20 @@ class TestRunner {
 
   // `baseline` is the fault-free run with the same seed; null exactly if there are no faults.
   // ERRORS: throws InputError.
-  TestRun run(const RunRequest& request, const TestRun* baseline);
+  TestRun run(const PlannedRun& plan, const TestRun* baseline);
 
  private:
-  struct Execution;
+  struct ProgramRun;
 
   void prepare_cluster(std::uint64_t seed);
 
   const ToolTestOptions& options_;
   GossipSearch& search_;
   os::TemporaryDirectory directory_;
+  scenario::CompiledScenario compiled_;
   std::optional<serve::SocketFrontend> frontend_;
-  std::vector<std::string> args_;         // the program's argv, with placeholders expanded
-  std::unique_ptr<Execution> execution_;  // of the current run
+  std::vector<std::string> args_;  // the program's argv, with placeholders expanded
+  std::unique_ptr<ProgramRun> current_;
 };
 
 }  // namespace slotlab::test

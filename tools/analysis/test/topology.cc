@@ -90,14 +90,6 @@ bool are_all_running(const ClusterSnapshot& snapshot) {
   });
 }
 
-std::ptrdiff_t count_copies_on_masters(const std::string& key, const ClusterSnapshot& snapshot) {
-  return std::ranges::count_if(snapshot.nodes, [&](const NodeSnapshot& node) {
-    const auto* keys = find_or_null(node.keys, protocol::key_slot(key));
-    return node.view && node.view->myself().master && keys &&
-           std::ranges::binary_search(*keys, key);
-  });
-}
-
 std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& snapshot) {
   std::vector<properties::Violation> out;
   for (const NodeSnapshot& owner : snapshot.nodes) {

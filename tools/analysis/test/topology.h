@@ -29,8 +29,6 @@ std::string describe_roles(const ClusterSnapshot& snapshot);
 // Returns whether every node is up and its view is known.
 bool are_all_running(const ClusterSnapshot& snapshot);
 
-std::ptrdiff_t count_copies_on_masters(const std::string& key, const ClusterSnapshot& snapshot);
-
 // Finds the slots that only a master which is down claims, and returns the first of each master.
 // The kind is `promoted_without_slot` if one of its replicas has replaced it.
 std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& snapshot);

@@ -39,7 +39,7 @@ test::TestFault parse_injected_fault(const std::string& arg, const scenario::Sce
   }
 }
 
-test::CampaignResult run_with_progress(test::ToolTestOptions options) {
+test::TestAnswer run_with_progress(test::ToolTestOptions options) {
   const Interrupt interrupt;  // While it exists, Ctrl-C only ends the campaign.
   options.interrupt = &Interrupt::flag();
   ProgressLine progress;
@@ -48,7 +48,7 @@ test::CampaignResult run_with_progress(test::ToolTestOptions options) {
 
 // Saves the run with the faults of --inject, or else the first run without faults.
 void save_recording(const std::string& path, const test::ToolTestOptions& campaign,
-                    const test::CampaignResult& result) {
+                    const test::TestAnswer& result) {
   const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
   const test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
   if (recorded.commands.empty())
@@ -64,7 +64,7 @@ ExitStatus test(const TestOptions& options) {
   campaign.binaries = load_servers(options.servers);
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
-  const test::CampaignResult result = run_with_progress(campaign);
+  const test::TestAnswer result = run_with_progress(campaign);
   const Report report = make_test_report(campaign, result);
   try {
     if (options.record) save_recording(*options.record, campaign, result);

@@ -64,7 +64,8 @@ std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& re
         select_fail_on(end.history.scenario, each.property, request.fail_on);
     return std::pair(each.severity >= fail_on, each.severity);
   });
-  if (request.ordinary) return map_to_vector(violations, [](auto& v) { return RunViolation{v}; });
+  if (request.reports_all_violations())
+    return map_to_vector(violations, [](auto& v) { return RunViolation{v}; });
   RunViolation worst{violations.front()};
   for (const Violation& other : violations) {
     if (other.severity != worst.severity || other.property == worst.property) continue;
@@ -216,7 +217,7 @@ RunOutcome Execution::summarize() const {
   return outcome;
 }
 
-RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
+RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end, const DamageNamer& name) {
   if (!end && context_.must_stop()) return summarize();
   if (actors_.longest_command() > kSlowCommand && !context_.request.ordinary->is_model) {
     RunOutcome outcome = summarize();
@@ -226,7 +227,7 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end) {
     return outcome;
   }
   const EndVerdict verdict =
-      end ? judge_run(*end, context_.request) : judge_samples(history_, context_.request);
+      end ? judge_run(*end, context_.request, name) : judge_samples(history_, context_.request);
   for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
   RunOutcome outcome = summarize();
   outcome.end = verdict.end;
@@ -301,10 +302,9 @@ std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History&
   return invariants;
 }
 
-EndVerdict judge_run(const Evidence& end, const RunRequest& request) {
+EndVerdict judge_run(const Evidence& end, const RunRequest& request, const DamageNamer& name) {
   const cluster::FinalJudgement result = judge_end_state(end);
-  EndVerdict verdict{.violations = select_worst(
-                         end, request, map_to_vector(result.damage, &cluster::Damage::violation)),
+  EndVerdict verdict{.violations = select_worst(end, request, map_to_vector(result.damage, name)),
                      .is_complete = result.unchecked.empty(),
                      .end = result};
   for (const Violation& defect : result.defects) verdict.violations.push_back({defect});

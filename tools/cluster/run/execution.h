@@ -17,6 +17,9 @@
 
 namespace slotlab::run {
 
+// Returns the violation as which damage is reported.
+using DamageNamer = std::function<properties::Violation(const cluster::Damage&)>;
+
 class Execution {
  public:
   // The operators and clients start in their states in `model`. `max_actor_pause` limits the random
@@ -38,7 +41,8 @@ class Execution {
 
   // The outcome has no events and logs. The first function leaves out the final checks.
   RunOutcome summarize() const;
-  RunOutcome judge(const std::optional<cluster::Evidence>& end);
+  RunOutcome judge(const std::optional<cluster::Evidence>& end,
+                   const DamageNamer& name = &cluster::Damage::violation);
 
   const ActorGroup& actors() const { return actors_; }
   const Traffic& traffic() const { return traffic_.value(); }  // REQUIRES: ordinary timing
@@ -82,9 +86,10 @@ struct EndVerdict {
 };
 
 // Of the sampled and the final violations, these report only the first of the highest severity,
-// because the others are usually its consequences. With ordinary timing, they report all, in that
+// because the others are usually its consequences. If the request asks for all, they are in that
 // order. The second is for a cluster that has not become quiescent.
-EndVerdict judge_run(const cluster::Evidence& end, const RunRequest& request);
+EndVerdict judge_run(const cluster::Evidence& end, const RunRequest& request,
+                     const DamageNamer& name = &cluster::Damage::violation);
 EndVerdict judge_samples(const cluster::History& history, const RunRequest& request);
 
 }  // namespace slotlab::run

@@ -69,6 +69,7 @@ std::vector<cluster::Exchange> read_on_serving_nodes(cluster::Cluster& cluster,
 }
 
 constexpr std::size_t kMaxSummaryBytes = 120;
+constexpr std::uint32_t kMaxProgramConnections = 0x40000000;
 
 bool is_network_fault(const sim::Fault& fault) {
   return scenario::fault_syntax(fault.kind).targets_pairs();
@@ -171,8 +172,11 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       compiled(model),
       cluster(nodes),
       request(run_request),
-      loop(nodes),
-      monitor(nodes, run_scenario, properties::kServerFuzz, run_scenario.checks),
+      loop(request.has_program ? cluster::EventLoop(nodes, kMaxProgramConnections)
+                               : cluster::EventLoop(nodes)),
+      monitor(nodes, run_scenario,
+              request.has_program ? properties::kToolTest : properties::kServerFuzz,
+              run_scenario.checks),
       start_(nodes.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -236,9 +240,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
             fmt::format("{} <- {}: {}", caller, node, text));
     }
     const cluster::Exchange exchange{node, std::move(sent), reply};  // There is only one reply.
-    track_admin_command(exchange, before);
-    observe_reply(exchange);
-    track_writes(exchange, before);
+    after_reply(exchange, before);
     connections_[{node, connection}].record_reply(exchange.args, reply && reply->is_error());
     handler(reply);
   };
@@ -266,6 +268,12 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
     if (auto slot = protocol::parse_slot(args[2])) last_setslots_[*slot] = cluster.now();
   }
   return before;
+}
+
+void RunContext::after_reply(const cluster::Exchange& exchange, const NodeBefore& before) {
+  track_admin_command(exchange, before);
+  observe_reply(exchange);
+  track_writes(exchange, before);
 }
 
 void RunContext::track_admin_command(const cluster::Exchange& exchange, const NodeBefore& before) {

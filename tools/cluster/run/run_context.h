@@ -155,6 +155,17 @@ class RunContext {
                         const std::string& /*element*/) {}
   virtual void on_injection(const sim::Fault&) {}
 
+  struct NodeBefore {  // the receiver of a command, at the time when that is sent
+    DirectWrites::Request write = {};
+    std::optional<std::size_t> key_count = {};  // only for a write outside the tested cluster
+    bool was_up = false;
+  };
+
+  // What call() records about a command and about its reply, apart from the trace.
+  NodeBefore before_send(const std::string& node, const protocol::Args& args,
+                         const scenario::KeyWrite& write);
+  void after_reply(const cluster::Exchange& exchange, const NodeBefore& before);
+
   void update_id(const std::string& node);     // in `binding`
   void record_fault(const sim::Fault& fault);  // in active_faults()
 
@@ -162,14 +173,6 @@ class RunContext {
   std::function<void()> on_fault_;
 
  private:
-  struct NodeBefore {  // the receiver of a command, at the time when that is sent
-    DirectWrites::Request write = {};
-    std::optional<std::size_t> key_count = {};  // only for a write outside the tested cluster
-    bool was_up = false;
-  };
-
-  NodeBefore before_send(const std::string& node, const protocol::Args& args,
-                         const scenario::KeyWrite& write);
   void track_admin_command(const cluster::Exchange& exchange, const NodeBefore& before);
   void track_writes(const cluster::Exchange& exchange, const NodeBefore& before);
   bool is_member(const std::string& node);  // false while it is outside the tested cluster

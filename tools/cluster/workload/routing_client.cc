@@ -91,7 +91,11 @@ void RoutingClient::send_to(const std::string& node) {
 
 bool RoutingClient::follow(const protocol::Redirection& redirection) {
   std::string target = loop_.cluster().find_name(redirection.address);
-  if (aliases_.contains(redirection.address)) target = aliases_.at(redirection.address);
+  for (const Endpoint& node : loop_.cluster().endpoints()) {
+    if (target.empty() && !node.hostname.empty() &&
+        redirection.address == node.hostname + ":" + std::to_string(node.port))
+      target = node.name;
+  }
   if (target.empty() || ++redirections_ > kMaxClientRedirections) return false;
   if (!redirection.is_ask) owners_[redirection.slot] = target;
   const auto send = [this, target, is_ask = redirection.is_ask] {

@@ -56,11 +56,6 @@ class RoutingClient {
   // The same, if read() is known to fail.
   std::optional<protocol::Reply> read_while_down(const protocol::Args& args);
 
-  // Makes redirections to this "hostname:port" lead to `node`.
-  void add_address(const std::string& address, const std::string& node) {
-    aliases_[address] = node;
-  }
-
  private:
   std::string select_node(protocol::Slot slot) const;
   void send_to(const std::string& node);
@@ -72,7 +67,6 @@ class RoutingClient {
   ClientTiming timing_;
   std::uint32_t connection_;
   std::map<protocol::Slot, std::string> owners_;  // learned from MOVED replies
-  std::map<std::string, std::string> aliases_;    // node names by address
   std::size_t failures_ = 0;  // selects the node to ask if a slot's owner is unknown
   // The current command.
   protocol::Args args_;

@@ -55,140 +55,117 @@ std::string format_test_options(const test::ToolTestOptions& options) {
   return text;
 }
 
-using test::CampaignResult;
-using test::TestOutcome;
+using test::TestAnswer;
 using test::TestRun;
 using test::ToolTestOptions;
 using RunGroup = std::vector<const TestRun*>;
 
 constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
 
-bool is_incomplete(const TestOutcome& outcome) {
-  return outcome.timed_out || !outcome.inconclusive.empty();
+bool is_clean(const TestRun& run) {
+  return run.outcome.violations.empty() && run.accepted.empty() && run.outcome.is_complete;
 }
 
-bool is_clean(const TestOutcome& outcome) {
-  return outcome.violations.empty() && outcome.accepted.empty() && !is_incomplete(outcome);
-}
-
-std::set<std::string> list_violated_properties(const TestOutcome& outcome,
-                                               std::optional<sim::Severity> min_severity) {
+std::set<std::string> list_violated_properties(const TestRun& run, sim::Severity min_severity) {
   std::set<std::string> out;
-  for (const test::TestViolation& each : outcome.violations) {
+  for (const run::RunViolation& each : run.outcome.violations) {
     if (each.severity >= min_severity) out.insert(each.property);
   }
   return out;
 }
 
-RunGroup list_all_runs(const CampaignResult& result) {
-  RunGroup all;
-  for (const TestRun& run : result.baselines) all.push_back(&run);
-  for (const TestRun& run : result.runs) all.push_back(&run);
-  return all;
-}
-
-std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutcome&)) {
-  const RunGroup all = list_all_runs(result);
-  return static_cast<std::size_t>(std::ranges::count_if(all, test, &TestRun::outcome));
+std::size_t count_runs(const TestAnswer& result, bool (*test)(const TestRun&)) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      result.list_all_runs(), [&](const TestRun* run) { return test(*run); }));
 }
 
 // Whether only --accept keeps the run from failing.
-bool is_accepted_run(const ToolTestOptions& options, const TestOutcome& outcome) {
-  return !outcome.accepted.empty() && outcome.compute_status(options.fail_on) == Status::passed;
+bool is_accepted_run(const ToolTestOptions& options, const TestRun& run) {
+  return !run.accepted.empty() && run.compute_status(options.fail_on) == Status::passed;
 }
 
-// Returns the names of the `violations` or of the `accepted` ones, in all runs.
-std::set<std::string> list_failure_names(const CampaignResult& result,
-                                         std::vector<test::TestViolation> TestOutcome::* list) {
-  std::set<std::string> names;
+struct FailureNames {
+  std::set<std::string> accepted;
+  std::set<std::string> of_protocol, of_program;  // the others
+};
+
+FailureNames list_failure_names(const TestAnswer& result) {
+  FailureNames names;
   for (const TestRun& run : result.runs) {
-    for (const test::TestViolation& each : run.outcome.*list) names.insert(each.name);
+    for (const run::RunViolation& each : run.accepted)
+      names.accepted.insert(run.names.at(each.property));
+    for (const run::RunViolation& each : run.outcome.violations) {
+      if (const std::string* name = find_or_null(run.names, each.property))
+        (run.is_of_protocol(each) ? names.of_protocol : names.of_program).insert(*name);
+    }
   }
-  names.erase("");
   return names;
 }
 
 std::vector<std::string> list_unused_names(const ToolTestOptions& options,
-                                           const CampaignResult& result) {
-  const std::set<std::string> used = list_failure_names(result, &TestOutcome::accepted);
+                                           const TestAnswer& result) {
+  const std::set<std::string> used = list_failure_names(result).accepted;
   return filter_to_vector(options.accepted, [&](auto& name) { return !used.contains(name); });
 }
 
 // Returns "accepted 17 known failures", or "" if there are none.
-std::string describe_accepted(const CampaignResult& result) {
-  const std::size_t count = list_failure_names(result, &TestOutcome::accepted).size();
+std::string describe_accepted(const TestAnswer& result) {
+  const std::size_t count = list_failure_names(result).accepted.size();
   return count == 0 ? "" : "accepted " + format_count(count, "known failure");
 }
 
-// Says which of the `count` failures that can be accepted are the protocol's.
-std::string describe_failure_origins(const CampaignResult& result, std::size_t count) {
-  std::set<std::string> shared;
-  for (const TestRun& run : result.runs) {
-    for (const test::TestViolation& each : run.outcome.violations) {
-      if (!each.name.empty() && each.is_of_protocol) shared.insert(each.name);
-    }
+// The option has only the failures that any correct program has.
+std::string format_new_failures(const FailureNames& names) {
+  constexpr std::size_t kMaxNamesShown = 5;
+  const std::size_t own = names.of_program.size(), shared = names.of_protocol.size();
+  std::string text;
+  if (own > 0) {
+    text = "\nThese failures are the program's own, so look for a bug in it:\n";
+    for (const std::string& name : names.of_program | std::views::take(kMaxNamesShown))
+      text += "  " + name + "\n";
+    if (own > kMaxNamesShown)
+      text += fmt::format("  ({}; see --json)\n", format_count(own - kMaxNamesShown, "other name"));
   }
-  const std::string reason =
-      ": the program has sent them in their order, each only after the last one had succeeded.";
-  if (shared.size() == count)
-    return std::string("The documented steps share ") +
-           (count == 1 ? "this failure" : "all these failures") + reason;
-  const std::string advice =
-      "A name with 'program:' is of a run in which the program did something else, so look for a "
-      "bug in it first.";
-  if (shared.empty()) return advice;
-  return fmt::format("The documented steps share {} of these {} failures{} {}", shared.size(),
-                     count, reason, advice);
+  if (shared == 0) return text;
+  const std::string which = own > 0       ? format_count(shared, "other failure")
+                            : shared == 1 ? "this failure"
+                                          : "all these failures";
+  text += "\n" + wrap_text("", "The documented steps share " + which +
+                                   ": the program has sent them in their order, each only after "
+                                   "the last one had succeeded.");
+  return text +
+         fmt::format("\nIf the program cannot avoid {}, add this before '--':\n--accept {}\n",
+                     shared == 1 ? "this failure" : "these failures",
+                     fmt::join(names.of_protocol, ","));
 }
 
 // Says what to remove from --accept, and what to add. The option is one line, to be copied.
-std::string format_accept_advice(const ToolTestOptions& options, const CampaignResult& result) {
+std::string format_accept_advice(const ToolTestOptions& options, const TestAnswer& result) {
   if (result.runs.empty() && result.status == Status::failed)
     return options.accepted.empty() ? "" : "\nA failure without any fault cannot be accepted.\n";
   std::string text;
   if (const auto unused = list_unused_names(options, result); !unused.empty()) {
-    const bool is_sample =
-        !options.requested.empty() || result.coverage.points_run < result.coverage.points;
+    const bool is_sample = !options.requested.empty() || result.runs.size() < result.points;
     text = is_sample ? "\nThese entries of --accept did not occur, but not all faults were tried:\n"
                      : "\nThese entries of --accept did not occur, so you can remove them:\n";
     for (const std::string& name : unused) text += "  " + printable(name) + "\n";
   }
-  const std::set<std::string> names = list_failure_names(result, &TestOutcome::violations);
-  if (names.empty()) return text;
-  if (!options.requires_recovery())
-    text += "\n" + wrap_text("", describe_failure_origins(result, names.size()));
-  return text +
-         fmt::format("\nIf the program cannot avoid {}, add this before '--':\n--accept {}\n",
-                     names.size() == 1 ? "this failure" : "these failures", fmt::join(names, ","));
+  return text + format_new_failures(list_failure_names(result));
 }
 
-std::string format_test_violation(const test::TestViolation& violation) {
-  std::string text = format_violation(violation);
-  if (violation.key_count > 1 && violation.property == properties::kNoKeyLoss) {
-    text = fmt::format("{} are lost, such as {}", format_count(violation.key_count, "key"),
-                       printable(violation.key));
-  } else if (violation.key_count > 1) {
-    text += fmt::format(" ({} cannot be read correctly)", format_count(violation.key_count, "key"));
-  }
-  if (!violation.follows_success) return text;
-  const std::string& work = violation.skipped_work;  // what it had left undone at its exit
-  return fmt::format("the program exited with status 0{}, but {}",
-                     work.empty() ? "" : " although " + work, text);
-}
-
-std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
+std::string format_outcome(const ToolTestOptions& options, const TestRun& run) {
   std::string text;
-  for (const test::TestViolation& each : outcome.violations) {
-    std::string detail = format_test_violation(each);
+  for (const run::RunViolation& each : run.outcome.violations) {
+    std::string detail = describe_failure(run, each);
     if (!each.excuse.empty()) detail += ", because " + format_excuse(each.excuse);
     const auto colour = each.severity >= options.fail_on ? red : yellow;
     text += format_banner(colour(to_upper(sim::severity_name(each.severity))), detail);
   }
-  for (const test::TestViolation& each : outcome.accepted)
-    text += format_banner(yellow("ACCEPTED"), format_test_violation(each));
-  for (const std::string& reason : outcome.inconclusive)
+  for (const run::RunViolation& each : run.accepted)
+    text += format_banner(yellow("ACCEPTED"), describe_failure(run, each));
+  for (const std::string& reason : run.outcome.unchecked)
     text += format_banner(yellow("INCONCLUSIVE"), reason);
-  if (outcome.timed_out) {
+  if (run.timed_out) {
     std::string advice = fmt::format("the program made no progress for {} s; raise --timeout",
                                      options.timeout_seconds);
     if (!options.controller) advice += ", or use --controller if it never exits";
@@ -198,21 +175,20 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
 }
 
 std::string format_run_causes(const TestRun& run) {
-  return format_answer_line("Cause", join(run.outcome.causes, "\n"));
+  return format_answer_line("Cause", join(run.causes, "\n"));
 }
 
 // Returns the options that select the seed and the faults of a run.
 std::string format_run_selection(const TestRun& run) {
   std::vector<std::string> words;
-  if (run.request.seed != 1) words = {fmt::format("--seed {}", run.request.seed)};
-  if (run.request.faults.empty()) words.emplace_back("--seeds 1 --faults 0");
-  for (const test::TestFault& fault : run.request.faults) {
+  if (run.plan.seed != 1) words = {fmt::format("--seed {}", run.plan.seed)};
+  if (run.plan.faults.empty()) words.emplace_back("--seeds 1 --faults 0");
+  for (const test::TestFault& fault : run.plan.faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers)
       words.push_back("--inject " + shell_quote(serve::format_trigger(trigger)));
   }
   // If `slotlab test` stopped the program early, the replay must stop it at the same command.
-  if (run.outcome.stopped_at != 0)
-    words.push_back(fmt::format("--inject '{} abort'", run.outcome.stopped_at));
+  if (run.stopped_at != 0) words.push_back(fmt::format("--inject '{} abort'", run.stopped_at));
   return join_with_spaces(words);
 }
 
@@ -221,11 +197,10 @@ std::string format_run_groups(const ToolTestOptions& options, const std::vector<
   std::map<std::pair<std::pair<sim::Severity, OutcomeKind>, std::string>, RunGroup, std::greater<>>
       groups;
   for (const TestRun& run : runs) {
-    if (is_incomplete(run.outcome) && run.outcome.severity() != sim::Severity::permanent) {
-      groups[{{sim::Severity::permanent, {}},
-              run.outcome.timed_out ? "unknown: timeout" : "unknown"}]
+    if (!run.outcome.is_complete && run.severity() != sim::Severity::permanent) {
+      groups[{{sim::Severity::permanent, {}}, run.timed_out ? "unknown: timeout" : "unknown"}]
           .push_back(&run);
-    } else if (!is_clean(run.outcome) && !is_accepted_run(options, run.outcome)) {
+    } else if (!is_clean(run) && !is_accepted_run(options, run)) {
       const auto& worst =
           *std::ranges::max_element(run.outcome.violations, {}, &properties::Violation::rank);
       groups[{worst.rank(), fmt::format("{}: {} ({})", outcome_name(worst.outcome()),
@@ -242,17 +217,17 @@ std::string format_run_groups(const ToolTestOptions& options, const std::vector<
                        format_run_selection(*each.second[0])};
   });
   const TestRun& worst = *groups.begin()->second.front();
-  const std::vector<std::string>& causes = worst.outcome.causes;
+  const std::vector<std::string>& causes = worst.causes;
   return format_failure_kinds(kinds, "runs") + "\n" +
          format_answer_line(
-             "Example", causes.empty() ? "" : worst.request.faults.back().text + ": " + causes[0]) +
+             "Example", causes.empty() ? "" : worst.plan.faults.back().text + ": " + causes[0]) +
          "Details    " + format_replay_command(options, worst) + "\n";
 }
 
 // Returns the faults at the command with this number, as a suffix of its line, or "".
 std::string mark_faults(const TestRun& run, std::uint64_t number) {
   std::vector<std::string> actions;
-  for (const test::TestFault& fault : run.request.faults) {
+  for (const test::TestFault& fault : run.plan.faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       constexpr const char* kTimings[] = {"", " midway", " after"};
       if (trigger.command != number) continue;
@@ -274,7 +249,7 @@ std::string format_command_log(const TestRun& run) {
       return fault.command() <= number + 2 && number <= fault.command() + 2;
     };
     if (std::min(number - 1, count - number) >= kMaxCommandsShown / 2 &&
-        std::ranges::none_of(run.request.faults, is_near)) {
+        std::ranges::none_of(run.plan.faults, is_near)) {
       ++omitted;
       continue;
     }
@@ -288,8 +263,8 @@ std::string format_command_log(const TestRun& run) {
 }
 
 std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
-  if (run.outcome.compute_status(options.fail_on) == Status::passed) return "";
-  std::string_view output = run.outcome.output;
+  if (run.compute_status(options.fail_on) == Status::passed) return "";
+  std::string_view output = run.output;
   if (output.ends_with('\n')) output.remove_suffix(1);
   if (output.empty()) return "Program output: none\n";
   return fmt::format("Program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
@@ -297,29 +272,28 @@ std::string format_program_output(const ToolTestOptions& options, const TestRun&
 
 std::string format_test_run(const ToolTestOptions& options, const TestRun& run) {
   std::string text = fmt::format(
-      "{} (seed {}): {}, {}\n",
-      run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
-      format_count(run.faultable_count, "command"), run.outcome.termination);
-  if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
-  return text + format_outcome(options, run.outcome) + format_run_causes(run) +
+      "{} (seed {}): {}, {}\n", run.plan.faults.empty() ? "Without faults" : "With injected faults",
+      run.plan.seed, format_count(run.faultable_count, "command"), run.termination);
+  if (is_clean(run)) return text + "no slot, key or write is lost, no slot is left open\n";
+  return text + format_outcome(options, run) + format_run_causes(run) +
          format_program_output(options, run);
 }
 
 // Returns the first worst baseline. Failing ranks above incomplete; severity breaks ties.
-const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
+const TestRun& select_baseline(const ToolTestOptions& options, const TestAnswer& result) {
   return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
-    const bool fails = run.outcome.severity() >= options.fail_on;
-    return std::tuple(fails, is_incomplete(run.outcome), run.outcome.severity());
+    const bool fails = run.severity() >= options.fail_on;
+    return std::tuple(fails, !run.outcome.is_complete, run.severity());
   });
 }
 
 // Returns the run whose commands the JSON lists: that of --inject (`requested`), or a baseline.
-const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
+const TestRun& select_listed_run(const ToolTestOptions& options, const TestAnswer& result) {
   const bool is_requested = !options.requested.empty() && !result.runs.empty();
   return is_requested ? result.runs.front() : select_baseline(options, result);
 }
 
-std::string describe_missing_runs(const CampaignResult& result) {
+std::string describe_missing_runs(const TestAnswer& result) {
   if (result.missing > 0) {
     return fmt::format("interrupted after {} of {} with faults", format_number(result.runs.size()),
                        format_count(result.runs.size() + result.missing, "run"));
@@ -331,15 +305,15 @@ std::string describe_missing_runs(const CampaignResult& result) {
 std::string format_run_totals(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
   std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};  // Always shown.
   for (const TestRun& run : runs) {
-    const auto severity = run.outcome.severity();
-    if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
+    const auto severity = run.severity();
+    if (!run.outcome.is_complete && severity != sim::Severity::permanent) {
       ++counts["inconclusive"];
-    } else if (is_accepted_run(options, run.outcome)) {
+    } else if (is_accepted_run(options, run)) {
       ++counts["accepted"];
     } else if (severity) {
       ++counts[sim::severity_name(*severity)];
     } else {
-      ++counts[run.outcome.inapplicable.empty() ? "clean" : "inapplicable"];
+      ++counts[run.inapplicable.empty() ? "clean" : "inapplicable"];
     }
   }
   std::vector<std::string> parts;
@@ -351,24 +325,23 @@ std::string format_run_totals(const ToolTestOptions& options, const std::vector<
 }
 
 // Counts the runs in which `slotlab test` stopped the program some commands after the fault.
-std::size_t count_shortened_runs(const CampaignResult& result) {
-  return count_runs(result, [](const TestOutcome& each) { return each.stopped_at != 0; });
+std::size_t count_shortened_runs(const TestAnswer& result) {
+  return count_runs(result, [](const TestRun& each) { return each.stopped_at != 0; });
 }
 
-std::size_t count_real_time_runs(const CampaignResult& result) {
-  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time(); });
+std::size_t count_real_time_runs(const TestAnswer& result) {
+  return count_runs(result, [](const TestRun& each) { return each.used_real_time(); });
 }
 
-std::string format_test_coverage(const ToolTestOptions& options, const CampaignResult& result) {
-  const test::Coverage& coverage = result.coverage;
+std::string format_test_coverage(const ToolTestOptions& options, const TestAnswer& result) {
   std::vector<std::string> parts = {format_count(result.baselines.size(), "seed")};
-  if (options.requested.empty() && coverage.points > 0) {
-    parts.push_back(fmt::format("{} of {}", format_number(coverage.points_run),
-                                format_count(coverage.points, "fault point")));
-    parts.push_back(fmt::format("{} of {} of equivalent points", format_number(coverage.groups_run),
-                                format_count(coverage.groups, "group")));
+  if (options.requested.empty() && result.points > 0) {
+    parts.push_back(fmt::format("{} of {}", format_number(result.runs.size()),
+                                format_count(result.points, "fault point")));
+    parts.push_back(fmt::format("{} of {} of equivalent points", format_number(result.groups_run),
+                                format_count(result.groups, "group")));
   }
-  if (const std::uint64_t writes = result.baselines.front().outcome.client_writes) {
+  if (const std::uint64_t writes = result.baselines.front().client_writes) {
     parts.push_back(format_count(writes, "client write") + " in the first run");
   }
   std::string text = wrap_list("Coverage   ", parts);
@@ -384,7 +357,7 @@ std::string format_test_coverage(const ToolTestOptions& options, const CampaignR
 
 // Returns the names of the read commands that the model does not implement, from the runs without
 // faults. Writes are omitted, because an unimplemented write already affects the verdict.
-std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
+std::set<std::string> list_unmodelled_commands(const TestAnswer& result) {
   std::set<std::string> names;
   for (const TestRun& run : result.baselines) {
     for (const test::ToolCommand& command : run.commands) {
@@ -395,25 +368,24 @@ std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   return names;
 }
 
-std::string format_caveats_of_pass(const ToolTestOptions& options, const CampaignResult& result) {
+std::string format_caveats_of_pass(const ToolTestOptions& options, const TestAnswer& result) {
   std::string text;
-  if (result.coverage.groups_run < result.coverage.groups) {
+  if (result.groups_run < result.groups) {
     text += fmt::format("Only a sample: --budget covers {} of {} of fault points.\n",
-                        format_number(result.coverage.groups_run),
-                        format_count(result.coverage.groups, "group"));
+                        format_number(result.groups_run), format_count(result.groups, "group"));
   }
-  if (count_runs(result, [](const TestOutcome& each) { return !each.violations.empty(); }) > 0) {
+  if (count_runs(result, [](const TestRun& each) { return !each.outcome.violations.empty(); }) >
+      0) {
     text += fmt::format("Violations milder than {} do not fail the test; see --fail-on.\n",
                         sim::severity_name(options.fail_on));
   }
   return text;
 }
 
-std::vector<std::string> list_unchecked(const ToolTestOptions& options,
-                                        const CampaignResult& result) {
+std::vector<std::string> list_unchecked(const ToolTestOptions& options, const TestAnswer& result) {
   std::vector<std::string> out;
   const TestRun& baseline = result.baselines.front();
-  if (baseline.outcome.client_writes == 0) {
+  if (baseline.client_writes == 0) {
     out.emplace_back(options.traffic ? "concurrent client writes (none succeeded)"
                                      : "concurrent client writes (--traffic)");
   }
@@ -438,7 +410,7 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
     out.push_back(fmt::format("the end of {} stopped at least {} commands after the fault",
                               format_count(count, "run"), test::kShortenedTail));
   }
-  const auto skips_search = [](const TestOutcome& each) { return each.search_skipped; };
+  const auto skips_search = [](const TestRun& each) { return each.search_skipped; };
   if (const std::size_t count = count_runs(result, skips_search)) {
     const std::string runs = format_count(count, "run");
     out.push_back("other orders of gossip after the program ends (" + runs + ")");
@@ -447,34 +419,34 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
 }
 
 Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
-  const TestOutcome& outcome = run.outcome;
-  const Status status = outcome.compute_status(options.fail_on);
+  const Status status = run.compute_status(options.fail_on);
   Json faults = Json::array(), violations = Json::array();
-  for (const test::TestFault& fault : run.request.faults) {
+  for (const test::TestFault& fault : run.plan.faults) {
     faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
   }
-  for (const test::TestViolation& each : outcome.violations) {
+  for (const run::RunViolation& each : run.outcome.violations) {
     violations.push_back({{"property", each.property},
                           {"severity", sim::severity_name(each.severity)},
-                          {"text", format_test_violation(each)},
-                          {"name", text_or_null(each.name)},
-                          {"documented_steps", each.is_of_protocol},
+                          {"text", describe_failure(run, each)},
+                          {"name", text_or_null(find_or_default(run.names, each.property))},
+                          {"documented_steps", run.is_of_protocol(each)},
                           {"excuse", text_or_null(format_excuse(each.excuse))}});
   }
-  return {{"seed", run.request.seed},
+  return {{"seed", run.plan.seed},
           {"faults", std::move(faults)},
           {"status", result_status_name(status)},
-          {"severity", severity_or_null(outcome.severity())},
+          {"severity", severity_or_null(run.severity())},
           {"commands", run.faultable_count},
-          {"termination", outcome.termination},
-          {"client_writes", outcome.client_writes},
+          {"termination", run.termination},
+          {"client_writes", run.client_writes},
           {"violations", std::move(violations)},
-          {"accepted", map_to_vector(outcome.accepted, &test::TestViolation::name)},
-          {"violated", list_violated_properties(outcome, sim::Severity::documented)},
-          {"inconclusive", outcome.inconclusive},
-          {"inapplicable", outcome.inapplicable},
-          {"causes", outcome.causes},
-          {"output", status == Status::passed ? Json() : Json(outcome.output)},
+          {"accepted",
+           map_to_vector(run.accepted, [&](auto& each) { return run.names.at(each.property); })},
+          {"violated", list_violated_properties(run, sim::Severity::documented)},
+          {"inconclusive", run.outcome.unchecked},
+          {"inapplicable", run.inapplicable},
+          {"causes", run.causes},
+          {"output", status == Status::passed ? Json() : Json(run.output)},
           {"replay", format_replay_command(options, run)}};
 }
 
@@ -490,8 +462,8 @@ std::string describe_tested_size(const scenario::Scenario& scenario) {
                      format_count(scenario::count_keys(scenario).size(), "slot"));
 }
 
-// `report` must have its findings and what was not checked.
-std::string format_test_banner(const ToolTestOptions& options, const CampaignResult& result,
+// `report` must have what was not checked.
+std::string format_test_banner(const ToolTestOptions& options, const TestAnswer& result,
                                const Report& report) {
   std::vector<std::string> clauses;  // The first says why the result is incomplete, if it is.
   if (result.status == Status::inconclusive && !report.unchecked.empty())
@@ -502,9 +474,9 @@ std::string format_test_banner(const ToolTestOptions& options, const CampaignRes
   clauses.push_back(fmt::format("tested {} without faults and {} with faults",
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
-  std::vector<test::TestViolation> all;
-  for (const TestRun* run : list_all_runs(result)) {
-    if (!is_accepted_run(options, run->outcome)) append_range(all, run->outcome.violations);
+  std::vector<run::RunViolation> all;
+  for (const TestRun* run : result.list_all_runs()) {
+    if (!is_accepted_run(options, *run)) append_range(all, run->outcome.violations);
   }
   const std::optional<properties::Violation> documented = find_documented_damage(all);
   const std::string accepted = describe_accepted(result);
@@ -517,19 +489,19 @@ std::string format_test_banner(const ToolTestOptions& options, const CampaignRes
     return format_banner(yellow("NO NEW FAILURE"), join(clauses, "\n"));
   }
   if (!accepted.empty()) clauses.push_back(accepted);
-  if (report.findings.empty()) return format_sample_banner(result.status, documented, clauses);
-  const test::TestViolation worst = std::ranges::max(all, {}, &properties::Violation::rank);
-  return format_sample_banner(result.status, worst, clauses, format_test_violation(worst));
+  if (result.findings.empty()) return format_sample_banner(result.status, documented, clauses);
+  const Finding& worst = *std::ranges::max_element(
+      result.findings, {}, [](const Finding& each) { return each.violation.rank(); });
+  return format_sample_banner(result.status, worst.violation, clauses, worst.headline);
 }
 
-std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
+std::string format_campaign(const ToolTestOptions& options, const TestAnswer& result) {
   std::string text;
   if (result.status == Status::passed) text += format_caveats_of_pass(options, result);
   const TestRun& baseline = select_baseline(options, result);
-  if (!is_clean(baseline.outcome) || result.runs.empty())
-    text += "\n" + format_test_run(options, baseline);
+  if (!is_clean(baseline) || result.runs.empty()) text += "\n" + format_test_run(options, baseline);
   const bool is_single_run = !options.requested.empty() || options.max_faults == 0;
-  if (baseline.request.seed != options.seed || (result.runs.empty() && !is_single_run))
+  if (baseline.plan.seed != options.seed || (result.runs.empty() && !is_single_run))
     text += "Details    " + format_replay_command(options, baseline) + "\n";
   if (is_single_run) {
     if (!result.runs.empty()) text += "\n" + format_test_run(options, result.runs.front());
@@ -545,24 +517,27 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
          format_accept_advice(options, result);
 }
 
-Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+Json campaign_details_to_json(const ToolTestOptions& options, const TestAnswer& result) {
   const auto run_to_json = [&](const TestRun& run) { return test_run_to_json(options, run); };
   Json commands = Json::array();
   for (const test::ToolCommand& command : select_listed_run(options, result).faultable_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
+  const FailureNames names = list_failure_names(result);
+  std::set<std::string> unaccepted = names.of_protocol;
+  unaccepted.insert(names.of_program.begin(), names.of_program.end());
   return {{"target", options.scenario.file},
           {"program", options.program},
           {"interrupted", result.missing > 0},
           {"runs_planned", result.runs.size() + result.missing},
           {"coverage",
-           {{"points", result.coverage.points},
-            {"points_run", result.coverage.points_run},
-            {"groups", result.coverage.groups},
-            {"groups_run", result.coverage.groups_run},
+           {{"points", result.points},
+            {"points_run", result.runs.size()},
+            {"groups", result.groups},
+            {"groups_run", result.groups_run},
             {"shortened_runs", count_shortened_runs(result)}}},
-          {"accepted", list_failure_names(result, &TestOutcome::accepted)},
-          {"unaccepted", list_failure_names(result, &TestOutcome::violations)},
+          {"accepted", names.accepted},
+          {"unaccepted", unaccepted},
           {"unused", list_unused_names(options, result)},
           {"real_time_runs", count_real_time_runs(result)},
           {"commands", std::move(commands)},
@@ -571,7 +546,7 @@ Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResu
 }
 
 std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
-                                            const CampaignResult& result) {
+                                            const TestAnswer& result) {
   std::vector<TestReportCase> cases;
   const auto add = [&](const std::string& name, ExitStatus status, const std::string& text) {
     cases.push_back({.file = options.scenario.file,
@@ -581,18 +556,18 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
                      .summary = text.substr(0, text.find('\n')),
                      .text = text});
   };
-  for (const TestRun* run : list_all_runs(result)) {
-    const ExitStatus status = to_exit_status(run->outcome.compute_status(options.fail_on));
-    if (status == ExitStatus::success && !run->outcome.inapplicable.empty()) continue;
-    std::string name = fmt::format("seed {}", run->request.seed);
-    for (const test::TestFault& fault : run->request.faults) {
+  for (const TestRun* run : result.list_all_runs()) {
+    const ExitStatus status = to_exit_status(run->compute_status(options.fail_on));
+    if (status == ExitStatus::success && !run->inapplicable.empty()) continue;
+    std::string name = fmt::format("seed {}", run->plan.seed);
+    for (const test::TestFault& fault : run->plan.faults) {
       name += fmt::format(", command {}: {}", fault.command(), fault.text);
     }
     add(name, status,
-        strip_colours(format_outcome(options, run->outcome)) + format_run_causes(*run) +
+        strip_colours(format_outcome(options, *run)) + format_run_causes(*run) +
             format_program_output(options, *run) + format_replay_command(options, *run));
-    if (status == ExitStatus::failure) cases.back().severity = run->outcome.severity();
-    if (is_accepted_run(options, run->outcome)) cases.back().note = "accepted";
+    if (status == ExitStatus::failure) cases.back().severity = run->severity();
+    if (is_accepted_run(options, *run)) cases.back().note = "accepted";
   }
   if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
     add("remaining runs", ExitStatus::inconclusive, reason);
@@ -600,27 +575,15 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
   return cases;
 }
 
-// Counts each failing violation in the finding for its property and severity. The first such run
-// supplies the text of the finding. Also adds what the run left unchecked to `report`.
-void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
-  for (const test::TestViolation& each : run.outcome.violations) {
-    if (each.severity < options.fail_on) continue;
-    auto found = std::ranges::find_if(report.findings, [&](const ReportedFinding& other) {
-      return other.property == each.property && other.severity == each.severity;
-    });
-    if (found == report.findings.end()) {
-      found = report.findings.insert(found, {.property = each.property,
-                                             .severity = each.severity,
-                                             .outcome = format_test_violation(each),
-                                             .cause = join_with_spaces(run.outcome.causes),
-                                             .seed = run.request.seed,
-                                             .commands = {format_replay_command(options, run)}});
-    }
-    found->details["runs"] = found->details.value("runs", 0) + 1;
-  }
-  for (const auto& reason : run.outcome.inconclusive) append_if_absent(report.unchecked, reason);
-  if (run.outcome.timed_out)
-    append_if_absent(report.unchecked, "the end of a run that timed out is unknown");
+ReportedFinding report_test_finding(const ToolTestOptions& options, const TestAnswer& result,
+                                    const Finding& finding) {
+  return {.property = finding.violation.property,
+          .severity = finding.violation.severity,
+          .outcome = finding.headline,
+          .cause = join_with_spaces(map_to_vector(finding.story, &StoryLine::text)),
+          .seed = finding.seed,
+          .commands = {format_replay_command(options, result.find_run(finding))},
+          .details = {{"runs", finding.runs}}};
 }
 
 }  // namespace
@@ -633,7 +596,7 @@ std::string format_replay_command(const test::ToolTestOptions& options, const te
   return text;
 }
 
-Report make_test_report(const ToolTestOptions& options, const CampaignResult& result) {
+Report make_test_report(const ToolTestOptions& options, const TestAnswer& result) {
   Report report{.format = "slotlab-test/4",
                 .status = result.status,
                 .assumptions = result.assumptions,
@@ -641,9 +604,13 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
                 .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
+  for (const Finding& finding : result.findings)
+    report.findings.push_back(report_test_finding(options, result, finding));
   std::set<std::string> unchecked_keys;
-  for (const TestRun* run : list_all_runs(result)) {
-    add_test_run(options, *run, report);
+  for (const TestRun* run : result.list_all_runs()) {
+    for (const auto& reason : run->outcome.unchecked) append_if_absent(report.unchecked, reason);
+    if (run->timed_out)
+      append_if_absent(report.unchecked, "the end of a run that timed out is unknown");
     unchecked_keys.insert(run->outcome.unchecked_keys.begin(), run->outcome.unchecked_keys.end());
   }
   append_range(report.unchecked, list_unchecked(options, result));

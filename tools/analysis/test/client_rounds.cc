@@ -1,4 +1,4 @@
-#include "tools/analysis/test/traffic.h"
+#include "tools/analysis/test/client_rounds.h"
 
 #include <fmt/format.h>
 
@@ -12,9 +12,8 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::uint32_t kFirstTrafficConnection = 0x40000000;  // above the IDs of real clients
-constexpr sim::Duration kReplyWait = sim::milliseconds(20);    // covers several redirections
-constexpr sim::Duration kFinalReplyWait = sim::seconds(200);   // exceeds the client's timeouts
+constexpr sim::Duration kReplyWait = sim::milliseconds(20);   // covers several redirections
+constexpr sim::Duration kFinalReplyWait = sim::seconds(200);  // exceeds the client's timeouts
 constexpr std::size_t kDefaultKeysPerSlot = 4;
 
 bool has_values(const protocol::Args& args) { return args[0].ends_with("SET"); }  // SET or MSET
@@ -31,16 +30,11 @@ std::optional<std::string> derive_new_key(const std::string& key) {
 
 }  // namespace
 
-Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
-                 cluster::Monitor& monitor, const RunPosition& position, TestOutcome& outcome)
-    : history_(monitor.history()),
-      loop_(cluster, kFirstTrafficConnection),
-      client_(loop_, [this, &monitor](const auto& each) { report(monitor.record_reply(each)); }),
-      position_(position),
-      outcome_(outcome) {
-  for (const cluster::Endpoint& node : cluster.endpoints()) {  // redirections may use hostnames
-    client_.add_address(fmt::format("{}:{}", node.hostname, node.port), node.name);
-  }
+ClientRounds::ClientRounds(const ToolTestOptions& options, run::RunContext& context,
+                           std::function<void(properties::Violation)> report)
+    : context_(context),
+      client_(context.loop, std::bind_front(&run::RunContext::observe_reply, &context)),
+      report_(std::move(report)) {
   if (options.traffic) add_default_client();
   for (const scenario::SessionSpec& session : options.scenario.clients.sessions) {
     for (const client::ProgramItem& item : session.program) {
@@ -49,11 +43,10 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
   }
   // Neither the scenario nor its clients set a TTL, so every key is checked for having none.
   values_.ttl_suspects = values_.list_scenario_keys();
-  key_slots_ = values_.list_slots();
 }
 
 // For each slot, adds writes of a few evenly spaced keys, and a DEL and a SET of one new key.
-void Traffic::add_default_client() {
+void ClientRounds::add_default_client() {
   if (values_.list_keys().empty()) {
     throw InputError("the scenario has no keys for the traffic; add 'keys' to a slot that moves");
   }
@@ -73,7 +66,7 @@ void Traffic::add_default_client() {
   }
 }
 
-void Traffic::add_command(protocol::Args command) {
+void ClientRounds::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
   const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
   for (std::size_t i = 1; i < command.size(); i += count_args_per_key(command)) {
@@ -83,11 +76,11 @@ void Traffic::add_command(protocol::Args command) {
   if (is_write) commands_.push_back(std::move(command));
 }
 
-bool Traffic::await_reply(sim::Duration limit) {
-  return loop_.run(limit, [this] { return !is_pending_; });
+bool ClientRounds::await_reply(sim::Duration limit) {
+  return context_.loop.run(limit, [this] { return !is_pending_; });
 }
 
-void Traffic::run_round(std::optional<protocol::Slot> slot) {
+void ClientRounds::run_round(std::optional<protocol::Slot> slot) {
   if (!await_reply({})) return;  // the command of an earlier round is still blocked
   for (std::size_t count = 0; count < commands_.size(); ++count) {
     const protocol::Args& args = commands_[next_command_++ % commands_.size()];
@@ -98,7 +91,7 @@ void Traffic::run_round(std::optional<protocol::Slot> slot) {
 }
 
 // A write would hide a lost value or a TTL, so it is sent only right after these reads succeed.
-bool Traffic::try_read_keys(const protocol::Args& write) {
+bool ClientRounds::try_read_keys(const protocol::Args& write) {
   for (std::size_t i = 1; i < write.size(); i += count_args_per_key(write)) {
     if (!try_execute({"GET", write[i]})) return false;
     if (watches_ttls_ && !try_execute({"PTTL", write[i]})) return false;
@@ -107,7 +100,7 @@ bool Traffic::try_read_keys(const protocol::Args& write) {
 }
 
 // Returns false if the command fails or is blocked.
-bool Traffic::try_execute(protocol::Args args) {
+bool ClientRounds::try_execute(protocol::Args args) {
   for (std::size_t i = 2; has_values(args) && i < args.size(); i += 2) {
     args[i] += fmt::format("#{}", ++sent_values_);  // makes the value unique
   }
@@ -116,22 +109,16 @@ bool Traffic::try_execute(protocol::Args args) {
   return await_reply(kReplyWait) && has_succeeded_;
 }
 
-void Traffic::report(const std::optional<properties::Violation>& violation) {
-  if (violation) outcome_.add(position_.locate(*violation));
-}
-
-void Traffic::on_reply(const cluster::Exchange& exchange) {
+void ClientRounds::on_reply(const cluster::Exchange& exchange) {
   is_pending_ = false;
   has_succeeded_ = exchange.succeeded();
   const protocol::Args& args = exchange.args;
-  if (args[0] == "PTTL") return report(check_ttl(history_, args[1], exchange.reply));
-  if (args[0] == "GET") {
+  if (args[0] == "PTTL" || args[0] == "GET") {
     if (!exchange.succeeded()) return;
-    auto violation = history_.check_read(args[1], *exchange.reply);
-    // The program is not to blame for a wrong read before its first mutating command.
-    if (violation && position_.command == 0)
-      violation->set_rating(properties::classify({.predates_task = true}));
-    return report(violation);
+    const auto violation = args[0] == "GET" ? history_.check_read(args[1], *exchange.reply)
+                                            : check_ttl(history_, args[1], exchange.reply);
+    if (violation) report_(*violation);
+    return;
   }
   if (exchange.succeeded()) ++acknowledged_writes_;
   for (std::size_t i = 1; i < args.size(); i += count_args_per_key(args)) {
@@ -140,14 +127,11 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   }
 }
 
-cluster::RoutingClient& Traffic::finish() {
-  await_reply(kFinalReplyWait);
-  return client_;
-}
+void ClientRounds::finish() { await_reply(kFinalReplyWait); }
 
 // client_.read() retries any command, which is safe for a SET of the value just read. A failure
 // counts only if a GET still works: otherwise the cluster is down, and another check reports why.
-void Traffic::report_unwritable_slots() {
+void ClientRounds::report_unwritable_slots() {
   if (std::ranges::none_of(commands_, has_values)) return;
   std::set<protocol::Slot> rewritten;
   for (const cluster::KnownKey known : values_.list_keys()) {
@@ -158,17 +142,9 @@ void Traffic::report_unwritable_slots() {
     rewritten.insert(known.slot);
     if (client_.read({"SET", key, value->text})) continue;
     const bool is_readable = client_.read({"GET", key}).has_value();
-    if (is_readable) outcome_.add({{.property = properties::kSlotsServed, .key = key}});
+    if (is_readable)
+      context_.record_violation({{.property = properties::kSlotsServed, .key = key}});
   }
-}
-
-std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
-  for (const std::string& key : values_.list_scenario_keys()) {
-    if (values_.is_unchecked(key)) continue;
-    const bool must_exist = !values_.find_register(key)->possible_values().contains(std::nullopt);
-    if (must_exist && count_copies_on_masters(key, snapshot) == 0) return key;
-  }
-  return std::nullopt;
 }
 
 }  // namespace slotlab::test

@@ -6,7 +6,8 @@
 #         with: {path: scenarios}
 #
 # With `server: src/valkey-server`, it builds the merge base of a pull request instead, and compares
-# the two servers. That needs a checkout with `fetch-depth: 0`. If the server was built with
+# the two servers. The job's summary says whether the new one is worse, and how they differ.
+# That needs a checkout with `fetch-depth: 0`. If the server was built with
 # `make gcov`, it then lists the changed lines that no run has executed.
 #
 # The action downloads the static binary of a release. Without one, it builds the source that it
@@ -29,7 +30,7 @@ inputs:
     description: The command that builds the server of the merge base
     default: make -j8
   accept:
-    description: The names of intended differences, separated by commas
+    description: The names of intended differences and of accepted damage, separated by commas
   runs:
     description: A script or scenario that the two servers execute in addition to the built-in runs
   release:
@@ -75,7 +76,10 @@ runs:
         find . -name '*.gcda' -delete  # counters of other tests
         status=0
         "$directory/slotlab" compare "./$BINARY" --against "$old/$BINARY" \
-          ${ACCEPT:+--accept "$ACCEPT"} ${RUNS:+--run "$RUNS"} || status=$?
+          ${ACCEPT:+--accept "$ACCEPT"} ${RUNS:+--run "$RUNS"} >"$RUNNER_TEMP/compare.txt" ||
+          status=$?
+        cat "$RUNNER_TEMP/compare.txt"
+        sed 's/^/    /' "$RUNNER_TEMP/compare.txt" >>"${GITHUB_STEP_SUMMARY:-/dev/null}"
         if [[ -n $(find . -name '*.gcda' -print -quit) ]]; then
           if ! { command -v gcovr && command -v diff-cover; } >/dev/null; then
             sudo=$(command -v sudo || true)

@@ -11,6 +11,8 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <map>
+#include <mutex>
 #include <sstream>
 
 #include "models/scenario/builtin.h"
@@ -218,6 +220,12 @@ std::string read_file(const std::string& path, std::size_t max_bytes) {
       !is_yaml(std::filesystem::canonical(path, error)) && !error) {
     throw InputError(path, {}, "a symbolic link to another kind of file; expected a scenario file");
   }
+  // A pipe can be read only once, but a command may load its file several times.
+  static std::map<std::string, std::string> pipes;
+  static std::mutex pipes_mutex;
+  const std::lock_guard guard(pipes_mutex);
+  const bool is_pipe = std::filesystem::is_fifo(path, error);
+  if (is_pipe && pipes.contains(path)) return pipes.at(path);
   std::ifstream in(path, std::ios::binary);
   const int open_errno = errno;
   if (!in && open_errno == ENOENT) {
@@ -237,6 +245,7 @@ std::string read_file(const std::string& path, std::size_t max_bytes) {
     throw InputError(path, {},
                      fmt::format("larger than {} bytes ({} MiB)", max_bytes, max_bytes >> 20));
   }
+  if (is_pipe) pipes[path] = bytes;
   return bytes;
 }
 

@@ -86,6 +86,7 @@ endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(compare_server_test ARGS -k command LABELS slow live)
+  slotlab_pytest(live_damage FILE damage_test.py LABELS slow live)
   slotlab_pytest(live_field FILE field_test.py LABELS slow live)
   slotlab_pytest(live_incidents FILE incidents_test.py LABELS slow live)
   slotlab_pytest(live_needs FILE needs_test.py LABELS slow live)

@@ -77,6 +77,6 @@ expect: {no-key-loss: violated, slot-has-owner: violated}
 """)
     server = install_server("redis-7.0.15")
     args = ["check", path, "--server", server, "--runs", 1, "--against"]
-    slotlab.expect(0, "the old binary fails too", *args, server)
+    slotlab.expect(0, "NOT WORSE", *args, server)
     (finding,) = slotlab.json(*args, install_server("redis-7.2.11"), status=1)["findings"]
-    assert finding["property"] == "slot-has-owner"
+    assert finding["kind"] == "unowned-slots"

@@ -257,7 +257,7 @@ std::pair<Json, Json> make_searched_run(const std::string& dialect) {
 
 TEST(Outcomes, AreWhatAClientFinds) {
   const char* const path = std::getenv("SLOTLAB_SERVER");
-  const auto servers = path ? make_servers(cli::make_campaign_options({path}, {})) : nullptr;
+  const auto servers = path ? make_servers({cli::load_servers({path})}) : nullptr;
   const frequency::Backend backend =
       servers ? servers->make_backend() : frequency::make_model_backend();
   std::map<std::string, int> counts;

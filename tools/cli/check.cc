@@ -62,10 +62,9 @@ WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
 }
 
 // Returns the option that leaves out the timed runs, or null. --stop-at and --goal ask about one
-// run, and --against about a difference.
+// run.
 const char* find_option_without_timed_runs(const CheckOptions& options) {
   if (options.server_options.stop_at) return "--stop-at";
-  if (options.server_options.against) return "--against";
   if (options.goal) return "--goal";
   return options.skips_frequency ? "--no-frequency" : nullptr;
 }
@@ -84,6 +83,11 @@ void require_effective_options(const CheckOptions& options) {
   reject(options.runs && !has_random_runs, "--runs", untimed);
   reject(options.seed && !has_random_runs, "--seed", untimed);
   reject(options.variation.traffic && !options.out, "--traffic", untimed);
+  const char* const against = options.server_options.against ? "--against" : nullptr;
+  reject(options.open, "--open", against);
+  reject(options.goal.has_value(), "--goal", against);
+  reject(options.property.has_value(), "--property", against);
+  reject(options.server_options.stop_at.has_value(), "--stop-at", against);
   reject(options.is_unreduced, "--no-reduction", textbook);
   reject(options.search.fail_on.has_value(), "--fail-on", options.goal ? "--goal" : textbook);
 }
@@ -169,8 +173,13 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
   const std::string prefix =
       detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
-  const CheckResult result =
-      answer_question(make_question(options, given, detail), progress.make_context(prefix));
+  const Question question = make_question(options, given, detail);
+  if (options.server_options.against) {
+    if (question.has_open_size)
+      save_scenario(options.out, *question.target, options.search.max_delays);
+    return compare_case(question, options.server_options, progress.make_context(prefix));
+  }
+  const CheckResult result = answer_question(question, progress.make_context(prefix));
   progress.clear();
   if (result.question.has_open_size)
     save_scenario(options.out, result.target(), options.search.max_delays);

@@ -14,6 +14,7 @@
 #include "tools/analysis/target/variation.h"
 #include "tools/cli/exit_status.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/report/check_report.h"
 
 namespace slotlab::cli {
 
@@ -155,13 +156,16 @@ void save_scenario(const std::optional<std::string>& out, const CheckTarget& tar
 
 struct ServerCheckOptions {
   std::vector<std::string> servers;         // [NAME=]PATH
-  std::optional<std::string> against = {};  // An older binary; its failures are not reported.
+  std::optional<std::string> against = {};  // An older binary to compare with.
   std::optional<std::size_t> stop_at = {};  // 1-based number of an event.
 };
-// These two are defined in commands/, since WebAssembly has `check` but cannot run binaries.
+// These three are defined in commands/, since WebAssembly has `check` but cannot run binaries.
 void add_server_check(CLI::App& command, ServerCheckOptions& options);
 // REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options);
+// Answers `check --against`. REQUIRES: that option is given.
+CaseReport compare_case(const Question& question, const ServerCheckOptions& options,
+                        const AnalysisContext& context);
 // Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
 std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
                                   std::optional<sim::Severity> fail_on);

@@ -82,27 +82,40 @@ def test_trace_replaces_only_its_own_logs(slotlab, script, live_options, tmp_pat
     slotlab.expect(1, "slotlab-trace", *args, "/dev/fd/1")  # No log can be beside a pipe.
 
 
-def test_failure_of_the_old_binary_is_only_counted(check, script, live_options, tmp_path):
-    lose_slot = script("{to: A, send: CLUSTER SETSLOT 7 NODE B}")
-    (known,) = check(lose_slot, "--runs", 2, "--against", live_options.server)["known"]
-    assert (known["property"], known["runs"]) == ("slot-has-owner", 2)
+@pytest.fixture
+def compare(slotlab, live_options):
+    def run(path, old, status=0):
+        args = (path, "--runs", 2, "--server", live_options.server, "--against", old)
+        return slotlab.json("check", *args, status=status)
+
+    return run
+
+
+def test_failure_of_the_old_binary_is_only_counted(compare, script, live_options, tmp_path):
+    report = compare(script("{to: A, send: CLUSTER SETSLOT 7 NODE B}"), live_options.server)
+    assert (report["answer"], report["damage"]["shared"]["slot-has-owner"]) == ("NOT WORSE", 2)
     # The same script fails only on a binary with another reply.
-    new = patch_server(live_options.server, "+PONG\r\n", "+PANG\r\n", tmp_path)
-    path = script("{to: A, send: PING, assert: is PANG}")
-    (finding,) = check(path, "--runs", 1, "--against", new, status=1)["findings"]
+    other = patch_server(live_options.server, "+PONG\r\n", "+PANG\r\n", tmp_path)
+    (finding,) = compare(script("{to: A, send: PING, assert: is PANG}"), other, 1)["findings"]
     assert finding["property"] == "script-assertion"
+    assert compare(script("{to: A, send: PING, assert: is PONG}"), other)["answer"] == "BETTER"
+
+
+def test_script_that_tests_nothing_is_not_cleared_by_the_old_binary(compare, script, live_options):
+    report = compare(script("{to: A, send: CLUSTER SETSLOTT}"), live_options.server, status=3)
+    assert any("step 1" in each or "script" in each for each in report["unchecked"])
 
 
 @pytest.mark.parametrize("old, other", [("b", "{b}2"), ("{f}string1", "{f}list1")])
-def test_old_lost_key_does_not_hide_another(check, write_file, live_options, tmp_path, old, other):
+def test_old_loss_does_not_hide_another(compare, write_file, live_options, tmp_path, old, other):
     """The patched binary cannot restore the right to DEL, so it loses only the first key."""
     new = patch_server(live_options.server, "allcommands", "allcommandz", tmp_path)
     steps = [WRITES % "[string, list]", f'{{to: A, send: "DEL {old}"}}']
     for command in "ACL SETUSER default -del", "ACL SETUSER default allcommands", f"DEL {other}":
         steps.append(f'{{to: A, send: "{command}", on-error: continue}}')
     path = write_file(CLUSTER.replace("[b]", '[b, "{b}2"]') + f"script: [{', '.join(steps)}]\n")
-    check(path, "--runs", 1, "--against", live_options.server)
-    check(path, "--runs", 1, "--against", new, status=1)
+    compare(path, live_options.server)
+    compare(path, new, status=1)
 
 
 def test_expected_violation_is_not_left_to_chance(slotlab, check, tmp_path):

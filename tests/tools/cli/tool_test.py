@@ -361,7 +361,7 @@ def test_removed_node_is_not_an_open_slot(slotlab):
 
 
 def test_no_change(slotlab, tmp_path):
-    assert_verdict(slotlab, tmp_path, 1, "sent only read-only commands", CLI + " cluster nodes")
+    assert_verdict(slotlab, tmp_path, 1, "sent no command that changes", CLI + " cluster nodes")
     assert_verdict(slotlab, tmp_path, 1, "goal is not met", RESHARD, "--goal", "unchanged")
     script = CLI + " cluster setslot 0 bogus"
     assert_verdict(slotlab, tmp_path, 1, "changed no slot", script, "--inject", "1 drop-reply")

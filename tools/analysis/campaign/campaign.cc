@@ -13,6 +13,7 @@
 #include "sim/parallel/budget.h"
 #include "tools/analysis/campaign/coverage.h"
 #include "tools/analysis/campaign/failure.h"
+#include "tools/analysis/campaign/task.h"
 
 namespace slotlab::run {
 namespace {
@@ -21,16 +22,6 @@ constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
 // If a crash or hang remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
 constexpr std::size_t kMaxDistinctTexts = 20;
-
-// The result of a task on a worker, which is a thread or an MPI rank. Errors are values, so that
-// all ranks stop together. members() lists the fields that are sent between ranks.
-template <class Value>
-struct TaskResult {
-  Value value = {};
-  std::optional<sim::StopCause> stopped_by = {};
-  std::string error = {};
-  auto members() { return std::tie(value, stopped_by, error); }
-};
 
 struct RunSummary {  // the parts of a RunOutcome that the campaign needs, in a serializable form
   std::uint64_t seed = 0;
@@ -91,25 +82,8 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
   throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
 }
 
-// A failure is reported if it is severe enough, and the old binaries, if any, do not have it.
-// Without old binaries, every failure keeps its default origin, which is `new_binary`.
 bool is_reportable(const CampaignOptions& options, const FailingRun& failure) {
-  return options.is_failure(failure.signature.check, failure.signature.severity) &&
-         failure.origin == Origin::new_binary;
-}
-
-using OldFailures = std::set<std::pair<Signature, std::vector<std::string>>>;  // with damaged keys
-
-// Tests whether the old binaries have the failure too, which takes many runs. A file gives every
-// seed the same scenario, so a failure that has proved to be old need not be tested again.
-Origin find_cached_origin(const CampaignOptions& options, const FailingRun& failure,
-                          OldFailures& cache) {
-  if (!options.is_from_file()) return find_origin(options, failure);
-  const std::pair entry(failure.signature, failure.violation.damaged_keys);
-  if (cache.contains(entry)) return Origin::both_binaries;
-  const Origin origin = find_origin(options, failure);
-  if (origin == Origin::both_binaries) cache.insert(entry);
-  return origin;
+  return options.is_failure(failure.signature.check, failure.signature.severity);
 }
 
 // REQUIRES: options.runs > 0. The seeds do not wrap around.
@@ -121,14 +95,8 @@ std::uint64_t get_last_seed(const CampaignOptions& options) {
 void run_group(const CampaignOptions& options, std::uint64_t group, std::vector<RunSummary>& runs) {
   std::uint64_t seed = std::max(options.seed, group * kSeedsPerGroup);
   Runner runner(options.make_scenario(seed), options.binaries, group);
-  OldFailures old_failures;
   for (; seed / kSeedsPerGroup == group && seed <= get_last_seed(options); ++seed) {
-    RunSummary run = run_seed(options, runner, seed);
-    for (FailingRun& failure : run.failures) {
-      if (!options.old_binaries.empty() && is_reportable(options, failure))
-        failure.origin = find_cached_origin(options, failure, old_failures);
-    }
-    runs.push_back(std::move(run));
+    runs.push_back(run_seed(options, runner, seed));
     const auto is_reported = [&](const FailingRun& each) { return is_reportable(options, each); };
     if (options.is_from_file() && std::ranges::any_of(runs.back().failures, is_reported)) return;
   }
@@ -149,8 +117,7 @@ class Campaign {
       result_.status = Status::failed;
     } else {
       report_failing_steps();
-      result_.coverage_gap = has_unknown_origin_ ? "a failure is too rare to tell whether it is new"
-                                                 : find_coverage_gap(options_, result_);
+      result_.coverage_gap = find_coverage_gap(options_, result_);
       // Only a search through generated scenarios has no end, other than its time limit.
       const bool is_cut_short =
           options_.is_from_file() ? result_.stopped_by.has_value() : is_interrupted();
@@ -183,20 +150,6 @@ class Campaign {
     result_.assumptions = list_assumptions(options_);
   }
 
-  // A task that stops early keeps the value that it has produced so far.
-  template <class Value>
-  std::vector<TaskResult<Value>> run_tasks(std::size_t count, const sim::Budget& budget,
-                                           const std::function<void(std::size_t, Value&)>& task) {
-    return sim::run_batch(workers_, count, [&](std::size_t i) {
-      TaskResult<Value> result;
-      try {
-        result.stopped_by = sim::run_within(budget, [&] { task(i, result.value); });
-      } catch (const InputError& error) {
-        result.error = error.what();
-      }
-      return result;
-    });
-  }
   template <class Value>
   void propagate_error_or_stop(const TaskResult<Value>& task) {
     if (!task.error.empty()) throw InputError(task.error);
@@ -222,16 +175,9 @@ class Campaign {
   }
 
   void add_failure(const FailingRun& failure) {
-    const auto& [seed, violation, signature, origin] = failure;
+    const auto& [seed, violation, signature] = failure;
     if (is_reportable(options_, failure)) {
       failures_.add_failure(failure);
-    } else if (origin == Origin::both_binaries) {
-      Signature without_operations = signature;  // The run is not shrunk, so most are irrelevant.
-      without_operations.operations.clear();
-      result_.known[without_operations].add(seed);
-    } else if (origin == Origin::unknown) {
-      has_unknown_origin_ = true;
-      result_.unchecked["whether the old binary also violates " + signature.check].add(seed);
     } else {
       result_.tolerated[signature].add(seed);  // milder than fail_on
       result_.tolerated_outcomes.try_emplace(signature, violation);
@@ -254,7 +200,7 @@ class Campaign {
       const sim::Budget budget =
           options_.budget.scale_time(failures_.size() > 0 ? kSearchShare : 1);
       const auto batch = run_tasks<std::vector<RunSummary>>(
-          size, budget,
+          workers_, size, budget,
           [&](std::size_t i, auto& runs) { run_group(options_, first_group + done + i, runs); });
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
@@ -290,7 +236,7 @@ class Campaign {
       context_.on_progress(fmt::format("shrinking, {} done",
                                        format_count(failures_.shrunk_runs().size(), "failure")));
       const auto batch = run_tasks<ShrunkRun>(
-          groups.size(), /*budget=*/{},
+          workers_, groups.size(), /*budget=*/{},
           [&](std::size_t i, ShrunkRun& shrunk) { shrink(*groups[i], shrunk); });
       for (const auto& task : batch) propagate_error_or_stop(task);
       failures_.add_shrunk_runs(map_to_vector(batch, &TaskResult<ShrunkRun>::value));
@@ -313,7 +259,6 @@ class Campaign {
   CampaignResult result_;
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   FailureGroups failures_;                             // the reportable ones
-  bool has_unknown_origin_ = false;  // a failure may or may not exist in the old binaries
 };
 }  // namespace
 

@@ -16,7 +16,7 @@ namespace slotlab::run {
 
 struct CampaignOptions {
   cluster::ServerBinaries binaries;
-  // The scenario to run until the first new failure. If unset, each seed generates a scenario.
+  // The scenario to run until the first failure. If unset, each seed generates a scenario.
   std::optional<scenario::Scenario> scenario = {};
   std::function<scenario::Scenario(std::uint64_t seed, const cluster::ServerBinaries&)> generate =
       {};
@@ -24,8 +24,6 @@ struct CampaignOptions {
   std::uint64_t runs = 1000;
   std::optional<sim::Severity> fail_on = {};  // see select_fail_on(); the rest is only counted
   bool checks_goals = true;  // false: the `sometimes` properties are left to the model
-  // The binaries before a patch, if any. Failures that they also have are only counted.
-  cluster::ServerBinaries old_binaries = {};
   std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
   unsigned threads = 1;                       // ignored under MPI
   sim::Budget budget = {};
@@ -90,7 +88,6 @@ struct CampaignResult {
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
   std::vector<ShrunkFailure> findings;         // crashes and hangs, then undocumented causes
-  std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
   std::map<Signature, properties::Violation> tolerated_outcomes;  // an example of each
   std::uint64_t runs = 0;

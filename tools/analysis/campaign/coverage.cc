@@ -202,11 +202,6 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
   } else if (options.binaries.at("").cli_path.empty()) {  // "" names the default binary
     list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
   }
-  if (!options.old_binaries.empty()) {
-    list.push_back({"old-failures",
-                    "a failure of the old binary in the same scenario hides new "
-                    "ones of its check"});
-  }
   return list;
 }
 

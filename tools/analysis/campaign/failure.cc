@@ -17,20 +17,6 @@ constexpr std::uint64_t kWorkPerShrinkRun = 6000;  // simulation events; above a
 // The keywords of faults that can stand in for each other, and so are one kind in a signature.
 const std::set<std::string> kMessageDelays = {"partition", "pause", "delay", "reset"};
 
-// Whether the run has this violation. For a scenario from a file, it must also fail the same other
-// checks and damage the same keys: an old binary that loses k1 does not excuse the loss of k2.
-bool has_violation(const CampaignOptions& options, const RunOutcome& outcome,
-                   const RunViolation& violation) {
-  for (const RunViolation& each : outcome.violations) {
-    if (!each.is_like(violation)) continue;  // compares property, severity and defect, not keys
-    if (!options.is_from_file()) return true;
-    const auto is_listed = [&](const auto& check) { return contains(each.other_checks, check); };
-    const bool damages_its_keys = std::ranges::includes(each.damaged_keys, violation.damaged_keys);
-    if (damages_its_keys && std::ranges::all_of(violation.other_checks, is_listed)) return true;
-  }
-  return false;
-}
-
 struct RunShrinker {
   const CampaignOptions& options;
   const FailingRun& failure;
@@ -39,7 +25,6 @@ struct RunShrinker {
   const bool keeps_script = options.is_from_file() && !failure.violation.is_server_failure();
   const std::uint64_t group = failure.seed / kSeedsPerGroup;
   Runner runner{original, options.binaries, group};
-  std::optional<Runner> old_runner = {};
 
   struct Recurrence {
     Signature signature;
@@ -52,10 +37,7 @@ struct RunShrinker {
     const RunOutcome outcome = runner.run(candidate, request);
     for (const RunViolation& violation : outcome.violations) {
       const Signature signature = make_signature(options, violation, outcome);
-      if (!signature.explains(failure.signature)) continue;
-      if (old_runner && has_violation(options, old_runner->run(candidate, request), violation))
-        continue;
-      return Recurrence{signature, outcome.duration};
+      if (signature.explains(failure.signature)) return Recurrence{signature, outcome.duration};
     }
     return std::nullopt;
   }
@@ -96,7 +78,6 @@ Signature make_signature(const CampaignOptions& options, const RunViolation& vio
     if (options.is_from_file()) kinds.insert("scenario '" + options.scenario->title + "'");
   }
   std::vector<std::string> parts = {defect, violation.cause.mechanism};
-  // Listing the other checks keeps a known loss of a slot from hiding a new loss of a key.
   if (options.is_from_file() && !violation.other_checks.empty())
     parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
   std::erase(parts, "");
@@ -104,36 +85,10 @@ Signature make_signature(const CampaignOptions& options, const RunViolation& vio
   return {violation.property, violation.severity, detail, {kinds.begin(), kinds.end()}};
 }
 
-Origin find_origin(const CampaignOptions& options, const FailingRun& failure) {
-  constexpr std::uint64_t kGroups = 8;  // a group is 32 seeds that share one Runner's servers
-  constexpr int kRecurrences = 14;
-  const scenario::Scenario scenario = options.make_scenario(failure.seed);
-  const std::uint64_t first_group = failure.seed / kSeedsPerGroup;
-  int recurrences = 0;
-  for (std::uint64_t group = first_group; group < first_group + kGroups; ++group) {
-    Runner old_runner(scenario, options.old_binaries, group);
-    std::optional<Runner> runner;  // most failures do not need it
-    for (std::uint64_t i = 0; i < kSeedsPerGroup; ++i) {
-      // The seeds of a group are rotated, so that the failing seed is the first one tried.
-      const std::uint64_t seed = group * kSeedsPerGroup + (failure.seed + i) % kSeedsPerGroup;
-      const RunRequest request = options.make_request(seed);
-      if (has_violation(options, old_runner.run(scenario, request), failure.violation))
-        return Origin::both_binaries;
-      if (seed == failure.seed) continue;  // the original failure is not a recurrence
-      if (!runner) runner.emplace(scenario, options.binaries, group);
-      if (has_violation(options, runner->run(scenario, request), failure.violation)) ++recurrences;
-      if (recurrences == kRecurrences) return Origin::new_binary;
-    }
-  }
-  return Origin::unknown;
-}
-
 ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure) {
   RunShrinker shrinker{options, failure};
   if (shrinker.keeps_script && shrinker.original.faults.empty())  // nothing can be removed
     return shrinker.shrink(/*max_runs=*/0, /*waits_briefly=*/false);
-  if (!options.old_binaries.empty())
-    shrinker.old_runner.emplace(shrinker.original, options.old_binaries, shrinker.group);
   if (failure.violation.is_server_failure())
     return shrinker.shrink(kServerFailureShrinkRuns, /*waits_briefly=*/false);
   // To save time, first wait only briefly for the cluster to recover in each run. If the result
@@ -168,17 +123,32 @@ ShrunkFailure record_finding(const CampaignOptions& options, const ShrunkRun& sh
   finding.has_recurred = violation != nullptr || stop;
   finding.violation = violation ? *violation : shrunk.original.violation;
   finding.logs = std::move(outcome.logs);
-  sim::Trace& trace = finding.trace;
-  trace.driver = sim::kServerDriver;
-  trace.seed = reduction.seed;
-  trace.property = finding.signature.check;
-  trace.settings = {{"server", server_description},
-                    {"severity", sim::severity_name(finding.signature.severity)},
-                    {"outcome", format_with_excuse(finding)},
-                    {"cause", format_cause(finding.violation.cause)}};
-  trace.events = std::move(outcome.events);
-  trace.scenario_text = scenario::to_yaml(finding.scenario);
+  finding.trace = make_server_trace(finding.scenario, reduction.seed, server_description,
+                                    std::move(outcome.events), finding.violation);
   return finding;
+}
+
+sim::Trace make_server_trace(const scenario::Scenario& scenario, std::uint64_t seed,
+                             const std::string& server_description,
+                             std::vector<sim::TraceEvent> events, const RunViolation& violation) {
+  sim::Trace trace;
+  trace.driver = sim::kServerDriver;
+  trace.seed = seed;
+  trace.property = violation.property;
+  trace.settings = {{"server", server_description},
+                    {"severity", sim::severity_name(violation.severity)},
+                    {"outcome", properties::format_with_excuse(violation)},
+                    {"cause", format_cause(violation.cause)}};
+  trace.events = std::move(events);
+  trace.scenario_text = scenario::to_yaml(scenario);
+  return trace;
+}
+
+void add_cause(const Cause& cause, Finding& finding) {
+  finding.mechanism = cause.mechanism;
+  finding.workaround = cause.workaround;
+  if (!cause.introduction.empty()) finding.story = {{{}, cause.introduction}};
+  for (const std::string& sentence : cause.sentences) finding.story.push_back({{}, sentence});
 }
 
 void FailureGroups::add_failure(const FailingRun& failure) {

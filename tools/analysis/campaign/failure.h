@@ -1,20 +1,17 @@
-// Identifies one failing run of a campaign, tests whether it is new, shrinks it and records it.
+// Identifies one failing run of a campaign, shrinks it and records it.
 #pragma once
 
 #include "tools/analysis/campaign/campaign.h"
 #include "tools/analysis/campaign/reduction.h"
+#include "tools/analysis/judge/finding.h"
 
 namespace slotlab::run {
-
-// Where a failure occurs, if the binary from before a patch is given. Unknown: too rare to tell.
-enum class Origin : std::uint8_t { new_binary, both_binaries, unknown };
 
 struct FailingRun {
   std::uint64_t seed = 0;
   RunViolation violation;
   Signature signature;
-  Origin origin = Origin::new_binary;
-  auto members() { return std::tie(seed, violation, signature, origin); }  // for serialization
+  auto members() { return std::tie(seed, violation, signature); }  // for serialization
 };
 
 struct ShrunkRun {
@@ -29,17 +26,18 @@ struct ShrunkRun {
 Signature make_signature(const CampaignOptions& options, const RunViolation& violation,
                          const RunOutcome& outcome);
 
-// A patch can change the schedule that a seed selects, so this runs the scenario on both binaries
-// with up to 256 seeds. The failure is new once it has recurred 14 times, and never on the old
-// binary. If both fail equally often, that has a probability of 2^-14.
-// ERRORS: those of Runner, and sim::BudgetExceeded.
-Origin find_origin(const CampaignOptions& options, const FailingRun& failure);
-// Removes operations for as long as the run has the failure, and the old binaries do not.
+// Removes operations for as long as the run has the failure.
 ShrunkRun shrink_run(const CampaignOptions& options, const FailingRun& failure);
 // Repeats the shrunk run on new servers, as the user will. If the budget ends
 // that, the finding has no events and logs.
 ShrunkFailure record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
                              const std::string& server_description);
+// Returns the trace of a run that ends with `violation`, which `check --server` can repeat.
+sim::Trace make_server_trace(const scenario::Scenario& scenario, std::uint64_t seed,
+                             const std::string& server_description,
+                             std::vector<sim::TraceEvent> events, const RunViolation& violation);
+// Sets the story of `finding`, its mechanism and its workaround.
+void add_cause(const Cause& cause, Finding& finding);
 
 // Reduces the many failures of a campaign to a few shrunk runs. Failures with the same signature
 // form a group. A shrunk run explains each group with the same violation and cause, and at least

@@ -19,14 +19,6 @@ namespace {
 constexpr std::uint64_t kWorkPerState = 10;
 constexpr std::uint32_t kMaxDefaultDelays = 2;  // The last level, unless the user sets one.
 
-bool needs_timed_runs(const Question& question) {
-  if (!question.target || !question.target->scenario || question.goal) return false;
-  if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
-  return has_default_checks(*question.target) || !question.target->is_whole() ||
-         ((question.runs || question.seed) && !question.servers) ||
-         question.target->whole().timing != scenario::TimingSpec();
-}
-
 // Whether an involved node can fail, or two faults or operators can meet. Otherwise the walks
 // seldom find more than the levels.
 bool has_deep_races(const CheckTarget& target) {
@@ -499,6 +491,14 @@ std::optional<Job> choose_job_on_model(const Question& question, JobResults resu
 }
 
 }  // namespace
+
+bool needs_timed_runs(const Question& question) {
+  if (!question.target || !question.target->scenario || question.goal) return false;
+  if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
+  return has_default_checks(*question.target) || !question.target->is_whole() ||
+         ((question.runs || question.seed) && !question.servers) ||
+         question.target->whole().timing != scenario::TimingSpec();
+}
 
 std::optional<Job> choose_next_job(const Question& question, JobResults results) {
   if (!results.empty() && results.back().job.engine == Engine::binaries) return std::nullopt;

@@ -2,6 +2,7 @@
 //
 //   1. the probes, each of which tests one rule (a behaviour that differs between releases)
 //   2. the directed runs, the user's own runs, the timed runs and the random walks (see suite.h)
+//   3. between two binaries, the runs that look for damage (see damage_runs.h)
 //
 // If a side is recorded, its transcripts are the only runs. SideRunner executes the runs, and
 // ChangeFinder sorts their mismatches into groups, one for each change.
@@ -15,8 +16,10 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/compare/change_finder.h"
+#include "tools/analysis/compare/damage_runs.h"
 #include "tools/analysis/compare/side_runner.h"
 #include "tools/analysis/compare/suite.h"
 
@@ -73,6 +76,7 @@ std::string name_new_side_probe(protocol::Rule rule) {
 
 Status decide_status(const Comparison& result, const CompareOptions& options) {
   if (!std::ranges::all_of(result.changes, &Change::is_accepted)) return Status::failed;
+  if (result.damage && result.damage->status() != Status::passed) return result.damage->status();
   for (const auto& [run, reason] : result.incomplete_runs) {
     if (!options.accepted.contains(run)) return Status::inconclusive;
   }
@@ -88,13 +92,17 @@ std::string suggest_runs(SuiteOptions suite, const OwnRuns& own) {
                            make_timed_runs(suite), make_own_runs(suite, own)}) {
     for (const TestCasePtr& run : runs) groups[run->group()].push_back(run->name);
   }
+  if (suite.has_only_binaries) {
+    for (const run::ExperimentPtr& each : make_migration_experiments(suite, true))
+      append_if_absent(groups["damage"], "damage/" + each->plan.family);
+  }
   if (const auto* selected = find_or_null(groups, only.substr(0, only.find('/'))))
     return "; expected " + format_alternatives(*selected);
   std::vector<std::string> examples;
   for (const auto& [group, names] : groups) examples.push_back(names.front());
   return "; expected GROUP or GROUP/NAME, such as " + format_alternatives(examples) +
          "; '--only GROUP/' lists the names" +
-         (suite.has_only_binaries ? "" : "; the group 'timed' needs two binaries");
+         (suite.has_only_binaries ? "" : "; 'timed' and 'damage' need two binaries");
 }
 
 // A binary that cannot start would fail every run for the same reason.
@@ -119,6 +127,7 @@ class SideComparer {
  public:
   SideComparer(const CompareOptions& options, const AnalysisContext& context)
       : options_(options),
+        context_(context),
         result_{.old_side = options.old_side, .new_side = options.new_side},
         suite_{.dialect = {},
                .only = options.only,
@@ -138,17 +147,20 @@ class SideComparer {
       suite_.dialect = determine_dialects();
       if (result_.has_recordings()) {
         compare_runs(make_recorded_runs(suite_, (old_.is_recorded() ? old_ : new_).recordings));
-      } else {
+      } else if (!is_only_damage()) {
         compare_suite();
       }
       prepare_for_report(finder_.groups(), runner_);
+      if (result_.has_two_binaries() && !finder_.should_stop()) result_.damage = compare_damage();
+      if (result_.damage && result_.damage->stopped_by) result_.is_interrupted = true;
     } catch (const sim::BudgetExceeded&) {
       result_.is_interrupted = true;
     }
     // After an interrupt, it is unknown whether a change is one of the accepted ones.
-    if (!result_.is_interrupted || options_.accepted.empty())
+    if (!result_.is_interrupted || result_.damage || options_.accepted.empty())
       result_.changes = map_to_vector(finder_.groups(), &ChangeGroup::change);
-    if (!result_.is_interrupted && result_.runs.empty()) {
+    if (!result_.is_interrupted && result_.runs.empty() &&
+        (!result_.damage || result_.damage->runs.empty())) {
       if (options_.only.empty()) throw InputError("there is nothing to compare");
       const std::string hint =
           result_.has_recordings()
@@ -168,6 +180,8 @@ class SideComparer {
   }
 
  private:
+  bool is_only_damage() const { return split(options_.only, '/').front() == "damage"; }
+
   // Fills in the dialects of the sides, and returns the one for which the runs are built.
   std::string determine_dialects() {
     if (result_.has_recordings()) {
@@ -176,6 +190,10 @@ class SideComparer {
       return other.dialect;
     }
     if (old_.is_model() && new_.is_model()) return old_.dialect;
+    if (result_.has_two_binaries() && is_only_damage()) {
+      new_.dialect = new_.binary->dialect;
+      return old_.dialect = old_.binary->dialect;
+    }
     if (result_.has_two_binaries()) {
       measure_rules(old_);  // The new binary is measured later, where the probes show a difference.
       return old_.dialect;
@@ -209,6 +227,31 @@ class SideComparer {
     if (!finder_.should_stop()) compare_runs(make_own_runs(suite_, options_.own_runs));
     if (!finder_.should_stop()) compare_runs(make_timed_runs(suite_));
     if (!finder_.should_stop()) compare_walks(fixed_runs);
+  }
+
+  run::DamageComparison compare_damage() {
+    run::DamageComparer comparer({.new_binaries = {{"", *new_.binary}},
+                                  .old_binaries = {{"", *old_.binary}},
+                                  .accepted = options_.accepted,
+                                  .threads = options_.threads,
+                                  .budget = {.interrupt = options_.interrupt}},
+                                 context_);
+    std::vector<run::ExperimentPtr> experiments = make_own_experiments(suite_, options_.own_runs);
+    SuiteOptions suite = suite_;
+    suite.dialect = new_.binary->dialect;  // It only labels the scenarios.
+    append_range(experiments,
+                 make_migration_experiments(suite, run::has_atomic_migration(*old_.binary) &&
+                                                       run::has_atomic_migration(*new_.binary)));
+    // If the cluster never becomes stable, each run is long and has no outcome, so a few come
+    // first.
+    const std::size_t first = std::min<std::size_t>(experiments.size(), 24);
+    comparer.add_experiments(std::span(experiments).first(first));
+    if (!comparer.is_worse(run::DamageKind::Rank::unstable))
+      comparer.add_experiments(std::span(experiments).subspan(first));
+    // A script is the better story, since `check` can repeat it.
+    if (!comparer.is_worse() && !comparer.has_stopped())
+      comparer.add_experiments(make_continuations(finder_.groups(), runner_));
+    return comparer.finish();
   }
 
   // Prefers the walks that exercise behaviour which the `fixed_runs` do not.
@@ -278,6 +321,7 @@ class SideComparer {
   }
 
   const CompareOptions& options_;
+  const AnalysisContext& context_;
   Comparison result_;  // `runner_` reads its sides, and `finder_` adds to its counts and lists
   Side& old_ = result_.old_side;
   Side& new_ = result_.new_side;

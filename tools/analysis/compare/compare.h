@@ -1,7 +1,8 @@
-// Compares the behaviour of two sides. A side is a server binary, a dialect of the model, or
-// recordings of real servers. The result does not depend on the number of threads or MPI ranks.
-// A rule is a known behaviour that only some releases have, and a dialect is a set of rules. The
-// probe of a rule is a short run that tells whether a binary has it. See docs/reference/cli.md.
+// Compares the behaviour of two sides, and the damage that they do if both are binaries. A side is
+// a server binary, a dialect of the model, or recordings of real servers. The result does not
+// depend on the number of threads or MPI ranks. A rule is a known behaviour that only some releases
+// have, and a dialect is a set of rules. The probe of a rule is a short run that tells whether a
+// binary has it. See docs/reference/cli.md.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/analysis/campaign/comparison.h"
 #include "tools/analysis/compare/mismatch.h"
 #include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/context.h"
@@ -32,7 +34,7 @@ struct Side {
 struct CompareOptions {
   Side old_side, new_side;
   OwnRuns own_runs = {};                  // executed in addition to the built-in runs
-  std::set<std::string> accepted = {};    // names of intended changes and of incomplete runs
+  std::set<std::string> accepted = {};    // names of changes, damage and incomplete runs
   std::string only = {};                  // selects a run ("walk/17") or a group of runs ("walk")
   std::optional<std::size_t> walks = {};  // the number of random walks; by default, two
   std::uint64_t seed = 1;                 // of the first walk, and of latencies and timers
@@ -85,8 +87,9 @@ struct Change {
 struct Comparison {
   Status status = Status::inconclusive;
   Side old_side, new_side;
-  std::vector<Change> changes = {};              // crashes first, accepted ones last
-  std::map<std::string, std::size_t> runs = {};  // the number of executed runs, by group
+  std::vector<Change> changes = {};                  // crashes first, accepted ones last
+  std::optional<run::DamageComparison> damage = {};  // only between two binaries
+  std::map<std::string, std::size_t> runs = {};      // the number of executed runs, by group
   std::size_t events = 0;
   std::size_t replies_and_views = 0;  // how many were compared in the runs in virtual time
   // By the name of a run: why it could not be compared to its end. Unless the run is accepted, the

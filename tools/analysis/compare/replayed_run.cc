@@ -134,6 +134,19 @@ RecordedEvent ReplayedRun::record_label(sim::EventLabel label) const {
   return {.text = label.text(), .kind = classify_label(label)};
 }
 
+std::vector<protocol::Args> ReplayedRun::list_commands() const {
+  std::vector<protocol::Args> commands;
+  for (const scenario::OperatorSpec& op : scenario_.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.send) commands.push_back(scenario::SendAction{.command = *step.send}.words());
+    }
+  }
+  for (const scenario::SessionSpec& session : scenario_.clients.sessions) {
+    for (const client::ProgramItem& item : session.program) append_range(commands, item.commands);
+  }
+  return commands;
+}
+
 Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOptions& options,
                             ClusterCache& cache) const {
   // With `observes`, the replay records the values instead of ending where the model differs.
@@ -147,9 +160,14 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
       options.on_stop(record_label(label).text, targets);
     };
   }
+  scenario::Scenario scenario = scenario_;
+  if (options.on_end) {
+    scenario.servers.node_timeout_ms = kShortNodeTimeoutMs;
+    replay_options.on_release = [&](auto& servers, const auto&) { options.on_end(servers); };
+  }
   replay::ReplayResult result;
   try {
-    result = replay::replay_on_servers(scenario_, *system_, actions_, binary, replay_options);
+    result = replay::replay_on_servers(scenario, *system_, actions_, binary, replay_options);
   } catch (const sim::process::SimulationError&) {
     throw;  // an InputError too, but a failure of the simulator is not a result of the run
   } catch (const InputError& error) {  // the server does not start

@@ -22,6 +22,7 @@ class ReplayedRun final : public TestCase {
 
   bool is_timed() const override { return false; }
   const scenario::Scenario& scenario() const override { return scenario_; }
+  std::vector<protocol::Args> list_commands() const override;
   Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                  ClusterCache& cache) const override;
   Record execute_model(const std::string& model_dialect, const RunOptions& options) const override;

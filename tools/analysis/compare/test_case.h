@@ -77,12 +77,18 @@ enum class Pairing : std::uint8_t {
   two_binaries,    // also what only servers have, such as the reply to CLUSTER LINKS
 };
 
+// With this node timeout, a failover takes about two seconds, and so little CPU time.
+inline constexpr std::uint32_t kShortNodeTimeoutMs = 1000;
+
 struct RunOptions {
   std::uint64_t seed = 1;
   Pairing pairing = Pairing::with_model;
   std::size_t last_event = SIZE_MAX;  // later events are not executed
   // If set, it is called before `last_event`, and the servers wait until it returns.
   std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
+  // If set, it gets the servers after the last event, connected to each other and with their own
+  // timers. Those of a replay then have the node timeout kShortNodeTimeoutMs.
+  std::function<void(cluster::ProcessCluster&)> on_end = {};
 };
 
 class TestCase;
@@ -96,6 +102,7 @@ class TestCase {
 
   virtual bool is_timed() const = 0;  // true for a TimedRun, and false for a ReplayedRun
   virtual const scenario::Scenario& scenario() const = 0;
+  virtual std::vector<protocol::Args> list_commands() const = 0;  // that it may send
   // ERRORS: throws SimulationError or sim::BudgetExceeded.
   virtual Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                          ClusterCache& cache) const = 0;

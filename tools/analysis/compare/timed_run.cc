@@ -216,7 +216,16 @@ class ServerRun {
     const scenario::Scenario& scenario = transcript.cluster;
     if (!scenario.script) {
       steps::DirectExecutor executor(servers_, sim::milliseconds(scenario.servers.node_timeout_ms));
-      return run(transcript, options, executor);
+      run(transcript, options, executor);
+      if (!options.on_end || recorder_.record.end) return;
+      // The next event loop will use the same numbers. A step has opened at most one connection.
+      cluster::EventLoop numbers(servers_);
+      for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
+        const std::uint32_t connection = numbers.allocate_connection();
+        for (const cluster::Endpoint& node : servers_.endpoints())
+          servers_.disconnect(node.name, connection);
+      }
+      return options.on_end(servers_);
     }
     const scenario::CompiledScenario compiled = run::compile_for_servers(scenario);
     run::ServerContext context(scenario, compiled, servers_,
@@ -336,6 +345,14 @@ cluster::ProcessCluster& prepare_servers(const Transcript& transcript,
 }
 
 }  // namespace
+
+std::vector<protocol::Args> TimedRun::list_commands() const {
+  std::vector<protocol::Args> commands;
+  for (const RecordedStep& step : transcript_.steps) {
+    if (const auto* send = step.get_if<scenario::SendAction>()) commands.push_back(send->words());
+  }
+  return commands;
+}
 
 Record TimedRun::execute(const cluster::ServerBinary& binary, const RunOptions& options,
                          ClusterCache& cache) const {

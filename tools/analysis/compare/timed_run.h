@@ -15,6 +15,7 @@ class TimedRun final : public TestCase {
 
   bool is_timed() const override { return true; }
   const scenario::Scenario& scenario() const override { return transcript_.cluster; }
+  std::vector<protocol::Args> list_commands() const override;
   Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                  ClusterCache& cache) const override;
   Record execute_model(const std::string& model_dialect, const RunOptions& options) const override;

@@ -6,16 +6,14 @@
 
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
-#include "models/scenario/ranges.h"
 #include "models/scenario/server_options.h"
-#include "models/scenario/slot_reduction.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
-#include "sim/parallel/batch.h"
 #include "sim/shrink.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/answer/check_answer.h"
-#include "tools/analysis/judge/classifier.h"
+#include "tools/analysis/campaign/failure.h"
+#include "tools/analysis/confirm/counterexample.h"
 #include "tools/analysis/judge/trace_replay.h"
 #include "tools/analysis/replay/probes.h"
 #include "tools/analysis/server/reason_recorder.h"
@@ -23,74 +21,15 @@
 namespace slotlab {
 namespace {
 
-using run::CampaignOptions;
+using run::CampaignOptions, run::reduce_for_random_runs;
 
 struct ServerCheckOptions {
   CampaignOptions campaign;  // without a scenario
   // The user has selected runs, so they are made even if a replay has already shown a failure.
   bool wants_runs = false;
   replay::ReplayOptions replay = {};
-  SearchOptions search = {};  // for the model of the old binary
+  SearchOptions search = {};
 };
-
-constexpr std::uint64_t kDefaultRandomRuns = 50;
-constexpr std::size_t kMaxContinuedEvents = 300;  // that are replayed after a counterexample
-
-// Whether the damage is a past event, which no later one can repair.
-bool is_irreversible(const properties::Violation& damage) {
-  return damage.detected_by() == properties::kNoUndoneFailover ||
-         damage.detected_by() == properties::kLinearizable ||
-         damage.kind == properties::Violation::Kind::stale_reply ||
-         damage.kind == properties::Violation::Kind::revived_key;
-}
-
-// Applies the faults that last until `end`, which a replay has imposed by withholding messages.
-void impose_faults(const sim::SystemView& end, cluster::ProcessCluster& servers) {
-  const std::vector<cluster::Endpoint>& nodes = servers.endpoints();
-  for (const cluster::Endpoint& node : nodes) {
-    const sim::Status status = end.environment().status[sim::index(node.actor)];
-    if (status < sim::Status::down && servers.status(node.name) == sim::Status::down)
-      servers.inject({.kind = sim::FaultKind::crash, .actor = node.name, .recovery = true});
-    if (status == sim::Status::paused)
-      servers.inject({.kind = sim::FaultKind::pause, .actor = node.name});
-    for (const cluster::Endpoint& peer : nodes) {
-      if (&peer == &node || end.system().is_open(end.environment(), node.actor, peer.actor))
-        continue;
-      servers.inject({.kind = sim::FaultKind::partition,
-                      .actor = node.name,
-                      .peer = peer.name,
-                      .one_way = true});
-    }
-  }
-}
-
-// A real packet gossips about only a few random nodes, so a joining node can learn of the others in
-// another order than in the model. SOURCE: Redis 8.8.0, clusterSendPing.
-bool differs_in_known_nodes(const scenario::Scenario& scenario,
-                            const replay::ReplayResult& result) {
-  using enum replay::FieldKind;
-  const auto& [node, field, model, server] = result.difference;
-  return result.status == replay::ReplayStatus::diverged &&
-         std::ranges::any_of(scenario.views, [](auto& view) { return !view.unknown.empty(); }) &&
-         (field.kind == config_epoch || field.kind == handshake) &&
-         (model == replay::kAbsentField || server == replay::kAbsentField);
-}
-
-replay::ReplayResult replay_pinned(const CheckTarget& target, const sim::System& system,
-                                   std::span<const sim::Action> actions,
-                                   const replay::ReplayOptions& options) {
-  replay::ReplayResult result;
-  sim::run_pinned([&] {
-    result = replay::replay_on_servers(*target.scenario, system, actions,
-                                       options.named_binaries.at(""), options);
-  });
-  if (differs_in_known_nodes(*target.scenario, result)) {
-    result.status = replay::ReplayStatus::inconclusive;
-    result.reason = "gossip introduces the nodes in another order than in the model";
-    result.log.clear();
-  }
-  return result;
-}
 
 // A difference in the initial state, or a failed process, says nothing about the run.
 ReplayVerdict judge_events(const replay::ReplayResult& result) {
@@ -100,32 +39,17 @@ ReplayVerdict judge_events(const replay::ReplayResult& result) {
   return has_left ? ReplayVerdict::diverged : ReplayVerdict::inconclusive;
 }
 
-// Replays a run with permanent damage, and the model's continuation of it. That leaves no message
-// in flight and no step to take, so the servers can then run by themselves.
-Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Classifier& classifier,
-                            const Classification& classified, const std::string& property,
-                            replay::ReplayOptions options) {
-  std::span<const sim::Action> actions = classified.actions;
-  options.required_events =
-      std::min(std::max(run.actions.size(), classified.shown_at), actions.size());
-  const bool can_recover = !is_irreversible(classified.violation);
-  actions = actions.first(
-      std::min(actions.size(), options.required_events + (can_recover ? kMaxContinuedEvents : 0)));
-  std::optional<run::RunOutcome> end;
-  const auto run_freely = [&](cluster::ProcessCluster& servers, const sim::World& model) {
-    classifier.continuation().visit([&](const auto& last) { impose_faults(last, servers); });
-    end = run::continue_run(*target.scenario, target, servers, model, property);
-  };
-  if (can_recover) options.on_release = run_freely;
-
-  Confirmation result{
-      .replay = replay_pinned(target, *classifier.continuation().system(), actions, options)};
-  result.verdict = judge_events(result.replay);
-  if (!can_recover) return result;
+// Whether the binary has the damage of a counterexample, after it has run by itself.
+Confirmation confirm_damage(const Counterexample& counterexample, ReplayedCounterexample replayed) {
+  const std::optional<run::RunOutcome>& end = replayed.end;
+  Confirmation result{.verdict = judge_events(replayed.replay), .replay = replayed.replay};
+  if (!counterexample.lasting_property) return result;
   // The severity remains that of the model: the judge of the free run has not seen what led to it.
-  const auto lasts = [](const auto& each) { return each.severity > sim::Severity::transient; };
+  const auto lasts = [](const run::RunViolation& each) {
+    return each.severity > sim::Severity::transient && !each.is_server_failure();
+  };
   // So it may take a lost key for one that a crashed node still has, which violates no property.
-  const bool has_lost_key = end && end->end && !classified.violation.key.empty() &&
+  const bool has_lost_key = end && end->end && !counterexample.violation->key.empty() &&
                             (end->end->outcome.count(&properties::SlotKeys::lost) > 0 ||
                              end->end->outcome.count(&properties::SlotKeys::lost_writes) > 0);
   if (has_lost_key || (end && std::ranges::any_of(end->violations, lasts))) {
@@ -150,27 +74,15 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
     throw InputError(fmt::format("cannot stop at event {}: the run has {}", *options.stop_at,
                                  format_count(run.actions.size(), "event")));
   }
-  Classifier classifier(target);
-  std::optional<Classification> classified;
-  if (index && !is_goal(target.properties[*index])) classified = classifier.evaluate(*index, run);
-  Confirmation result;
-  if (classified && classified->severity == sim::Severity::permanent) {
-    // The damage may be that of another property than the violated one.
-    const properties::PropertyInfo* row =
-        properties::find_property(classified->violation.detected_by());
-    if (row == nullptr) row = properties::find_property_info(target.properties[*index]);
-    result = confirm_damage(target, run, classifier, *classified, std::string(row->name), options);
-  } else {
-    result.replay = replay_pinned(target, *target.system, run.actions, options);
-    result.verdict = judge_events(result.replay);
-  }
+  const Counterexample counterexample = prepare_counterexample(target, index, run);
+  Confirmation result =
+      confirm_damage(counterexample, replay_counterexample(target, counterexample, options));
   result.index = index;
   if (index) result.property = target.properties[*index].name;
-  if (!classified) return result;
-  result.outcome = classified->violation;
+  result.outcome = counterexample.violation;
   result.is_failure =
-      result.verdict == ReplayVerdict::confirmed &&
-      classified->severity >= run::select_fail_on(*target.scenario, result.property, fail_on);
+      result.outcome && result.verdict == ReplayVerdict::confirmed &&
+      result.outcome->severity >= run::select_fail_on(*target.scenario, result.property, fail_on);
   return result;
 }
 
@@ -198,34 +110,6 @@ std::vector<Confirmation> confirm_runs(const CheckTarget& target, const SearchRe
   });
 }
 
-// The old binary has other rules, so its failure can take other events. It gets a search of its
-// own.
-std::vector<Confirmation> confirm_on_old_binary(const scenario::Scenario& scenario,
-                                                const ServerCheckOptions& options) {
-  const replay::ReplayOptions old{.named_binaries = options.campaign.old_binaries};
-  const cluster::ServerBinary& binary = old.named_binaries.at("");
-  std::string dialect = binary.dialect;
-  sim::run_within(options.search.budget, [&] { dialect = replay::measure_dialect(binary).name; });
-  const CheckTarget target = make_target(scenario, dialect);
-  return confirm_runs(target, search_target(target, options.search), old, options.search);
-}
-
-void mark_old_failures(const std::vector<Confirmation>& old_replays,
-                       std::vector<Confirmation>& replays) {
-  for (Confirmation& replay : replays) {
-    const Confirmation* const old = find_by(old_replays, &Confirmation::property, replay.property);
-    if (!replay.is_failure || !old || !old->outcome ||
-        old->outcome->severity < replay.outcome->severity)
-      continue;
-    if (old->verdict == ReplayVerdict::confirmed) replay.is_old = true;
-    if (old->verdict == ReplayVerdict::inconclusive) {
-      replay.verdict = ReplayVerdict::inconclusive;
-      replay.replay.reason = "it cannot be replayed on the old binary";
-    }
-    replay.is_failure = replay.verdict == ReplayVerdict::confirmed && !replay.is_old;
-  }
-}
-
 std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   if (scenario.script) return "it has a script";
   const auto is_unknown = [](const auto& binary) {
@@ -240,19 +124,10 @@ std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   return has_unknown ? "it names a binary without a 'dialect'" : "";
 }
 
-// These runs look for rare failures, as a search does.
-scenario::Scenario reduce_for_random_runs(const scenario::Scenario& whole) {
-  const auto reduction = scenario::reduce_slots(whole);
-  if (reduction && reduction->obstacle.empty()) return reduction->scenario;
-  return scenario::expand_ranges(scenario::add_timed_keys(whole));
-}
-
 ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& model,
                               const ServerCheckOptions& options, const AnalysisContext& context) {
   context.on_progress("replaying on " + options.campaign.binaries.at("").description());
   ServerEvidence result{confirm_runs(target, model, options.replay, options.search)};
-  if (result.find_failure() && !options.campaign.old_binaries.empty())
-    mark_old_failures(confirm_on_old_binary(*target.scenario, options), result.replays);
 
   CampaignOptions campaign = options.campaign;
   // Unlike the search, these runs have all nodes.
@@ -289,8 +164,7 @@ ServerEvidence run_randomly(const scenario::Scenario& scenario, const ServerChec
 ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options,
                              const AnalysisContext& context) {
   CampaignOptions& campaign = options.campaign;
-  if (options.wants_runs || !campaign.old_binaries.empty())
-    throw InputError("a trace is a single run; omit --runs, --seed and --against");
+  if (options.wants_runs) throw InputError("a trace is a single run; omit --runs and --seed");
   const sim::Trace trace = read_trace_file(path);
   if (trace.driver == sim::kServerDriver) {
     campaign.runs = 1;
@@ -326,7 +200,7 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
   if (failure || result.replays.empty() || result.status() != Status::passed) return failure;
   const Confirmation& first = result.replays.front();
   const bool is_wanted = !model || model->status == Status::passed;
-  return is_wanted && first.verdict == ReplayVerdict::confirmed && !first.is_old ? &first : nullptr;
+  return is_wanted && first.verdict == ReplayVerdict::confirmed ? &first : nullptr;
 }
 
 // A random run has no extent, but its violation says what kind of damage it has.
@@ -352,10 +226,7 @@ Finding make_random_finding(const run::ShrunkFailure& failure, const std::string
   const run::Cause& cause = failure.violation.cause;
   finding.violation.report_as(failure.signature.check);
   finding.headline = format_with_excuse(failure);
-  finding.mechanism = cause.mechanism;
-  finding.workaround = cause.workaround;
-  if (!cause.introduction.empty()) finding.story = {{{}, cause.introduction}};
-  for (const std::string& sentence : cause.sentences) finding.story.push_back({{}, sentence});
+  add_cause(cause, finding);
   const std::vector<sim::TraceEvent>& events = failure.trace.events;
   for (std::size_t i = events.size() - std::min(events.size(), kMaxEvents);
        i < events.size() && cause.mechanism.empty(); ++i) {
@@ -480,23 +351,7 @@ class SimulatedServers final : public Servers {
                 contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }
 
-  frequency::Backend make_backend() const override {
-    const auto start = [binaries = given_.binaries](scenario::Scenario scenario,
-                                                    std::uint64_t seed) {
-      scenario.faults.clear();
-      const auto servers = std::make_shared<cluster::ProcessCluster>(
-          scenario::state_sync_delay(scenario),
-          cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
-      return [servers, timing = scenario.timing, seed,
-              saved = servers->save()]() -> cluster::Cluster& {
-        servers->restore(*saved);
-        servers->begin_timed_run(timing, seed);
-        return *servers;
-      };
-    };
-    return {start, given_.binaries.at("").description(),
-            [](run::RunContext& context) { return std::make_unique<ServerObserver>(context); }};
-  }
+  frequency::Backend make_backend() const override { return make_server_backend(given_.binaries); }
 
  private:
   ServerCheckOptions make_options(const Question& question) const {
@@ -522,6 +377,23 @@ class SimulatedServers final : public Servers {
 };
 
 }  // namespace
+
+frequency::Backend make_server_backend(const cluster::ServerBinaries& binaries) {
+  const auto start = [binaries](scenario::Scenario scenario, std::uint64_t seed) {
+    scenario.faults.clear();
+    const auto servers = std::make_shared<cluster::ProcessCluster>(
+        scenario::state_sync_delay(scenario),
+        cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
+    return
+        [servers, timing = scenario.timing, seed, saved = servers->save()]() -> cluster::Cluster& {
+          servers->restore(*saved);
+          servers->begin_timed_run(timing, seed);
+          return *servers;
+        };
+  };
+  return {start, binaries.at("").description(),
+          [](run::RunContext& context) { return std::make_unique<ServerObserver>(context); }};
+}
 
 std::string describe_binaries(const cluster::ServerBinaries& binaries) {
   std::vector<std::string> names;

@@ -27,8 +27,7 @@ struct Confirmation {
   std::optional<properties::Violation> outcome = {};  // in the model; unset for a witness
   replay::ReplayResult replay = {};
   std::optional<sim::Duration> free_time = {};  // for which the servers then ran by themselves
-  bool is_failure = false;  // confirmed, severe enough, and not shared by the old binary
-  bool is_old = false;
+  bool is_failure = false;                      // confirmed, and severe enough
 };
 
 struct ServerEvidence {
@@ -50,10 +49,14 @@ struct ServerEvidence {
   Status status() const;
 };
 
+inline constexpr std::uint64_t kDefaultRandomRuns = 50;
+
+frequency::Backend make_server_backend(const cluster::ServerBinaries& binaries);  // for timed runs
+
 // Returns "redis 8.8.0", or with named binaries "redis 8.8.0 and redis 7.2.11".
 std::string describe_binaries(const cluster::ServerBinaries& binaries);
 
-// `binaries` supplies the new and the old binaries. Its breakpoint is in the run of a question with
+// `binaries` supplies only the binaries and a breakpoint. That is in the run of a question with
 // one run, and otherwise in the first replay.
 std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries);
 

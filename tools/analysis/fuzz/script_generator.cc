@@ -9,13 +9,13 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
-#include "tools/cluster/run/run_request.h"
+#include "tools/analysis/server/run.h"
 #include "tools/cluster/run/sampling.h"
 
 namespace slotlab::fuzz {
 namespace {
 
-using run::kSeedsPerGroup, run::sample, run::sample_duration;
+using run::has_atomic_migration, run::kSeedsPerGroup, run::sample, run::sample_duration;
 
 using scenario::Action;
 using Shard = std::vector<std::string>;  // node names, the master first
@@ -25,10 +25,6 @@ const std::vector<std::string> kHashTags = {"b", "f", "c", "a"};
 constexpr const char* kEmptyMaster = "X";            // a member without slots
 constexpr const char* kForeignMaster = "Y";          // forms a separate cluster
 constexpr const char* kSilentAddress = "192.0.2.1";  // RFC 5737; exists only in the simulation
-
-bool has_atomic_migration(const cluster::ServerBinary& binary) {
-  return binary.product == "valkey" ? binary.is_at_least(9, 0) : binary.is_at_least(8, 4);
-}
 
 // Whether `--cluster reshard` can migrate atomically.
 // SOURCE: valkey-io/valkey#2755 and redis/redis#15338.

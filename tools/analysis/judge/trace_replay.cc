@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "models/scenario/write.h"
@@ -47,6 +48,8 @@ std::string format_enabled_events(const sim::Space& space,
 }  // namespace
 
 bool is_trace_file(const std::string& path) {
+  if (std::error_code error; std::filesystem::is_fifo(path, error))
+    return false;  // It would drain.
   std::string prefix(sim::kTraceMagic.size(), '\0');
   std::ifstream file(path, std::ios::binary);
   file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));

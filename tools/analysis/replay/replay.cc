@@ -45,7 +45,7 @@ class Replayer {
       }
       if (options_.last_event >= actions.size()) {
         complete_comparisons();
-        if (options_.observes) observe_idle_servers();
+        if (options_.observes && !options_.on_release) observe_idle_servers();
       }
       result_.status = ReplayStatus::confirmed;
     });

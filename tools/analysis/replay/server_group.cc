@@ -234,7 +234,7 @@ void ServerGroup::set_wall_clock(ActorId node, WallTime time) {
 }
 
 bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
-  constexpr int kMaxTicks = 50;  // five seconds of kCronPeriod
+  constexpr int kMaxTicks = 50;  // five seconds of serverCron
   for (int ticks = 0; !done(); ++ticks) {
     if (ticks == kMaxTicks) return false;
     tick(node);

@@ -20,7 +20,9 @@ using protocol::Reply;
 using WallTime = std::int64_t;
 using Milliseconds = std::int64_t;  // a duration
 
-inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
+// A server schedules serverCron anew each time, so any step that exceeds its period of 100 ms runs
+// it once. This one also does for a build whose period is a little longer.
+inline constexpr sim::Duration kCronStep = sim::milliseconds(120);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.
 inline constexpr Milliseconds kUsualNodeTimeout = 600'000;
 
@@ -78,7 +80,7 @@ class ServerGroup {
 
   // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
   void advance(ActorId node, sim::Duration time);
-  void tick(ActorId node) { advance(node, kCronPeriod); }  // runs serverCron once
+  void tick(ActorId node) { advance(node, kCronStep); }  // runs serverCron once
   // The server does not run. It sees the new time with its next input or tick.
   void set_wall_clock(ActorId node, WallTime time);
   WallTime wall_clock(ActorId node) const { return at(node).wall_clock; }

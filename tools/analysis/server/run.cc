@@ -5,8 +5,10 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/ranges.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
+#include "models/scenario/slot_reduction.h"
 #include "tools/analysis/judge/procedure_goals.h"
 #include "tools/analysis/server/script/script_runner.h"
 #include "tools/cluster/run/execution.h"
@@ -146,6 +148,20 @@ class ScriptedExecution {
   ScriptRunner script_;
 };
 
+// Adds the failure of a server, if there is one, and the causes.
+RunOutcome explain_outcome(ServerContext& context, RunOutcome outcome) {
+  if (!context.servers.failures().empty()) {
+    // Report only the server's failure: any other violation is likely to be a consequence of it.
+    RunViolation failure{describe_server_failure(context.servers.failures().front())};
+    failure.rename_nodes(
+        [&](const auto& id) { return context.binding.replace_ids_with_names(id); });
+    outcome.violations = {failure};
+    outcome.unchecked.clear();
+  }
+  for (RunViolation& each : outcome.violations) each = explain_violation(context, each);
+  return outcome;
+}
+
 }  // namespace
 
 std::optional<Goal> find_effect_goal(const oper::Step& step) {
@@ -156,16 +172,27 @@ std::optional<Goal> find_effect_goal(const oper::Step& step) {
 
 RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
                         cluster::ProcessCluster& servers, const sim::World& model,
-                        const std::string& property) {
+                        std::uint64_t seed) {
   scenario = remove_random_faults(std::move(scenario));
-  scenario.checks = {
-      {.property = {property}, .then = {}, .modality = sim::Modality::eventually_always}};
   // These checks need the history of the run, which the monitor has not seen.
   scenario.skipped_checks = properties::list_names(&properties::PropertyInfo::is_skippable);
-  ServerContext context(scenario, compiled, servers, {.takes_optional_steps = false});
+  servers.simulation().reseed(seed, {});
+  ServerContext context(scenario, compiled, servers,
+                        {.seed = seed, .takes_optional_steps = scenario.script != nullptr});
   ScriptedExecution execution(context, model, /*max_actor_pause=*/sim::milliseconds(1));
-  context.advance(context.node_timeout());  // in which all nodes reconnect and hear from each other
-  return execution.run();
+  // In a node timeout, all nodes reconnect and hear from each other.
+  if (!scenario.script) context.advance(context.node_timeout());
+  return explain_outcome(context, execution.run());
+}
+
+scenario::Scenario reduce_for_random_runs(const scenario::Scenario& whole) {
+  const auto reduction = scenario::reduce_slots(whole);
+  if (reduction && reduction->obstacle.empty()) return reduction->scenario;
+  return scenario::expand_ranges(scenario::add_timed_keys(whole));
+}
+
+bool has_atomic_migration(const cluster::ServerBinary& binary) {
+  return binary.product == "valkey" ? binary.is_at_least(9, 0) : binary.is_at_least(8, 4);
 }
 
 std::unique_ptr<cluster::ProcessCluster> start_servers(
@@ -228,16 +255,7 @@ RunOutcome Runner::execute(const scenario::Scenario& scenario, const RunRequest&
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
   ScriptedExecution execution(context, sim::World(compiled_.system),
                               sim::microseconds(max_pause_us));
-  RunOutcome outcome = execution.run();
-  if (!cluster_.failures().empty()) {
-    // Report only the server's failure: any other violation is likely to be a consequence of it.
-    RunViolation failure{describe_server_failure(cluster_.failures().front())};
-    failure.rename_nodes(
-        [&](const auto& id) { return context.binding.replace_ids_with_names(id); });
-    outcome.violations = {failure};
-    outcome.unchecked.clear();
-  }
-  for (RunViolation& each : outcome.violations) each = explain_violation(context, each);
+  RunOutcome outcome = explain_outcome(context, execution.run());
   outcome.events = context.events();
   work_ += cluster_.simulation().event_count() - earlier_work;
   for (const std::string& node : scenario.node_names()) {

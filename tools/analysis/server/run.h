@@ -44,11 +44,17 @@ class Runner {
   std::uint64_t work_ = 0;
 };
 
-// Lets the servers of a replay run until they are quiescent, and evaluates only `property`. The
-// operators and clients continue from `model`, the state in which the replay has ended.
+// Lets servers that another driver has left run until they are quiescent, after the scenario's
+// script if it has one. The operators and clients continue from `model`. The judge knows only the
+// initial keys and what happens from now on, so its severities are too high.
 RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
                         cluster::ProcessCluster& servers, const sim::World& model,
-                        const std::string& property);
+                        std::uint64_t seed);
+
+// Runs with random timing look for rare failures, as a search does, and so have few slots and keys.
+scenario::Scenario reduce_for_random_runs(const scenario::Scenario& whole);
+
+bool has_atomic_migration(const cluster::ServerBinary& binary);
 
 // Two kinds of step of an operator can do nothing without an error, so their effect is a goal:
 //   {to: B, send: CLUSTER SETSLOT 7 NODE B, if: count is 0}   B, the destination, must get slot 7.

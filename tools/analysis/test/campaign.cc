@@ -263,7 +263,7 @@ const TestRun& TestAnswer::find_run(const Finding& finding) const {
 
 std::string describe_failure(const TestRun& run, const run::RunViolation& violation) {
   std::string text = format_violation(violation);
-  const std::size_t count = violation.damaged_keys.size();
+  const std::uint64_t count = violation.key_count;
   if (count > 1 && violation.property == properties::kNoKeyLoss) {
     text = fmt::format("{} are lost, such as {}", format_count(count, "key"),
                        printable(violation.key));

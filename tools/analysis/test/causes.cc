@@ -214,7 +214,7 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
   }
   const ToolCommand* last_change = find_last_if(run.commands, &ToolCommand::is_mutating);
   if (last_change == nullptr) {
-    out.push_back("the program sent only read-only commands");
+    out.push_back("the program sent no command that changes a key, a slot or a role");
   } else if (out.empty()) {
     out.push_back("the program's last change was " + last_change->describe() +
                   (last_change->executed ? "" : ", which got no reply"));

@@ -192,8 +192,7 @@ void EndState::update_outcome() const {
   for (run::RunViolation& each : all) {
     if (contains(run.outcome.violations, each.property, &Violation::property)) continue;
     each.rename_nodes([&](const std::string& text) { return log.substitute_names(text); });
-    append_range(each.damaged_keys,
-                 find_or_default(damaged_keys, std::pair(each.property, each.severity)));
+    each.key_count = find_or_default(damaged_keys, std::pair(each.property, each.severity)).size();
     run.outcome.violations.push_back(std::move(each));
   }
   run.outcome.is_complete = run.outcome.unchecked.empty() && !run.timed_out;

@@ -142,7 +142,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
             "The binary before the change, a dialect, transcripts, or 'model' for the model "
             "with the rules of NEW (the default for transcripts)");
   add_repeatable(command, "--accept", "NAME", args.accepted,
-                 "Allow a difference or an incomplete run, by its name in the report")
+                 "Allow a difference, damage or an incomplete run, by its name in the report")
       ->delimiter(',');
   command.add_flag("--fail-fast", args.options.stops_early,
                    "Stop at the first difference, unless any is accepted");
@@ -150,7 +150,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
             "Add your own script or scenario to the runs, as the group 'own'");
   add_value(command, "--only", "RUN", args.options.only,
             "Execute one run, or one group: probe, directed, generated, timed, transcript, "
-            "walk, own, or a recorded server");
+            "walk, damage, own, or a recorded server");
   command.add_flag("--verbose", args.verbose,
                    "List the differences and runs that are otherwise only counted");
   command.add_flag("--debug", args.debugs,
@@ -169,14 +169,15 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
 }  // namespace
 
 void add_compare(Program& program) {
-  program.add({.name = "compare",
-               .group = kRegressionGroup,
-               .description = "Find what a server patch has changed in the cluster protocol",
-               .examples = "  slotlab compare src/valkey-server --against old/valkey-server\n"
-                           "  slotlab compare redis-7.2.11 --against redis-7.2.4\n"
-                           "  slotlab compare redis-server --against model\n"
-                           "  slotlab compare scenarios/transcripts"},
-              declare_compare_options, run_compare);
+  program.add(
+      {.name = "compare",
+       .group = kRegressionGroup,
+       .description = "Find what a server patch has changed, and whether it does more damage",
+       .examples = "  slotlab compare src/valkey-server --against old/valkey-server\n"
+                   "  slotlab compare redis-7.2.11 --against redis-7.2.4\n"
+                   "  slotlab compare redis-server --against model\n"
+                   "  slotlab compare scenarios/transcripts"},
+      declare_compare_options, run_compare);
 }
 
 }  // namespace slotlab::cli

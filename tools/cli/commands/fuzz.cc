@@ -13,6 +13,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "tools/analysis/answer/check_answer.h"
+#include "tools/analysis/campaign/scenario_experiment.h"
 #include "tools/analysis/cause/chain.h"
 #include "tools/analysis/fuzz/script_generator.h"
 #include "tools/analysis/judge/event_clause.h"
@@ -41,7 +42,7 @@ struct FuzzOptions {
   std::optional<std::uint64_t> runs, seed, events, count;
   std::optional<std::string> out;      // Output directory.
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
-  std::optional<std::string> against;  // An older binary; its violations are not reported.
+  std::optional<std::string> against;  // An older binary to compare with.
   unsigned threads = 1;
   sim::Budget budget;
   ReportOptions report;
@@ -101,11 +102,13 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
 
 // Writes the scenario, the trace and any logs. Returns their path without an extension.
 std::string save_finding(const std::string& directory, const std::string& scenario,
-                         sim::Trace trace, const std::map<std::string, std::string>& logs = {}) {
+                         std::optional<sim::Trace> trace,
+                         const std::map<std::string, std::string>& logs = {}) {
   const std::string stem = find_unused_stem(directory);
-  trace.scenario_path = stem + ".yaml";
-  write_file("--out", trace.scenario_path, kScenarioFile, scenario);
-  save_run(stem + ".trace", trace, logs);
+  write_file("--out", stem + ".yaml", kScenarioFile, scenario);
+  if (!trace) return stem;
+  trace->scenario_path = stem + ".yaml";
+  save_run(stem + ".trace", *trace, logs);
   return stem;
 }
 
@@ -274,8 +277,8 @@ FindingCommands save_server_finding(const FuzzOptions& options, const run::Shrun
           "slotlab show " + shell_quote(stem + ".trace")};
 }
 
-Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
-  run::CampaignOptions campaign = make_campaign_options(options.servers, options.against);
+run::CampaignOptions make_campaign(const FuzzOptions& options, cluster::ServerBinaries binaries) {
+  run::CampaignOptions campaign{std::move(binaries)};
   campaign.seed = options.seed.value_or(campaign.seed);
   const bool has_time_limit = options.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
@@ -283,6 +286,24 @@ Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& contex
   campaign.fail_on = options.fail_on;
   campaign.threads = options.threads;
   campaign.budget = options.budget;
+  return campaign;
+}
+
+Report run_compared_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
+  const run::DamageOptions builds = load_compared_servers(options.servers, *options.against);
+  const run::DamageComparison result =
+      compare_campaign(make_campaign(options, builds.new_binaries), builds.old_binaries, context);
+  for (const run::DamageFinding& each : result.worse) {
+    if (options.out && !each.example.scenario.empty())
+      save_finding(*options.out, each.example.scenario, each.example.trace, each.example.logs);
+  }
+  return make_damage_report(
+      result, describe_compared_servers(options.servers, *options.against, options.fail_on));
+}
+
+Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
+  if (options.against) return run_compared_fuzz(options, context);
+  const run::CampaignOptions campaign = make_campaign(options, load_servers(options.servers));
   const run::CampaignResult result = run::fuzz_servers(campaign, context);
   Report report = make_campaign_report(
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
@@ -307,7 +328,11 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   const auto run = options.servers.empty() ? run_model_fuzz : run_server_fuzz;
   Report report = run(options, progress.make_context());
   progress.clear();
-  if (options.out && !report.findings.empty())
+  // A limit can end the shrinking of a run of --against before it has a scenario.
+  const auto has_scenario = [](const ReportedFinding& each) {
+    return !each.commands.reproduce.empty();
+  };
+  if (options.out && std::ranges::any_of(report.findings, has_scenario))
     report.text +=
         format_answer_line("Saved", "in " + *options.out + ", as scenarios for slotlab check");
   return write_report(report, options.report);

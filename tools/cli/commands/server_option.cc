@@ -5,29 +5,58 @@
 
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/confirm/question_comparison.h"
 #include "tools/analysis/confirm/server_check.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
+#include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
+namespace {
+
+// "old=/bin/x" has the name "old". "default=/bin/x" and "/bin/x" have the empty name.
+std::pair<std::string, std::string> split_server_option(const std::string& value) {
+  const std::string prefix = value.substr(0, value.find('='));
+  const bool has_name = prefix != value && scenario::is_binary_name(prefix);
+  return {has_name && prefix != "default" ? prefix : "",
+          has_name ? value.substr(prefix.size() + 1) : value};
+}
+
+}  // namespace
 
 CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path) {
   return add_value(command, "--against", "PATH", path,
-                   "Report only the failures that this older binary does not have");
+                   "Ask only whether the server does more damage than this older binary");
 }
 
-run::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
-                                           const std::optional<std::string>& against) {
-  run::CampaignOptions campaign{load_servers(servers)};
-  if (!against) return campaign;
-  campaign.old_binaries = campaign.binaries;
-  campaign.old_binaries[""] = cluster::validate_server(*against, {.interrupt = &Interrupt::flag()});
-  return campaign;
+run::DamageOptions load_compared_servers(const std::vector<std::string>& servers,
+                                         const std::string& against) {
+  const cluster::ServerBinaries binaries = load_servers(servers);
+  run::DamageOptions options{binaries, binaries};
+  const cluster::ServerBinary old =
+      cluster::validate_server(against, {.interrupt = &Interrupt::flag()});
+  for (auto& [name, binary] : options.old_binaries) {  // The new build can have a name as well.
+    if (binary.path == binaries.at("").path) binary = old;
+  }
+  return options;
+}
+
+DamageInvocation describe_compared_servers(const std::vector<std::string>& servers,
+                                           const std::string& against,
+                                           std::optional<sim::Severity> fail_on) {
+  DamageInvocation invocation{.new_name = {}, .old_name = against, .fail_on = fail_on};
+  for (const std::string& value : servers) {
+    const auto [name, path] = split_server_option(value);
+    if (name.empty()) invocation.new_name = path;
+    if (!name.empty()) invocation.named_servers.emplace_back(name, path);
+  }
+  return invocation;
 }
 
 void wait_for_debugger(std::size_t event, const std::string& label,
@@ -53,11 +82,7 @@ CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
 cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
   std::map<std::string, std::string> paths;
   for (const std::string& value : values) {
-    // "old=/bin/x" has the name "old". "default=/bin/x" and "/bin/x" have the empty name.
-    const std::string prefix = value.substr(0, value.find('='));
-    const bool has_name = prefix != value && scenario::is_binary_name(prefix);
-    const std::string name = has_name && prefix != "default" ? prefix : "";
-    const std::string path = has_name ? value.substr(prefix.size() + 1) : value;
+    const auto [name, path] = split_server_option(value);
     if (path.empty()) throw InputError("--server: expected the path of a server binary");
     if (paths.emplace(name, path).second) continue;
     if (!name.empty()) throw InputError("--server: " + quote_input(name) + " is given twice");
@@ -86,10 +111,29 @@ void add_server_check(CLI::App& command, ServerCheckOptions& options) {
 }
 
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options) {
-  run::CampaignOptions binaries = make_campaign_options(options.servers, options.against);
+  run::CampaignOptions binaries{load_servers(options.servers)};
   if (options.stop_at)
     binaries.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
   return make_servers(binaries);
+}
+
+CaseReport compare_case(const Question& question, const ServerCheckOptions& options,
+                        const AnalysisContext& context) {
+  const run::DamageComparison result =
+      compare_question(question, load_compared_servers(options.servers, *options.against), context);
+  const Report report = make_damage_report(
+      result,
+      describe_compared_servers(options.servers, *options.against, question.search.fail_on));
+  CaseReport answer{{.status = to_exit_status(report.status),
+                     .summary = report.details.at("headline").get<std::string>(),
+                     .text = report.status == Status::passed ? "" : report.text,
+                     .note = strip_colours(report.text)},
+                    format_count(result.count_runs(), "run") + " of each build",
+                    report};
+  if (result.worse.empty()) return answer;
+  answer.trace = result.worse.front().example.trace;
+  answer.logs = result.worse.front().example.logs;
+  return answer;
 }
 
 }  // namespace slotlab::cli

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/campaign/campaign.h"
+#include "tools/cli/commands/report/damage_report.h"
 
 namespace slotlab::cli {
 
@@ -21,8 +21,11 @@ cluster::ServerBinaries load_servers(const std::vector<std::string>& values);
 
 CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path);
 // Returns options that have only the binaries of --server and --against. ERRORS: as load_servers().
-run::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
-                                           const std::optional<std::string>& against);
+run::DamageOptions load_compared_servers(const std::vector<std::string>& servers,
+                                         const std::string& against);
+DamageInvocation describe_compared_servers(const std::vector<std::string>& servers,
+                                           const std::string& against,
+                                           std::optional<sim::Severity> fail_on);
 
 // Prints the commands that attach gdb, and waits for a line of input, its end, or Ctrl-C.
 void wait_for_debugger(std::size_t event, const std::string& label,

@@ -24,6 +24,9 @@ const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions&) { return nullptr; }
+CaseReport compare_case(const Question&, const ServerCheckOptions&, const AnalysisContext&) {
+  return {};
+}
 void open_answer_page(const CheckResult&) { throw InputError("--open: this build has no page"); }
 CaseReport make_server_report(const CheckResult&, const TextOptions&) { return {}; }
 ServerText word_servers(const CheckResult&, const std::string&, bool) { return {}; }

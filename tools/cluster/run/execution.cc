@@ -35,23 +35,6 @@ ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& ro
 using cluster::Evidence;
 using properties::Violation;
 
-// These keys show whether the binary from before a patch does the same damage. A violation names
-// only one lost key, so all absent keys are added. That includes keys that were deleted on purpose,
-// which is harmless, because they are absent with both binaries.
-std::vector<std::string> list_damaged_keys(const Evidence& end,
-                                           const std::vector<Violation>& violations) {
-  std::set<std::string> keys;
-  for (const Violation& each : violations) {
-    if (each.severity == sim::Severity::permanent && !each.key.empty()) keys.insert(each.key);
-  }
-  for (const cluster::KnownKey known : end.history.values.list_keys()) {
-    const std::string& key = end.history.values.keys.name(known);
-    const bool may_exist = cluster::has_copy(key, end.members).value_or(true);
-    if (!may_exist) keys.insert(key);
-  }
-  return {keys.begin(), keys.end()};
-}
-
 // Returns the worst of the sampled violations and `at_end`, if any, and names the equally severe.
 // `at_end` is in the order of the judge.
 std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& request,
@@ -71,7 +54,6 @@ std::vector<RunViolation> select_worst(const Evidence& end, const RunRequest& re
     if (other.severity != worst.severity || other.property == worst.property) continue;
     append_if_absent(worst.other_checks, other.property);
   }
-  worst.damaged_keys = list_damaged_keys(end, violations);
   return {worst};
 }
 
@@ -231,7 +213,9 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end, const D
   for (const RunViolation& violation : verdict.violations) context_.record_violation(violation);
   RunOutcome outcome = summarize();
   outcome.end = verdict.end;
+  outcome.is_unstable = !end;
   outcome.unchecked = verdict.unchecked;
+  outcome.open_checks = verdict.open_checks;
   outcome.is_complete = verdict.is_complete;
   if (traffic_ && traffic_->has_exceeded_limit()) {
     outcome.unchecked.insert("the traffic has too many commands; lower --traffic");
@@ -308,8 +292,10 @@ EndVerdict judge_run(const Evidence& end, const RunRequest& request, const Damag
                      .is_complete = result.unchecked.empty(),
                      .end = result};
   for (const Violation& defect : result.defects) verdict.violations.push_back({defect});
-  for (const cluster::Unchecked& each : result.unchecked)
+  for (const cluster::Unchecked& each : result.unchecked) {
     verdict.unchecked.insert(each.check + ": " + each.reason);
+    verdict.open_checks.insert(each.check);
+  }
   // These notes do not affect the verdict.
   for (const std::string& node : end.foreign_nodes)
     verdict.unchecked.insert(node + ", which belongs to another cluster");

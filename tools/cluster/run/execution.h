@@ -80,7 +80,7 @@ std::vector<scenario::CheckSpec> list_sampled_invariants(const cluster::History&
 
 struct EndVerdict {
   std::vector<RunViolation> violations = {};
-  std::set<std::string> unchecked = {};  // see RunOutcome
+  std::set<std::string> unchecked = {}, open_checks = {};  // see RunOutcome
   bool is_complete = false;
   std::optional<cluster::Judgement> end = {};
 };

@@ -39,7 +39,7 @@ struct Cause {
 struct RunViolation : properties::Violation {
   Cause cause = {};
   std::vector<std::string> other_checks = {};  // other checks violated with the same severity
-  std::vector<std::string> damaged_keys = {};  // keys that are missing or lost a write; sorted
+  std::uint64_t key_count = 0;  // how many keys have such a violation, or 0 if that is not counted
 
   bool is_server_failure() const {
     return property == properties::kNoServerCrash || property == properties::kNoServerHang;
@@ -50,7 +50,7 @@ struct RunViolation : properties::Violation {
            has_same_defect(*this, other);
   }
   auto members() {
-    return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, damaged_keys));
+    return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, key_count));
   }
 };
 
@@ -148,6 +148,7 @@ enum class Departure : std::uint8_t {
 struct RunOutcome {
   std::vector<RunViolation> violations;     // no two are alike
   std::set<std::string> unchecked;          // the checks without a result, each with the reason
+  std::set<std::string> open_checks;        // the names of those that the judge has reported
   std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
   std::set<Goal> achieved;
   std::vector<std::string> operations;    // the kind of each one that has started
@@ -164,6 +165,7 @@ struct RunOutcome {
   std::set<std::string> errors;  // where the script or an operator has failed, with the reply
   std::vector<std::string> ignored_errors;  // by step, one that did not stop the script, or ""
   bool has_failed_step = false;  // of the script, although it may not fail and no fault has hit it
+  bool is_unstable = false;      // the cluster has not become quiescent
   bool is_complete = false;      // the final state was checked, and every check has a verdict
 };
 

@@ -16,7 +16,7 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/suite.h"
-#include "tools/cli/report/colour.h"
+#include "tools/cli/commands/report/damage_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
 
@@ -181,7 +181,9 @@ std::string describe_comparison_verdict(const Comparison& result) {
   const std::string runs = format_count(result.count_runs(), "run");
   const std::size_t count = list_unaccepted_changes(result).size();
   if (count > 0) return fmt::format("{} in {}", format_count(count, "difference"), runs);
-  if (result.is_interrupted) return "interrupted after " + runs;
+  const std::uint64_t judged = result.damage ? result.damage->count_runs() : 0;
+  if (result.is_interrupted)
+    return "interrupted after " + format_count(result.count_runs() + judged, "run");
   const std::size_t crashes = result.shared_crashes.size();
   if (result.status == Status::inconclusive) {
     if (result.incomplete_runs.empty()) return "both sides fail before the first event";
@@ -190,6 +192,56 @@ std::string describe_comparison_verdict(const Comparison& result) {
   }
   return fmt::format("no {}difference in {}{}", result.changes.empty() ? "" : "other ", runs,
                      crashes == 0 ? "" : fmt::format("; both sides fail in {}", crashes));
+}
+
+// Returns the first word of the report, and the rest of its line. Damage comes before differences.
+std::pair<std::string, std::string> describe_comparison_answer(const Comparison& result) {
+  const run::DamageComparison damage = result.damage.value_or(run::DamageComparison());
+  if (!damage.worse.empty()) return {"WORSE", describe_damage_finding(damage.worse.front(), true)};
+  const std::vector<std::string> doubts = list_damage_doubts(damage);
+  const std::string differences = describe_comparison_verdict(result);
+  if (result.status == Status::inconclusive) {
+    if (doubts.empty() || result.is_interrupted) return {"INCONCLUSIVE", differences};
+    return {"INCONCLUSIVE", "it is unknown whether the new build is worse: " + doubts.front()};
+  }
+  const bool is_different = result.status == Status::failed;
+  if (result.has_two_binaries() && (!result.damage || !doubts.empty()))
+    return {"DIFFERENT", differences + "; it is unknown whether the new build is worse"};
+  if (!damage.better.empty() && damage.accepted.empty()) {
+    return {"BETTER", describe_damage_finding(damage.better.front(), /*is_worse=*/false) +
+                          (is_different ? "; " + differences + ", not yet accepted" : "")};
+  }
+  const bool is_same = !result.runs.empty() && damage.accepted.empty();
+  const std::string word = is_different ? "DIFFERENT" : is_same ? "SAME" : "NOT WORSE";
+  if (damage.runs.empty()) return {word, differences};
+  const auto is_continuation = [](const auto& family) {
+    return family.first.starts_with("after/");
+  };
+  if (std::ranges::all_of(damage.runs, is_continuation))
+    return {word, differences + "; omit --only to learn whether the new build is worse"};
+  const std::string judged =
+      fmt::format("no more damage in {}{}",
+                  format_count(damage.count_runs(), result.runs.empty() ? "run" : "further run"),
+                  damage.accepted.empty() ? "" : ", apart from the damage that you accept");
+  if (result.runs.empty()) return {word, judged};
+  return {word, differences + (is_different ? ", but " : ", and ") + judged};
+}
+
+DamageInvocation describe_builds(const CompareInvocation& invocation) {
+  return {.new_name = invocation.new_name,
+          .old_name = invocation.old_name,
+          .compare_command = invocation.command};
+}
+
+// Returns the names with which --accept allows the damage that was found or suspected.
+std::vector<std::string> list_damage_names(const run::DamageComparison& damage) {
+  std::vector<std::string> names;
+  for (const run::DamageFinding& finding : damage.worse) {
+    append_if_absent(names, finding.rates.name);
+    for (const run::DamageRates& each : finding.similar) append_if_absent(names, each.name);
+  }
+  for (const run::DamageRates& each : damage.undecided) append_if_absent(names, each.name);
+  return names;
 }
 
 // Says each reason once, with its first run. The most frequent reasons come first.
@@ -241,6 +293,9 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   for (const std::string& name : invocation.accepted) {
     if (contains(result.changes, name, &Change::name)) continue;
     if (result.incomplete_runs.contains(name)) continue;  // --accept also takes such a run
+    if (result.damage &&
+        (result.damage->accepted.contains(name) || result.damage->accepted_runs.contains(name)))
+      continue;
     const bool lacks_checksum = contains(result.changes, name, &Change::kind);
     text += wrap_text("Unused:     ",
                       fmt::format("--accept {}{}", printable(name),
@@ -253,10 +308,13 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   const std::string compared = result.has_recordings()
                                    ? format_number(result.replies_and_views) + " replies and views"
                                    : format_count(result.events, "event");
-  text += wrap_text("Compared:   ",
-                    fmt::format("{} in {} ({}){}", compared,
-                                format_count(result.count_runs(), "run"), fmt::join(groups, ", "),
-                                result.stopped_early ? "; stopped at the first difference" : ""));
+  if (!groups.empty()) {
+    text += wrap_text("Compared:   ",
+                      fmt::format("{} in {} ({}){}", compared,
+                                  format_count(result.count_runs(), "run"), fmt::join(groups, ", "),
+                                  result.stopped_early ? "; stopped at the first difference" : ""));
+  }
+  if (result.damage) text += format_damage_scope(*result.damage);
   if (result.unstable_runs > 0) {
     text += wrap_text("Ignored:    ",
                       fmt::format("values in {} that depend on the servers' random numbers",
@@ -270,6 +328,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   for (const auto& [run, end] : result.incomplete_runs) {
     if (!contains(invocation.accepted, run)) unaccepted.push_back(run);
   }
+  if (result.damage) append_range(unaccepted, std::views::keys(result.damage->unchecked));
   if (unaccepted.empty()) return text;
   return text + fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
                             printable(shell_quote(join(unaccepted, ","))));
@@ -344,13 +403,8 @@ std::string format_entries(const Comparison& result, const CompareInvocation& in
 }
 
 std::string format_comparison(const Comparison& result, const CompareInvocation& invocation) {
-  std::string verdict = yellow("INCONCLUSIVE");
-  if (result.status == Status::failed) verdict = red("DIFFERENT");
-  if (result.status == Status::passed) verdict = green("SAME");
-  // Wrap with the plain label, as colour codes would count as columns, then swap in `verdict`.
-  const std::string label = strip_colours(verdict);
-  std::string text = wrap_text(label + ": ", describe_comparison_verdict(result));
-  text.replace(0, label.size(), verdict);
+  const auto [word, summary] = describe_comparison_answer(result);
+  std::string text = format_comparison_banner(word, result.status, summary);
   text += wrap_text("  new: ", fmt::format("{} ({})", printable(invocation.new_name),
                                            describe_side(result.new_side)));
   text += wrap_text("  old: ", fmt::format("{} ({})", printable(invocation.old_name),
@@ -358,9 +412,18 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   text += "\n";
   const std::size_t number = list_unaccepted_changes(result).size();
   std::string end;
+  if (result.damage) text += format_damage_findings(*result.damage, describe_builds(invocation));
+  const bool is_worse = result.damage && !result.damage->worse.empty();
   if (number > 0 && !result.stopped_early && !result.is_interrupted) {
-    end += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
-                       printable(join(list_unaccepted_changes(result), ",")));
+    end +=
+        fmt::format("If {} intended, add: --accept {}\n{}\n", number == 1 ? "this is" : "all are",
+                    printable(join(list_unaccepted_changes(result), ",")),
+                    is_worse ? "That accepts no damage.\n" : "");
+  }
+  if (result.damage && !result.is_interrupted && !list_damage_names(*result.damage).empty()) {
+    end +=
+        fmt::format("To allow {} damage, add: --accept {}\n\n", is_worse ? "the" : "the possible",
+                    printable(shell_quote(join(list_damage_names(*result.damage), ","))));
   }
   if (number > 0 && result.has_two_binaries()) {
     end += wrap_text(
@@ -388,6 +451,14 @@ Report make_compare_report(const Comparison& result, const CompareInvocation& in
                             {"unstable_runs", result.unstable_runs},
                             {"interrupted", result.is_interrupted}},
                 .text = format_comparison(result, invocation)};
+  std::tie(report.details["answer"], report.details["headline"]) =
+      describe_comparison_answer(result);
+  report.details["damage"] =
+      result.damage ? damage_to_json(*result.damage, describe_builds(invocation)) : Json();
+  if (result.damage) {
+    report.unchecked = list_damage_doubts(*result.damage);
+    report.cases = list_damage_cases(*result.damage, describe_builds(invocation));
+  }
   if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
   for (const auto& [run, end] : result.shared_crashes)
     report.details["shared_crashes"][run] = end.text();
@@ -399,7 +470,7 @@ Report make_compare_report(const Comparison& result, const CompareInvocation& in
   coverage.text = coverage.note = format_comparison_scope(result, invocation);
   if (result.status == Status::inconclusive) {
     coverage.status = ExitStatus::inconclusive;
-    coverage.summary = describe_comparison_verdict(result);
+    coverage.summary = describe_comparison_answer(result).second;
   }
   for (const Change& change : result.changes) {
     // A change has other keys than a ReportedFinding, so this replaces the common list.

@@ -16,7 +16,8 @@ struct CompareInvocation {
   bool verbose = false;  // the text has every difference and every run that has ended early
 };
 
-// Returns a "slotlab-compare/3" report, with a JUnit case per difference and one for the coverage.
+// Returns a "slotlab-compare/3" report, with a JUnit case for each difference and each finding of
+// damage, and for the coverage.
 Report make_compare_report(const compare::Comparison& result, const CompareInvocation& invocation);
 
 // Returns a paragraph that says which part of the dialect was measured.

@@ -1,6 +1,6 @@
 // A campaign is a series of random runs on binaries. A signature identifies a violation across
 // runs: it has the property, the severity, and a detail or the kinds of operation that trigger it.
-// A violation is `tolerated` if it is milder than --fail-on, and `known` if --against also has it.
+// A violation is `tolerated` if it is milder than --fail-on.
 #include "tools/cli/commands/report/server_fuzz_report.h"
 
 #include <fmt/ranges.h>
@@ -28,12 +28,6 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::size_t kMaxReportedServerEvents = 10;
-
-std::string format_server_signature(const run::Signature& signature) {
-  const char* separator = signature.detail.empty() || signature.operations.empty() ? "" : "; ";
-  return printable(
-      fmt::format("{}{}{}", fmt::join(signature.operations, " + "), separator, signature.detail));
-}
 
 std::string format_occurrences(const run::Occurrences& occurrences) {
   return fmt::format("{} (seed {}{})", format_count(occurrences.runs, "run"), occurrences.seed,
@@ -133,14 +127,11 @@ Json server_campaign_to_json(const run::CampaignResult& result) {
   json["statistics"] = {{"runs", result.runs},
                         {"simulated_us", result.virtual_time.us},
                         {"operations", result.operations}};
-  for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
+  json["tolerated"] = Json::array();
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(signature, runs));
     json["tolerated"].back()["outcome"] =
         format_with_excuse(result.tolerated_outcomes.at(signature));
-  }
-  for (const auto& [signature, runs] : result.known) {
-    json["known"].push_back(occurrences_to_json(signature, runs));
   }
   return json;
 }
@@ -197,13 +188,6 @@ std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result)
 
 std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result) {
   std::vector<LabelledLine> lines;
-  for (const auto& [signature, occurrences] : result.known) {
-    const std::string detail = format_server_signature(signature);
-    lines.push_back(
-        {"Not new",
-         fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
-                     detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences))});
-  }
   for (const auto& [reason, occurrences] : result.unchecked)
     lines.push_back({"Unchecked", printable(reason) + ", in " + format_occurrences(occurrences)});
   return lines;
@@ -225,10 +209,7 @@ Report make_campaign_report(const run::CampaignResult& result,
   for (const auto& [error, occurrences] : result.errors)
     report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
   std::vector<std::string> clauses = doubts;
-  if (report.status == Status::passed) {
-    clauses = {fmt::format("no {}failure in {}", result.known.empty() ? "" : "new ",
-                           describe_campaign(result))};
-  }
+  if (report.status == Status::passed) clauses = {"no failure in " + describe_campaign(result)};
   append_range(clauses, list_campaign_doubts(result));
   for (std::string& clause : clauses) clause = make_sentence(printable(clause));
 

@@ -22,7 +22,7 @@ Report make_campaign_report(const run::CampaignResult& result,
 
 // Returns why runs without a failure are inconclusive, as clauses.
 std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result);
-// Returns the failures that are not new, and what some runs have not checked.
+// Returns what some runs have not checked.
 std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result);
 
 // Returns the milder violations, the operations, the checks and the assumptions.

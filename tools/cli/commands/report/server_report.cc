@@ -59,11 +59,10 @@ std::string describe_confirmation(const Confirmation& confirmation, const std::s
       fmt::format("run freely for {} s",
                   confirmation.free_time.value_or(sim::Duration{}).us / sim::seconds(1).us);
   if (confirmation.verdict == ReplayVerdict::confirmed) {
-    return fmt::format(
-        "confirmed on {}: unmodified binaries take the same events{}{}", server,
-        confirmation.free_time ? ", and the damage remains after they have " + free_run
-                               : " with the same result",
-        confirmation.is_old ? "; this is not new, since the old binary fails too" : "");
+    return fmt::format("confirmed on {}: unmodified binaries take the same events{}", server,
+                       confirmation.free_time
+                           ? ", and the damage remains after they have " + free_run
+                           : " with the same result");
   }
   if (confirmation.verdict == ReplayVerdict::recovered) {
     return fmt::format("the binaries of {} take the events of {} ({}), but recover when they {}",
@@ -216,8 +215,7 @@ ServerText word_servers(const CheckResult& check, const std::string& command, bo
   if (result.shows_runs) {
     text.lines.insert(text.lines.begin(),
                       {"Model", describe_model(answer, !runs.findings.empty())});
-    text.coverage = fmt::format("There is no {}failure in a sample of {}.",
-                                runs.known.empty() ? "" : "new ", describe_campaign(runs));
+    text.coverage = fmt::format("There is no failure in a sample of {}.", describe_campaign(runs));
   }
   if (!runs.findings.empty()) {
     text.lines.push_back(

@@ -20,8 +20,8 @@ using protocol::Reply;
 using WallTime = std::int64_t;
 using Milliseconds = std::int64_t;  // a duration
 
-// A server schedules serverCron anew each time, so any step that exceeds its period of 100 ms runs
-// it once. This one also does for a build whose period is a little longer.
+// A server restarts the 100 ms timer of serverCron after each call, so any longer step runs it
+// exactly once. The margin is for a build whose period is a few milliseconds longer.
 inline constexpr sim::Duration kCronStep = sim::milliseconds(120);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.
 inline constexpr Milliseconds kUsualNodeTimeout = 600'000;

@@ -38,7 +38,7 @@ endif()
 include(CPack)
 
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
-install(FILES tools/analysis/api/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
+install(FILES tools/api/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
 install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"
         CODE "set(SLOTLAB_INCLUDES [[${SLOTLAB_INCLUDES}]])"
         SCRIPT cmake/install_headers.cmake)

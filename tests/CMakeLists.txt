@@ -82,8 +82,8 @@ set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_ser
 
 # These need the simulation of processes. The guest stands for a foreign binary, so it is built
 # without this build's flags.
-set(unsupported sim/process/*.cc tools/cluster/process_cluster_test.cc
-  tools/cluster/node_time_test.cc)
+set(unsupported sim/process/*.cc tools/servers/process_cluster_test.cc
+  tools/servers/node_time_test.cc)
 if(SLOTLAB_SIMULATES_PROCESSES)
   set(unsupported sim/process/*_guest.cc)
   add_custom_command(OUTPUT ${guest} ${guest}_static

@@ -12,7 +12,7 @@ from harness import ROOT, WRONG_ORDER, serve_page
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
-LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
+LEVELS = [path.read_text() for path in sorted((ROOT / "tools/learn/levels").glob("*.yaml"))]
 AXE = ROOT / "build/browser/node_modules/axe-core/axe.min.js"
 STEP_4 = "B> CLUSTER SETSLOT 749 NODE B"
 # Lists what does not fit. On a wide screen nothing may scroll, and the cards keep their full size.

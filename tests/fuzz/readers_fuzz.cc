@@ -17,7 +17,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/trace/trace.h"
-#include "tools/analysis/compare/transcript.h"
+#include "tools/servers/compare/transcript.h"
 
 namespace slotlab {
 namespace {

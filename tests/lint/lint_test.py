@@ -25,12 +25,12 @@ def make_header(body):
 
 @pytest.mark.parametrize("lower, higher", [
     ("sim/time", "models/protocol"), ("sim/time", "tools/cli/report"),
-    ("tools/analysis/route", "tools/cli/report"), ("tools/cli/report", "tests/tools/cli"),
+    ("tools/learn/route", "tools/cli/report"), ("tools/cli/report", "tests/tools/cli"),
     ("models/scenario", "tools/cluster"),
     ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
-    ("tools/cluster/process", "tools/analysis/compare"),
-    ("tools/analysis/search", "tools/analysis/fuzz"),
+    ("tools/servers/process", "tools/servers/compare"),
+    ("tools/check/search", "tools/check/fuzz"),
     ("models/node/ownership", "models/node/failover"),
     ("models/node/serving", "models/node/commands")])
 def test_includes_point_down(check, lower, higher):
@@ -66,7 +66,7 @@ def test_rejects_restricted_interface(check, code):
     "scenario.expects.push_back({});", "dynamic_cast<cluster::ProcessCluster*>(c);",
     "sim::WorkerPool pool(2);"])
 def test_rejects_second_copy(check, code):
-    [error] = check({"tools/analysis/fuzz/a.h": make_header(code)})
+    [error] = check({"tools/check/fuzz/a.h": make_header(code)})
     assert error.startswith("3: ") and "not allowed" in error
 
 
@@ -74,8 +74,8 @@ def test_rejects_second_copy(check, code):
     'violation.explanation.find("slot");', 'each.text.starts_with("on ");',
     "split_whitespace(run->outcome);", 'describe_epoch(run, node).ends_with("BUMPEPOCH");'])
 def test_rejects_search_within_own_message(check, code):
-    assert check({"tools/analysis/test/a.h": make_header('reply.text.starts_with("ERR");')}) == []
-    [error] = check({"tools/analysis/test/a.h": make_header(code)})
+    assert check({"tools/servers/test/a.h": make_header('reply.text.starts_with("ERR");')}) == []
+    [error] = check({"tools/servers/test/a.h": make_header(code)})
     assert error.startswith("3: a search within a message")
 
 
@@ -92,7 +92,7 @@ def test_rejects_name_of_property_outside_registry(check, row):
     'std::printf("x");', "isatty(1);", "write(STDERR_FILENO);", "ExitStatus f();", "std::exit(1);"])
 def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):
     assert check({"tools/cli/report/a.h": make_header(code)}) == []
-    [error] = check({"tools/analysis/route/a.h": make_header(code)})
+    [error] = check({"tools/learn/route/a.h": make_header(code)})
     assert "not allowed" in error
 
 

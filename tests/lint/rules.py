@@ -16,19 +16,17 @@ LAYERS = {
         "replica_validity blocked_clients handover_hooks",
         "failover migration", "handover",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
-    "tools": ["cluster", "analysis", "cli"],
-    "tools/cluster": ["cluster actor_driver",
-                      "call_table", "judge model process workload",
-                      "monitor", "run", "steps", "serve"],
-    "tools/analysis": ["context work_budget", "target replay", "judge", "search", "answer", "cause",
-                       "server frequency", "campaign check",
-                       "api confirm crash_points fuzz learn route show test",
-                       "compare"],
+    "tools": ["cluster", "check", "servers", "api learn", "cli"],
+    "tools/cluster": ["cluster actor_driver", "call_table", "cause judge model workload", "monitor",
+                      "run", "steps"],
+    "tools/check": ["context work_budget reduction", "target", "counterexample", "search", "answer",
+                    "explanation", "timed", "question", "crash_points fuzz show"],
+    "tools/servers": ["process", "replay serve", "run", "campaign", "confirm test", "compare"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "options",
                   "check commands", "program", "main native wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
-STRICT = ("models", "tools/cluster", "tools/analysis")
+STRICT = ("models", "tools", "tools/cluster", "tools/check", "tools/servers")
 
 # The parts of sim/process that are built only on Linux.
 GUEST_SUPPORT = ("sim/process/guest/", "sim/process/guest_pool.cc", "sim/process/launch.cc")
@@ -64,16 +62,16 @@ BANS = [
     Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("tools/cli/",)),
     # No command may bypass the guards of a search.
     Ban(r"\bsim::explore\s*\(|\bsearch_bounded\s*\(", "a search engine",
-        "call search() of tools/analysis/search", ("sim/", "tools/analysis/search/engines.cc")),
+        "call search() of tools/check/search", ("sim/", "tools/check/search/engines.cc")),
     # One definition of a failure. Comparisons are permitted; the others name or format severities.
     Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
         "an assigned severity", "pass the facts to properties::classify()",
-        ("sim/", "models/properties/violation.cc", "tools/analysis/api/slotlab.cc",
+        ("sim/", "models/properties/violation.cc", "tools/api/slotlab.cc",
          "tools/cluster/run/execution.cc", "tools/cli/report/", "tools/cli/commands/report/")),
     Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
-        "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
+        "add the operation to cluster::Cluster", ("tools/servers/compare/runner.cc",)),
     Ban(r"\bWorkerPool\b|\brun_pinned_workers\b|\ball_gather\b", "a second batch runner",
         "use sim/parallel/batch.h", ("sim/", "tools/cli/wasm/unsupported.cc")),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
@@ -104,9 +102,9 @@ LITERAL_BANS = [
     Ban(r'"(?:->-|-<-)"', "an arrow of CLUSTER NODES", "use protocol::parse_slot_column()",
         ("models/protocol/nodes_text", "models/node/persistence/nodes_format")),
     Ban(r'"(?:MOVED|ASK) "', "the prefix of a redirection", "use protocol::parse_redirection()",
-        ("models/protocol/server_text.cc", "tools/analysis/compare/mismatch.cc")),
+        ("models/protocol/server_text.cc", "tools/servers/compare/mismatch.cc")),
     Ban(r'\bfind\("\\r\\n"', "a search for the end of a RESP line", "use protocol::scan_token()",
-        ("models/protocol/", "tools/cluster/serve/cluster_server.cc")),
+        ("models/protocol/", "tools/servers/serve/cluster_server.cc")),
     Ban(r'[=!]= "(?:restart|resume|heal)"|\? "(?:resume|heal)"', "the name of a recovery",
         "use the table of models/scenario/fault_syntax.h"),
 ]
@@ -114,7 +112,7 @@ LITERAL_BANS = [
 # The name of a property may be a string literal only in the registry, the default checks and the
 # scenario generators. A textbook model has properties of its own.
 PROPERTY_NAME_FILES = ("models/properties/", "models/scenario/default_checks.cc",
-                       "tools/analysis/fuzz/scenario_generator.cc",
-                       "tools/analysis/compare/walk_generator.cc", "models/textbook/")
+                       "tools/check/fuzz/scenario_generator.cc",
+                       "tools/servers/compare/walk_generator.cc", "models/textbook/")
 # These are also the names of states and keys.
 AMBIGUOUS_PROPERTY_NAMES = {"paused", "partitioned", "goal"}

@@ -13,7 +13,7 @@
 #include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/script_variator.h"
-#include "tools/analysis/compare/suite.h"
+#include "tools/servers/compare/suite.h"
 
 namespace slotlab::generator {
 namespace {

@@ -24,11 +24,11 @@
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/generator.h"
 #include "tests/mutants/mutation.h"
-#include "tools/analysis/compare/compare.h"
-#include "tools/analysis/compare/suite.h"
-#include "tools/analysis/replay/model_executor.h"
-#include "tools/analysis/replay/replay.h"
 #include "tools/cli/program.h"
+#include "tools/servers/compare/compare.h"
+#include "tools/servers/compare/suite.h"
+#include "tools/servers/replay/model_executor.h"
+#include "tools/servers/replay/replay.h"
 
 namespace slotlab {
 namespace {

@@ -16,10 +16,10 @@
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "tests/mutants/mutation.h"
-#include "tools/analysis/compare/suite.h"
-#include "tools/analysis/replay/model_executor.h"
 #include "tools/cluster/steps/directed_run.h"
 #include "tools/cluster/steps/event_executor.h"
+#include "tools/servers/compare/suite.h"
+#include "tools/servers/replay/model_executor.h"
 
 namespace slotlab::generator {
 namespace {

@@ -8,9 +8,9 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
-#include "tools/analysis/check/verdict.h"
+#include "tools/check/question/verdict.h"
+#include "tools/check/reduction/bystander_reduction.h"
 
 namespace slotlab {
 namespace bystander_reduction_test {

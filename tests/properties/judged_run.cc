@@ -9,7 +9,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
-#include "tools/analysis/frequency/ordinary_run.h"
+#include "tools/check/timed/ordinary_run.h"
 #include "tools/cluster/judge/model_run.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"

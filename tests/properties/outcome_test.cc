@@ -7,13 +7,13 @@
 #include "models/node/node.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
-#include "tools/analysis/cause/run_history.h"
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/confirm/server_check.h"
-#include "tools/analysis/judge/classifier.h"
-#include "tools/analysis/judge/recovery.h"
+#include "tools/check/counterexample/classifier.h"
+#include "tools/check/counterexample/recovery.h"
+#include "tools/check/explanation/run_history.h"
+#include "tools/check/question/check.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/report/estimate_report.h"
+#include "tools/servers/confirm/server_check.h"
 
 namespace slotlab {
 namespace outcome_test {

@@ -14,10 +14,10 @@
 #include "sim/base/ranges.h"
 #include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
-#include "tools/analysis/check/verdict.h"
-#include "tools/analysis/judge/run_verdicts.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/search/engines.h"
+#include "tools/check/counterexample/run_verdicts.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/question/verdict.h"
+#include "tools/check/search/engines.h"
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {

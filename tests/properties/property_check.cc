@@ -12,8 +12,8 @@
 #include <set>
 
 #include "sim/base/assert.h"
-#include "tools/analysis/judge/timeline.h"
-#include "tools/analysis/search/engines.h"
+#include "tools/check/counterexample/timeline.h"
+#include "tools/check/search/engines.h"
 
 namespace slotlab::generators {
 namespace {

@@ -2,7 +2,7 @@
 // time. The recovery starts once the cluster is stable, and no fault follows. What the fault has
 // destroyed is not its doing, so the test compares the states before and after each of its events.
 // The write and the delay do not both precede the start, since that would take hours.
-#include "tools/analysis/judge/recovery.h"
+#include "tools/check/counterexample/recovery.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include <unordered_set>
 #include "models/client/client.h"
 #include "models/properties/view.h"
-#include "tools/analysis/judge/continuation.h"
+#include "tools/check/counterexample/continuation.h"
 
 namespace slotlab {
 namespace recovery_test {

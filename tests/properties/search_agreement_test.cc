@@ -7,10 +7,10 @@
 #include "sim/drive/replay.h"
 #include "sim/shrink.h"
 #include "tests/properties/cluster_case.h"
-#include "tools/analysis/check/verdict.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/search/engines.h"
-#include "tools/analysis/target/initial_orders.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/question/verdict.h"
+#include "tools/check/search/engines.h"
+#include "tools/check/target/initial_orders.h"
 #include "tools/cluster/judge/model_run.h"
 
 namespace slotlab::generators {

@@ -1,6 +1,6 @@
 // Compares the search of a reduced scenario with that of the whole one, on random operations that
 // are small enough for both. The whole one comes from expand_ranges(), as that of a timed run does.
-#include "models/scenario/slot_reduction.h"
+#include "tools/check/reduction/slot_reduction.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -11,8 +11,8 @@
 #include "models/scenario/ranges.h"
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/verdict.h"
-#include "tools/analysis/judge/continuation.h"
+#include "tools/check/counterexample/continuation.h"
+#include "tools/check/question/verdict.h"
 
 namespace slotlab {
 namespace slot_reduction_test {

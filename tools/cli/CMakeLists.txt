@@ -2,10 +2,10 @@
 add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
 
 # Embed the page and its levels.
-file(GLOB page_parts CONFIGURE_DEPENDS web/assets/* web/levels/*)
+file(GLOB page_parts CONFIGURE_DEPENDS ../learn/page/* ../learn/levels/*)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/web
+  COMMAND ${CMAKE_COMMAND} -DLEARN=${PROJECT_SOURCE_DIR}/tools/learn
           -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
           -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
   DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}

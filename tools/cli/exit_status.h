@@ -1,7 +1,7 @@
 // Process exit statuses, common to all commands. See docs/reference/results.md.
 #pragma once
 
-#include "tools/analysis/context.h"
+#include "tools/check/context.h"
 
 namespace slotlab::cli {
 

@@ -9,9 +9,9 @@
 #include <type_traits>
 
 #include "sim/explorer.h"
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/target/options.h"
-#include "tools/analysis/target/variation.h"
+#include "tools/check/question/check.h"
+#include "tools/check/target/options.h"
+#include "tools/check/target/variation.h"
 #include "tools/cli/exit_status.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/check_report.h"

@@ -1,5 +1,5 @@
 // Tests the rules introduced in Redis 8 and Valkey 9, each enabled and disabled. Rules that show in
-// transcripts of real servers are tested in tests/tools/analysis/compare/transcripts_test.cc.
+// transcripts of real servers are tested in tests/tools/servers/compare/transcripts_test.cc.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -45,7 +45,7 @@ def test_cluster_of_a_given_size(slotlab, default, write_file):
 
 def test_sandbox_of_step_and_learn(slotlab, default):
     assert slotlab.output("step", "--do", "view").startswith(f"Sandbox, {default}.")
-    level = (ROOT / "tools/cli/web/levels/00-sandbox.yaml").read_text()
+    level = (ROOT / "tools/learn/levels/00-sandbox.yaml").read_text()
     with serve_page(slotlab) as server:
         assert server.call("open", level=level)["info"]["dialect"] == default
 

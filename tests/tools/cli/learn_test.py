@@ -13,7 +13,7 @@ from harness import ROOT, SEED, WRONG_ORDER, serve_page
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
-LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
+LEVELS = [path.read_text() for path in sorted((ROOT / "tools/learn/levels").glob("*.yaml"))]
 PLAYED = range(1, 14)  # level 14 is a procedure, and level 15 needs another dialect
 STEP_3 = 'A> MIGRATE B "" 0 5000 KEYS alice'  # of level 15
 STEP_4, STEP_5 = (f"{node}> CLUSTER SETSLOT 749 NODE B" for node in "BA")

@@ -83,7 +83,7 @@ def test_workaround_of_a_drained_master(slotlab, write_file, allowed, severity):
 
 
 def test_releases_of_the_findings_are_those_of_the_page():
-    source = (ROOT / "tools/analysis/cause/findings.cc").read_text(encoding="utf-8")
+    source = (ROOT / "tools/cluster/cause/findings.cc").read_text(encoding="utf-8")
     table = {int(number): marks for number, marks in re.findall(r'\{(\d+),\s+"([+-]+)"', source)}
     for number, finding in enumerate(catalog.FINDINGS, 1):
         results = catalog.read_results()[finding.name]
@@ -207,5 +207,5 @@ def test_scripts_of_the_page_import_only_earlier_ones():
     cmake = (ROOT / "tools/cli/web/embed_page.cmake").read_text(encoding="utf-8")
     order = re.search(r"set\(scripts ([^)]*)\)", re.sub("#.*", "", cmake))[1].split()
     for position, name in enumerate(order):
-        text = (ROOT / f"tools/cli/web/assets/{name}.js").read_text(encoding="utf-8")
+        text = (ROOT / f"tools/learn/page/{name}.js").read_text(encoding="utf-8")
         assert set(re.findall(r'from "\./(\w+)\.js"', text)) <= set(order[:position]), name

@@ -4,7 +4,7 @@
 #include "models/properties/violation_text.h"
 #include "tests/tools/cluster/two_masters.h"
 #include "tools/cluster/model/simulated_cluster.h"
-#include "tools/cluster/process/process_cluster.h"
+#include "tools/servers/process/process_cluster.h"
 
 namespace slotlab::cluster {
 namespace cluster_test {

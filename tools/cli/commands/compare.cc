@@ -1,6 +1,6 @@
 // `slotlab compare`: compares two sides, each a server binary, a dialect of the model or recorded
-// transcripts. The comparison is in tools/analysis/compare/.
-#include "tools/analysis/compare/compare.h"
+// transcripts. The comparison is in tools/servers/compare/.
+#include "tools/servers/compare/compare.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/target/target.h"
+#include "tools/check/target/target.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"

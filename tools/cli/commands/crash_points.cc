@@ -4,7 +4,7 @@
 
 #include "models/protocol/dialect.h"
 #include "sim/base/atomic_file.h"
-#include "tools/analysis/crash_points/tools.h"
+#include "tools/check/crash_points/tools.h"
 #include "tools/cli/commands/report/crash_grid.h"
 #include "tools/cli/commands/report/order_report.h"
 #include "tools/cli/interrupt.h"

@@ -1,6 +1,6 @@
 // `slotlab fuzz`: generates scenarios and runs them at random, on the model or on server binaries.
 // It ranks the kinds of failure. Those of a single scenario are reported as by `slotlab check`.
-#include "tools/analysis/fuzz/fuzz.h"
+#include "tools/check/fuzz/fuzz.h"
 
 #include <fmt/ranges.h>
 
@@ -12,13 +12,10 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/answer/check_answer.h"
-#include "tools/analysis/campaign/scenario_experiment.h"
-#include "tools/analysis/cause/chain.h"
-#include "tools/analysis/fuzz/script_generator.h"
-#include "tools/analysis/judge/event_clause.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/judge/violation.h"
+#include "tools/check/answer/check_answer.h"
+#include "tools/check/counterexample/event_clause.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/counterexample/violation.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
@@ -30,6 +27,9 @@
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/verdicts.h"
+#include "tools/cluster/cause/chain.h"
+#include "tools/servers/campaign/scenario_experiment.h"
+#include "tools/servers/campaign/script_generator.h"
 
 namespace slotlab::cli {
 namespace {

@@ -4,13 +4,13 @@
 
 #include <csignal>
 
-#include "tools/analysis/learn/level.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/web/page_template.h"
 #include "tools/cli/web/server/browser.h"
 #include "tools/cli/web/server/page_server.h"
 #include "tools/cli/web/server/render_page.h"
+#include "tools/learn/session/level.h"
 
 namespace slotlab::cli {
 namespace {

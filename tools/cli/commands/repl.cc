@@ -15,15 +15,15 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
-#include "tools/analysis/judge/run_verdicts.h"
-#include "tools/analysis/judge/timeline.h"
-#include "tools/analysis/learn/narration.h"
+#include "tools/check/counterexample/run_verdicts.h"
+#include "tools/check/counterexample/timeline.h"
 #include "tools/cli/commands/report/node_table.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cluster/cluster.h"
+#include "tools/learn/session/narration.h"
 
 namespace slotlab::cli {
 namespace {

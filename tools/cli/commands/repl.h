@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/learn/session.h"
+#include "tools/learn/session/session.h"
 
 namespace slotlab::cli {
 

@@ -7,7 +7,7 @@
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/target/target.h"
+#include "tools/check/target/target.h"
 #include "tools/cli/commands/report/route_report.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"

@@ -11,8 +11,8 @@
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
-#include "tools/cluster/serve/session.h"
-#include "tools/cluster/serve/socket_frontend.h"
+#include "tools/servers/serve/session.h"
+#include "tools/servers/serve/socket_frontend.h"
 
 namespace slotlab::cli {
 namespace {

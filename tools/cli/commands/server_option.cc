@@ -8,14 +8,14 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/confirm/question_comparison.h"
-#include "tools/analysis/confirm/server_check.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/servers/confirm/question_comparison.h"
+#include "tools/servers/confirm/server_check.h"
 
 namespace slotlab::cli {
 namespace {

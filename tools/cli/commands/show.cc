@@ -12,9 +12,9 @@
 #include "sim/time/time_text.h"
 #include "sim/trace/fingerprint.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/judge/step_coverage.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/show/run_selection.h"
+#include "tools/check/counterexample/step_coverage.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/show/run_selection.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
@@ -27,7 +27,7 @@
 #include "tools/cli/report/verdicts.h"
 #include "tools/cli/web/server/browser.h"
 #include "tools/cli/web/server/render_page.h"
-#include "tools/cluster/serve/session.h"
+#include "tools/servers/serve/session.h"
 
 namespace slotlab::cli {
 namespace {

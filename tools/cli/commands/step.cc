@@ -11,12 +11,12 @@
 #include "models/scenario/step_syntax.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/learn/level.h"
+#include "tools/check/counterexample/trace_replay.h"
 #include "tools/cli/commands/repl.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/web/page_template.h"
+#include "tools/learn/session/level.h"
 
 namespace slotlab::cli {
 namespace {

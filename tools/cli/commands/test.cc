@@ -1,20 +1,20 @@
 // `slotlab test`: runs a real resharding tool against a simulated cluster and injects faults at
-// each of its commands. The implementation is in tools/analysis/test/.
+// each of its commands. The implementation is in tools/servers/test/.
 #include <fmt/format.h>
 
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/test/campaign.h"
-#include "tools/analysis/test/scenario_export.h"
 #include "tools/cli/commands/report/test_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/servers/serve/control_syntax.h"
+#include "tools/servers/test/campaign.h"
+#include "tools/servers/test/scenario_export.h"
 
 namespace slotlab::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/judge/event_clause.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/analysis/answer/check_answer.h"
-#include "tools/analysis/answer/search_result.h"
+#include "tools/check/answer/check_answer.h"
+#include "tools/check/answer/search_result.h"
 
 namespace slotlab::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/check.h"
+#include "tools/check/question/check.h"
 #include "tools/cli/report/shard_report.h"
 
 namespace slotlab::cli {

@@ -6,8 +6,8 @@
 
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/analysis/judge/event_clause.h"
-#include "tools/analysis/judge/violation.h"
+#include "tools/check/counterexample/event_clause.h"
+#include "tools/check/counterexample/violation.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"

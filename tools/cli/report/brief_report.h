@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "tools/analysis/answer/check_answer.h"
+#include "tools/check/answer/check_answer.h"
 #include "tools/cli/report/check_report.h"
 
 namespace slotlab::cli {

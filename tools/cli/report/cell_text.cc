@@ -1,6 +1,6 @@
 #include "tools/cli/report/cell_text.h"
 
-#include "tools/analysis/answer/need_text.h"
+#include "tools/check/answer/need_text.h"
 
 #include <fmt/format.h>
 

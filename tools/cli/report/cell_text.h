@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/crash_points/cell.h"
+#include "tools/check/crash_points/cell.h"
 
 namespace slotlab::cli {
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
-#include "tools/analysis/answer/check_answer.h"
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/target/suite.h"
+#include "tools/check/answer/check_answer.h"
+#include "tools/check/question/check.h"
+#include "tools/check/target/suite.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/verdicts.h"
 

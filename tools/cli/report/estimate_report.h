@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "tools/analysis/check/check.h"
-#include "tools/analysis/frequency/estimate.h"
+#include "tools/check/question/check.h"
+#include "tools/check/timed/estimate.h"
 #include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/layout.h"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/check/evidence.h"
+#include "tools/check/question/evidence.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {

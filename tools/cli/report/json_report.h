@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/analysis/answer/search_result.h"
+#include "tools/check/answer/search_result.h"
 
 namespace slotlab::cli {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "tools/analysis/context.h"
+#include "tools/check/context.h"
 
 namespace slotlab::cli {
 

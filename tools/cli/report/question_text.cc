@@ -9,9 +9,9 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/verdict_text.h"
-#include "tools/analysis/judge/event_clause.h"
-#include "tools/analysis/target/variation.h"
+#include "tools/check/answer/verdict_text.h"
+#include "tools/check/counterexample/event_clause.h"
+#include "tools/check/target/variation.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cluster/run/random_faults.h"
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "tools/analysis/answer/claim.h"
-#include "tools/analysis/frequency/estimate.h"
+#include "tools/check/answer/claim.h"
+#include "tools/check/timed/estimate.h"
 
 namespace slotlab::cli {
 

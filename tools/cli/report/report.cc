@@ -6,8 +6,8 @@
 
 #include "models/properties/violation_text.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/search_result.h"
-#include "tools/analysis/judge/event_clause.h"
+#include "tools/check/answer/search_result.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"

@@ -1,7 +1,7 @@
 // The table of a cluster's shards before and after an operation.
 #pragma once
 
-#include "tools/analysis/check/check.h"
+#include "tools/check/question/check.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
 

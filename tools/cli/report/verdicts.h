@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/answer/verdict_text.h"
-#include "tools/analysis/judge/run_verdicts.h"
+#include "tools/check/answer/verdict_text.h"
+#include "tools/check/counterexample/run_verdicts.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/report.h"
 

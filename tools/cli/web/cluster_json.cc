@@ -10,8 +10,8 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
-#include "tools/analysis/learn/narration.h"
 #include "tools/cluster/cluster.h"
+#include "tools/learn/session/narration.h"
 
 namespace slotlab::cli {
 namespace {

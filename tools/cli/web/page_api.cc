@@ -8,12 +8,12 @@
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "sim/trace/event_text.h"
-#include "tools/analysis/crash_points/crash_analysis.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/learn/level.h"
-#include "tools/analysis/learn/procedure.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/crash_points/crash_analysis.h"
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/web/cluster_json.h"
+#include "tools/learn/session/level.h"
+#include "tools/learn/session/procedure.h"
 
 namespace slotlab::cli {
 namespace {

@@ -28,7 +28,7 @@
 #include <memory>
 #include <string>
 
-#include "tools/analysis/show/run_selection.h"
+#include "tools/check/show/run_selection.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {

@@ -8,7 +8,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/judge/event_clause.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/cell_text.h"

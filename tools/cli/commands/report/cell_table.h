@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/crash_points/cell.h"
+#include "tools/check/crash_points/cell.h"
 #include "tools/cli/report/report.h"
 
 namespace slotlab::cli {

@@ -15,10 +15,10 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/compare/suite.h"
 #include "tools/cli/commands/report/damage_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/servers/compare/suite.h"
 
 namespace slotlab::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/compare/compare.h"
 #include "tools/cli/report/report.h"
+#include "tools/servers/compare/compare.h"
 
 namespace slotlab::cli {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/analysis/crash_points/methods.h"
+#include "tools/check/crash_points/methods.h"
 #include "tools/cli/commands/report/cell_table.h"
 
 namespace slotlab::cli {

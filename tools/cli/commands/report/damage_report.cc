@@ -6,7 +6,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/judge/event_clause.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"

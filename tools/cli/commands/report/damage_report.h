@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/campaign/comparison.h"
 #include "tools/cli/report/report.h"
+#include "tools/servers/campaign/comparison.h"
 
 namespace slotlab::cli {
 

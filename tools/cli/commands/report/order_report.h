@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/crash_points/order_analysis.h"
+#include "tools/check/crash_points/order_analysis.h"
 #include "tools/cli/report/report.h"
 
 namespace slotlab::cli {

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "tools/analysis/route/routing.h"
 #include "tools/cli/report/json_report.h"
+#include "tools/learn/route/routing.h"
 
 namespace slotlab::cli {
 

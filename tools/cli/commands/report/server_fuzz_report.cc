@@ -16,13 +16,13 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/judge/event_clause.h"
-#include "tools/analysis/server/server_context.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cluster/run/run_request.h"
+#include "tools/servers/run/server_context.h"
 
 namespace slotlab::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/campaign/campaign.h"
 #include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/report.h"
+#include "tools/servers/campaign/campaign.h"
 
 namespace slotlab::cli {
 

@@ -8,9 +8,8 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/confirm/server_check.h"
-#include "tools/analysis/judge/event_clause.h"
-#include "tools/analysis/judge/trace_replay.h"
+#include "tools/check/counterexample/event_clause.h"
+#include "tools/check/counterexample/trace_replay.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/report/answer_text.h"
@@ -18,6 +17,7 @@
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/verdicts.h"
+#include "tools/servers/confirm/server_check.h"
 
 namespace slotlab::cli {
 namespace {

@@ -21,13 +21,13 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/check_answer.h"
-#include "tools/analysis/test/command_log.h"
+#include "tools/check/answer/check_answer.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cluster/serve/control_syntax.h"
+#include "tools/servers/serve/control_syntax.h"
+#include "tools/servers/test/command_log.h"
 
 namespace slotlab::cli {
 namespace {

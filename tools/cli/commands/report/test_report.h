@@ -3,9 +3,9 @@
 #pragma once
 
 #include <string>
-#include "tools/analysis/test/campaign.h"
-#include "tools/analysis/test/options.h"
 #include "tools/cli/report/report.h"
+#include "tools/servers/test/campaign.h"
+#include "tools/servers/test/options.h"
 
 namespace slotlab::cli {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/check/check.h"
+#include "tools/check/question/check.h"
 
 namespace slotlab::cli {
 

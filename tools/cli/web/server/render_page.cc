@@ -9,15 +9,15 @@
 #include "models/scenario/load.h"
 #include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
-#include "tools/analysis/answer/need_text.h"
-#include "tools/analysis/judge/trace_replay.h"
-#include "tools/analysis/judge/violation.h"
-#include "tools/analysis/learn/level.h"
+#include "tools/check/answer/need_text.h"
+#include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/counterexample/violation.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/question_text.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
+#include "tools/learn/session/level.h"
 
 namespace slotlab::cli {
 namespace {

@@ -1,0 +1,226 @@
+// Converts between the public types and those of tools/check/question.
+#include "tools/api/slotlab.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <ostream>
+
+#include "models/scenario/builtin.h"
+#include "models/scenario/load.h"
+#include "models/scenario/tree.h"
+#include "sim/base/atomic_file.h"
+#include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/os/stopwatch.h"
+#include "tools/check/answer/check_answer.h"
+#include "tools/check/answer/verdict_text.h"
+#include "tools/check/question/check.h"
+
+namespace slotlab {
+
+struct Scenario::Data {
+  scenario::Scenario parsed;
+};
+
+namespace {
+
+// Calls `function` and rethrows the internal InputError as the public Error.
+template <class Function>
+auto translate_errors(Function function) {
+  try {
+    return function();
+  } catch (const InputError& error) {
+    throw Error(error.what());
+  }
+}
+
+template <class Number>
+void require_positive(const char* name, const std::optional<Number>& limit) {
+  if (!limit || *limit > 0) return;
+  throw Error(fmt::format("{} is {}; expected a positive number", name, *limit));
+}
+
+SearchOptions make_search_options(const CheckOptions& options) {
+  if (options.threads < 1 || options.threads > 64) {
+    throw Error(fmt::format("threads is {}; expected 1 to 64", options.threads));
+  }
+  require_positive("max_states", options.max_states);
+  require_positive("max_seconds", options.max_seconds);
+  require_positive("max_memory_bytes", options.max_memory_bytes);
+  if (options.max_delays > sim::kMaxDelays) {
+    throw Error(
+        fmt::format("max_delays is {}; expected 0 to {}", *options.max_delays, sim::kMaxDelays));
+  }
+  if (options.runs > frequency::kMaxRuns)
+    throw Error(fmt::format("runs is {}; expected 0 to {}", *options.runs, frequency::kMaxRuns));
+  SearchOptions search;
+  search.max_delays = options.max_delays;
+  search.threads = options.threads;
+  search.max_states = options.max_states;
+  search.max_depth = options.max_depth;
+  search.budget.max_seconds = options.max_seconds.value_or(0);  // 0 means no limit.
+  search.budget.max_memory_bytes = options.max_memory_bytes.value_or(0);
+  search.budget.interrupt = options.cancel;
+  return search;
+}
+
+AnalysisContext make_context(const CheckOptions& options) {
+  AnalysisContext context;
+  if (!options.on_progress) return context;
+  const auto latest = std::make_shared<SearchProgress>();
+  context.on_progress = [&options, latest, clock = os::Stopwatch()](const std::string&) {
+    latest->seconds = clock.seconds();
+    options.on_progress(*latest);
+  };
+  context.on_search_progress = [latest, report = context.on_progress](const sim::Progress& now) {
+    *latest = {.states = now.states, .depth = now.depth};
+    report("");
+  };
+  return context;
+}
+
+Verdict to_public(sim::Verdict verdict) {
+  if (verdict == sim::Verdict::holds) return Verdict::holds;
+  if (verdict == sim::Verdict::bounded) return Verdict::bounded;
+  return verdict == sim::Verdict::violated ? Verdict::violated : Verdict::inconclusive;
+}
+
+Severity to_public(sim::Severity severity) {
+  if (severity == sim::Severity::transient) return Severity::transient;
+  return severity == sim::Severity::documented ? Severity::documented : Severity::permanent;
+}
+
+Report::Status to_public(Status status) {
+  if (status == Status::passed) return Report::Status::passed;
+  return status == Status::failed ? Report::Status::failed : Report::Status::inconclusive;
+}
+
+PropertyReport make_property_report(const CheckTarget& target, const SearchResult& result,
+                                    std::size_t index) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  PropertyReport report;
+  report.name = property.name;
+  report.verdict = to_public(property.verdict);
+  if (property.severity) report.severity = to_public(*property.severity);
+  if (target.has_expectations) report.expected = to_public(target.expected[index]);
+  report.summary = fmt::format("{}{} {}", verdict_label(property.modality, property.verdict),
+                               report.verdict == Verdict::holds ? "" : ":",
+                               describe_verdict(target, result, index));
+  if (const auto& timeline = result.timelines[index]) {
+    auto& run =
+        property.modality == sim::Modality::sometimes ? report.witness : report.counterexample;
+    run = EventSequence{format_event_labels(*timeline), timeline->cycle_start,
+                        is_shortest_run(property)};
+  }
+  return report;
+}
+
+Report make_report(const CheckResult& answer) {
+  const CheckTarget& target = answer.target();
+  const SearchResult& result = *answer.search;
+  Report report;
+  report.title = target.title;
+  report.dialect = target.dialect;
+  report.status = to_public(answer.answer.status);
+  report.answer = answer_name(answer.answer.answer);
+  report.outcome = describe_answer(answer.answer);
+  report.timed_runs = answer.answer.count_runs();
+  if (answer.estimate) report.damaged_runs = answer.estimate->count_damaged();
+  report.seed = answer.answer.told() ? answer.answer.told()->seed : std::nullopt;
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    report.properties.push_back(make_property_report(target, result, i));
+  }
+  for (const auto& assumption : result.assumptions) report.assumptions.push_back(assumption.text);
+  report.states = result.search.states;
+  report.complete = result.search.complete;
+  report.completed_delays = result.completed_delays();
+  if (result.bounded) report.walks = result.bounded->walks;
+  return report;
+}
+
+}  // namespace
+
+Scenario Scenario::from_file(const std::string& path) {
+  // Check this first, because read_file() would fall back to a built-in scenario of that name.
+  if (!sim::path_exists(path)) throw Error(path + ": file not found");
+  return from_text(translate_errors([&] { return scenario::read_file(path); }), path);
+}
+
+Scenario Scenario::from_builtin(std::string_view name) {
+  const scenario::BuiltinScenario* const builtin = scenario::find_builtin(name);
+  if (builtin == nullptr) {
+    throw Error(fmt::format("unknown built-in scenario '{}'; see 'slotlab list scenarios'", name));
+  }
+  return from_text(builtin->text, std::string(builtin->name));
+}
+
+Scenario Scenario::from_text(std::string_view yaml, const std::string& name) {
+  Scenario result;
+  result.data_ = std::make_shared<const Data>(
+      Data{translate_errors([&] { return scenario::load_text(yaml, name); })});
+  return result;
+}
+
+std::vector<std::string> Scenario::dialects() const {
+  return map_to_vector(data_->parsed.dialects, &Sourced<std::string>::value);
+}
+
+const PropertyReport& Report::property(std::string_view name) const {
+  if (const auto* found = find_by(properties, &PropertyReport::name, name)) return *found;
+  const std::vector<std::string> names = map_to_vector(properties, &PropertyReport::name);
+  throw Error(fmt::format("'{}' is not a checked property{}", name,
+                          format_name_hint(std::string(name), names)));
+}
+
+Report check(const Scenario& input, const CheckOptions& options) {
+  const SearchOptions search = make_search_options(options);
+  return translate_errors([&] {
+    Question question{.target = make_target(input.data_->parsed, options.dialect),
+                      .search = search,
+                      .timed_runs = options.runs == 0u ? TimedRuns::none : TimedRuns::usual,
+                      .runs = options.runs,
+                      .seed = options.seed};
+    return make_report(answer_question(std::move(question), make_context(options)));
+  });
+}
+
+std::ostream& operator<<(std::ostream& out, const Report& report) {
+  out << report.title << ": " << report.status << '\n';
+  out << report.answer << ": " << report.outcome;
+  out << (report.seed ? fmt::format(", in the timed run with seed {}\n", *report.seed) : "\n");
+  for (const PropertyReport& property : report.properties) {
+    out << "  " << property.name << ' ' << property.summary << '\n';
+  }
+  for (const PropertyReport& property : report.properties) {
+    if (!property.counterexample) continue;
+    out << (property.counterexample->is_shortest ? "Shortest" : "Shrunk") << " counterexample for "
+        << property.name << ":\n"
+        << *property.counterexample;
+  }
+  return out << fmt::format("Assumes: {}\nExplored: {}{}\n", fmt::join(report.assumptions, "; "),
+                            format_count(report.states, "state"),
+                            report.complete ? "" : " (incomplete)");
+}
+
+std::ostream& operator<<(std::ostream& out, const EventSequence& sequence) {
+  if (sequence.events.empty()) out << "     (the initial state)\n";
+  for (std::size_t i = 0; i < sequence.events.size(); ++i) {
+    if (sequence.cycle_start == i) out << "     cycle (repeats forever):\n";
+    out << fmt::format("{:>3}  {}\n", i + 1, sequence.events[i]);
+  }
+  return out;
+}
+
+std::ostream& operator<<(std::ostream& out, Report::Status status) {
+  if (status == Report::Status::passed) return out << "passed";
+  return out << (status == Report::Status::failed ? "failed" : "inconclusive");
+}
+
+std::ostream& operator<<(std::ostream& out, Verdict verdict) {
+  if (verdict == Verdict::holds) return out << "holds";
+  if (verdict == Verdict::bounded) return out << "bounded";
+  return out << (verdict == Verdict::violated ? "violated" : "inconclusive");
+}
+
+}  // namespace slotlab

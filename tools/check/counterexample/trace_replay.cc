@@ -1,0 +1,178 @@
+#include "tools/check/counterexample/trace_replay.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "models/scenario/write.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/search/run_path.h"
+#include "sim/shrink.h"
+#include "sim/trace/event_text.h"
+#include "sim/trace/trace_keywords.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxListedEvents = 10;
+
+// Valid values of the `driver` header, which says what has chosen the events of the trace.
+const std::vector<std::string> kTraceDrivers = {
+    "exhaustive",       "bounded",           "timed", "random", "replay", sim::kSessionDriver,
+    sim::kServerDriver, sim::kTimedRunDriver};
+
+std::optional<sim::Action> find_action_by_id(const sim::Space& space,
+                                             const std::vector<std::uint32_t>& state,
+                                             const sim::EventId& id) {
+  for (const auto& entry : sim::list_successors(space, state).entries) {
+    if (space.describe(state, entry.action).id == id) return entry.action;
+  }
+  return std::nullopt;
+}
+
+std::string format_enabled_events(const sim::Space& space,
+                                  const std::vector<std::uint32_t>& state) {
+  const sim::Successors successors = sim::list_successors(space, state);
+  std::string text;
+  for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
+    text += "\n  " + sim::format_event_id(space.describe(state, successors.entries[i].action).id);
+  }
+  if (successors.entries.size() > kMaxListedEvents) {
+    text += fmt::format("\n  and {} more", successors.entries.size() - kMaxListedEvents);
+  }
+  return text;
+}
+
+}  // namespace
+
+bool is_trace_file(const std::string& path) {
+  if (std::error_code error; std::filesystem::is_fifo(path, error))
+    return false;  // It would drain.
+  std::string prefix(sim::kTraceMagic.size(), '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
+  return prefix == sim::kTraceMagic;
+}
+
+sim::Trace read_trace_file(const std::string& path) {
+  sim::Trace trace = sim::read_trace(path);
+  if (!contains(kTraceDrivers, trace.driver)) {
+    throw InputError(fmt::format("{}: unknown driver {}{}", path, quote_input(trace.driver),
+                                 format_name_hint(trace.driver, kTraceDrivers)));
+  }
+  return trace;
+}
+
+std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event) {
+  if (event.position.line == 0) return path;
+  return fmt::format("{}:{}:{}", path, event.position.line, event.position.column);
+}
+
+CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
+  if (trace.driver == sim::kServerDriver) {
+    throw InputError("the model cannot replay a run on server binaries; use 'slotlab show'");
+  }
+  if (trace.driver == sim::kTimedRunDriver)
+    throw InputError("a timed run cannot be replayed event by event; use 'slotlab show'");
+  if (trace.driver == sim::kSessionDriver) {
+    throw InputError(
+        "traces recorded by 'slotlab serve' are not supported here; "
+        "replay them with 'slotlab show'");
+  }
+  if (is_textbook(trace.scenario_path)) return load_target(trace.scenario_path, {}, search);
+  std::optional<std::string> dialect;
+  for (const auto& [name, value] : trace.settings) {
+    if (name == "dialect") dialect = value;
+  }
+  CheckTarget target;
+  try {
+    target = parse_target(trace.scenario_path, trace.scenario_text, dialect, search);
+    if (trace.property == properties::kNoLastingDamage) add_end_property(target);
+  } catch (const InputError& error) {
+    // The error location refers to the embedded text, not to the original scenario file.
+    throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
+                                 error.at().line, error.message()));
+  }
+  for (const auto& [name, value] : trace.settings) {
+    if (name == "keys") target.has_fewer_keys = true;
+    if (name == "slots") target.has_fewer_slots = true;
+    if (name == "kept-slots") target.kept_slots = printable(value);
+    if (name == "kept-nodes") target.kept_nodes = printable(value);
+  }
+  if (!trace.property.empty()) {
+    find_property_index(*target.space, trace.property, "property of the trace");  // throws if none
+  }
+  return target;
+}
+
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
+                               const std::string& path) {
+  sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
+  std::vector<std::uint32_t> state = space.initial().front();
+  for (const sim::TraceEvent& event : trace.events) {
+    const auto action = find_action_by_id(space, state, event.id);
+    if (!action) {
+      throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
+                                   locate_trace_event(path, event), run.actions.size() + 1,
+                                   sim::format_event_id(event.id),
+                                   format_enabled_events(space, state)));
+    }
+    run.actions.push_back(*action);
+    state = successor(space, state, *action);
+  }
+  return run;
+}
+
+std::size_t find_property_index(const sim::Space& space, const std::string& name,
+                                const std::string& flag) {
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < space.property_count(); ++i) {
+    if (space.property_name(i) == name) return i;
+    names.push_back(space.property_name(i));
+  }
+  throw InputError(fmt::format("{}: {} is not a checked property{}", flag, quote_input(name),
+                               format_name_hint(name, names)));
+}
+
+std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
+                                   const sim::Trace& trace, const std::string& path) {
+  if (!trace.property.empty()) {
+    const std::size_t index = find_property_index(space, trace.property, path + ": property");
+    if (sim::extract_counterexample(space, run, index)) return index;
+    throw InputError(
+        fmt::format("{}: the trace does not violate its declared property '{}'; "
+                    "expected a counterexample",
+                    path, trace.property));
+  }
+  for (std::size_t i = 0; i < space.property_count(); ++i) {
+    if (sim::extract_counterexample(space, run, i)) return i;
+  }
+  throw InputError(
+      fmt::format("{}: the trace violates no property; expected a counterexample "
+                  "saved by check or fuzz",
+                  path));
+}
+
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline) {
+  sim::Trace trace;
+  trace.scenario_path = target.name;
+  trace.driver = driver;
+  if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
+  if (target.has_fewer_keys) trace.settings.emplace_back("keys", "sample");
+  if (target.has_fewer_slots) trace.settings.emplace_back("slots", "sample");
+  if (!target.kept_slots.empty() && target.obstacle.empty())
+    trace.settings.emplace_back("kept-slots", target.kept_slots);
+  if (!target.kept_nodes.empty()) trace.settings.emplace_back("kept-nodes", target.kept_nodes);
+  trace.scenario_text =
+      target.unreduced ? scenario::to_yaml(*target.scenario) : target.scenario_text;
+  for (const TimelineEvent& event : timeline.events) {
+    trace.events.push_back(sim::make_trace_event(event.label));
+  }
+  trace.cycle_start = timeline.cycle_start;
+  return trace;
+}
+
+}  // namespace slotlab

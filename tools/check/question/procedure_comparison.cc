@@ -1,0 +1,209 @@
+#include "tools/check/question/procedure_comparison.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "models/properties/names.h"
+#include "models/properties/predicates.h"
+#include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
+#include "models/scenario/default_checks.h"
+#include "tools/check/answer/check_answer.h"
+#include "tools/check/counterexample/event_clause.h"
+#include "tools/check/counterexample/violation.h"
+#include "tools/check/explanation/procedure_difference.h"
+#include "tools/check/question/verdict.h"
+#include "tools/check/target/client_probes.h"
+#include "tools/check/target/variation.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::uint64_t kMaxVariantStates = 150'000;  // for each search that a check runs
+constexpr std::size_t kMaxCorrections = 32;
+
+// Searches the runs of `scenario` with up to `max_delays` delays, in the dialect of `original`.
+SearchResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
+                           std::uint32_t max_delays, SearchOptions options) {
+  options.max_delays = max_delays;
+  options.max_states = std::min(options.max_states.value_or(UINT64_MAX), kMaxVariantStates);
+  scenario.expects.clear();  // The expected verdicts are those of the original.
+  return search_target(make_target(scenario, original.dialect), options);
+}
+
+void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
+  std::erase_if(scenario.checks, [&](const auto& check) { return check.name() != name; });
+}
+
+// Adds a client that reads the first key of the scenario, and a missing key of the same slot.
+void add_reading_client(scenario::Scenario& scenario) {
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (node.keys.empty() || node.keys.front().names.empty()) continue;
+    const std::string& key = node.keys.front().names.front().value;
+    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));
+    constexpr int kUnlimitedAttempts = 0;
+    add_client(scenario, {{"GET", key}, {"GET", missing}}, kUnlimitedAttempts);
+    scenario.clients.max_redirects = 4;  // Only a loop exceeds this, and is then a violation.
+    return;
+  }
+}
+
+scenario::Scenario make_fault_free(scenario::Scenario scenario) {
+  scenario.faults.clear();
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
+  if (scenario.clients.sessions.empty()) add_reading_client(scenario);
+  scenario.checks = scenario::make_default_checks(scenario);
+  return scenario;
+}
+
+// Returns all violations, including those too mild to fail the check. The most severe come first,
+// and among equally mild ones those that a client notices, which the check lists last.
+std::vector<properties::Violation> list_found_violations(const SearchResult& result) {
+  std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
+  for (const auto& summary : result.violations) {
+    if (summary) found.push_back(summary->violation);
+  }
+  std::ranges::stable_sort(found, std::greater(), &properties::Violation::severity);
+  return found;
+}
+
+// Returns the worst violation without faults and delays that `documented` does not have.
+std::optional<properties::Violation> find_own_violation(const CheckTarget& target,
+                                                        const scenario::Scenario& documented,
+                                                        const SearchOptions& options) {
+  const SearchResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
+  const SearchResult other = check_variant(make_fault_free(documented), target, 0, options);
+  if (other.status != Status::passed) return {};  // All violations of a pass are in `tolerated`.
+  for (const properties::Violation& each : list_found_violations(own)) {
+    const auto is_same = [&](const properties::Violation& shared) {
+      return shared.property == each.property && shared.severity >= each.severity;
+    };
+    if (std::ranges::none_of(other.tolerated, is_same)) return each;
+  }
+  return std::nullopt;
+}
+
+// Follows the run without faults and delays. Returns nothing unless its loop ends with a step.
+std::vector<std::string> list_loop_steps(const CheckTarget& target) {
+  std::vector<std::string> labels;
+  bool has_loop = false;
+  Continuation run(target);
+  run.finish(/*is_fair_only=*/false, [&](sim::Action) {
+    run.visit([&](const sim::SystemView& view) {
+      const oper::Operator& op = properties::get_operator(view, target.roles->operators.front());
+      has_loop = properties::find_redirection_loop(*target.roles, view).has_value();
+      if (has_loop && op.is_running()) append_if_absent(labels, op.plan()[op.phase()].base_label());
+    });
+  });
+  return has_loop ? std::vector<std::string>() : labels;
+}
+
+// Returns the scenario in which the first operator has the plan of `change`.
+scenario::Scenario change_plan(scenario::Scenario scenario, const PlanChange& change) {
+  // The default of this setting depends on the plan, so keep the value of the original scenario.
+  scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
+  scenario::OperatorSpec& spec = scenario.operators.front();
+  spec.steps = change.plan;
+  // A fault's window is bounded by the labels of two steps, which may be reordered now.
+  const auto find = [&](const std::optional<Sourced<std::string>>& label) {
+    return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();
+  };
+  for (scenario::FaultSpec& fault : scenario.faults) {
+    if (!fault.window || fault.window->operator_name != spec.name.value) continue;
+    for (scenario::WindowSpec* window : list_windows(*fault.window)) {
+      if (find(window->after) == spec.steps.end()) window->after.reset();
+      if (find(window->before) == spec.steps.end()) window->before.reset();
+      if (window->after && find(window->after) > find(window->before))
+        std::swap(window->after, window->before);  // The new plan has these steps in reverse order.
+    }
+  }
+  return scenario;
+}
+
+// Turns the operator's steps into the documented ones, one correction at a time, as each shifts the
+// other steps. Returns a clause for each difference, or nothing if there are too many.
+std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
+  std::vector<std::string> differences;
+  for (std::size_t count = 0;; ++count) {
+    const auto corrections = list_corrections(scenario, scenario.operators.front().steps);
+    if (corrections.empty()) return differences;
+    if (count == kMaxCorrections) return {};
+    scenario = change_plan(scenario, corrections.front());
+    append_if_absent(differences, corrections.front().difference);
+  }
+}
+
+// Whether `documented` violates `property` permanently in the conditions of its counterexample: as
+// many delays, the same clients (`check` may have added one), and faults only if it has any.
+// Returns nullopt if the search is inconclusive.
+std::optional<bool> has_same_failure(scenario::Scenario documented, const CheckTarget& target,
+                                     const SearchResult& result, std::size_t property,
+                                     SearchOptions options) {
+  options.fail_on = sim::Severity::permanent;
+  const sim::PropertyResult& violated = result.search.properties[property];
+  documented.clients = find_run_target(target, result, property).scenario->clients;
+  if (count_faults(*violated.run) == 0) documented.faults.clear();
+  if (violated.name == properties::kNoLastingDamage) {  // It exists only beside the default ones.
+    documented.checks = scenario::make_default_checks(documented);
+  } else {
+    keep_only_check(violated.name, documented);
+  }
+  const std::uint32_t delays = result.origins.at(property).delays;  // of the counterexample
+  const auto found = check_variant(documented, target, delays, options);
+  const auto* const same =
+      find_by(found.search.properties, &sim::PropertyResult::name, violated.name);
+  if (same != nullptr && same->severity == sim::Severity::permanent) return true;
+  return found.status == Status::passed ? std::optional(false) : std::nullopt;
+}
+
+// ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError
+// if they do not fit the rest of the scenario.
+ProcedureComparison compare_with_corrected(const CheckTarget& target, const SearchResult& result,
+                                           const SearchOptions& options) {
+  scenario::Scenario documented = *target.scenario;
+  const std::vector<std::string> differences = correct_procedure(documented);
+  const std::optional<std::size_t> property = find_reported_property(result);
+  if (differences.empty()) {  // The steps may still have another form than the documented ones.
+    const auto other = property ? use_documented_steps(documented) : std::nullopt;
+    if (!other || has_same_steps(documented.operators[0].steps, other->operators[0].steps))
+      return {};
+    return {.shares_failure = has_same_failure(*other, target, result, *property, options)};
+  }
+
+  if (const auto cause = options.budget.exhausted()) return {.cancelled_by = cause};
+  ProcedureComparison comparison{differences};
+  if (property) {
+    comparison.shares_failure = has_same_failure(documented, target, result, *property, options);
+    const bool is_fault_free = count_faults(*result.search.properties[*property].run) == 0;
+    // Such a failure already shows what only the user's steps cause.
+    if (is_fault_free && comparison.shares_failure != true) return comparison;
+  }
+  if (const auto own = find_own_violation(target, documented, options)) {
+    // The usual headline would name the client that make_fault_free() has added, and its limit on
+    // redirections. The user knows neither, so that case gets a general text.
+    const bool is_loop = own->detected_by() == properties::kBoundedRedirects &&
+                         target.scenario->clients.sessions.empty();
+    comparison.effect = is_loop ? "clients are redirected in a loop" : format_headline(*own);
+    if (is_loop) comparison.loop_steps = list_loop_steps(target);
+  }
+  comparison.cancelled_by = options.budget.exhausted();
+  return comparison;
+}
+
+}  // namespace
+
+ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
+                                            const SearchOptions& options) {
+  if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
+  try {
+    return compare_with_corrected(target, result, options);
+  } catch (const std::invalid_argument&) {
+    return {};
+  } catch (const InputError&) {
+    return {};
+  }
+}
+
+}  // namespace slotlab

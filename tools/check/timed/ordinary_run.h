@@ -1,0 +1,135 @@
+// One run under ordinary conditions, with each fault at a uniformly random instant of its window.
+// The length of a window is known only afterwards, so a short run is first made without faults.
+// The seed then repeats it up to the first fault. Long runs take their windows from the Pilot.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/outcome.h"
+#include "sim/trace/trace.h"
+#include "tools/check/counterexample/recovery.h"
+#include "tools/check/timed/run_plot.h"
+#include "tools/check/timed/timed_scenario.h"
+#include "tools/cluster/cause/chain.h"
+#include "tools/cluster/cause/finding.h"
+#include "tools/cluster/run/traffic.h"
+
+namespace slotlab::frequency {
+
+// Each call returns the cluster in the same state, and invalidates the result of the previous one.
+using ClusterSource = std::function<cluster::Cluster&()>;
+
+struct Backend {
+  // The cluster is in the scenario's initial state, and has the latency of its `timing`.
+  // REQUIRES: the scenario outlives the result.
+  std::function<ClusterSource(const scenario::Scenario&, std::uint64_t seed)> start;
+  std::string server = {};  // "redis 8.8.0"; empty for the model
+  // For a recorded run on binaries. The context outlives the result.
+  std::function<std::unique_ptr<ReasonObserver>(run::RunContext&)> make_observer = {};
+};
+Backend make_model_backend();
+
+// How much a run has cost its users. Times are in microseconds.
+enum class Measure : std::uint8_t {
+  duration,         // until the operators have taken their last step
+  moved_slots,      // see count_moved_slots()
+  longest_command,  // see run::CommandTime
+  failovers,
+  unowned_slots,  // These six are the extent of the outcome.
+  down_slots,
+  lost_slots,
+  lost_keys,
+  unreadable_keys,
+  lost_writes,
+  unreplicated_writes,  // see cluster::Judgement
+  longest_wait,         // see run::ClientReport; kForever after an outage
+  error_time,           // likewise
+  error_time_commands,
+  final_commands,  // see run::ClientReport
+  final_errors,
+  commands,
+  redirected_commands,
+  failed_commands,  // the first of one for each run::ClientError
+};
+inline constexpr std::size_t kMeasureCount =
+    static_cast<std::size_t>(Measure::failed_commands) + run::kClientErrorCount;
+inline constexpr std::uint64_t kForever = UINT64_MAX;
+
+struct OrdinaryRun {
+  std::uint64_t seed = 0;
+  Outcome outcome = {};
+  std::optional<properties::Violation> violation =
+      {};                                   // the worst that is permanent or does damage
+  OutcomeKind failure = OutcomeKind::done;  // in an Estimate: the outcome of its failing damage
+  // One such violation for each property that the scenario names, if it has one.
+  std::vector<properties::Violation> named_violations = {};
+  std::vector<std::string> faults = {};  // such as "crash of B, 3200us after step 3"
+  std::uint64_t fault_count = 0;         // how many of them have had an effect
+  run::Departure departure = {};
+  bool lacks_fault = false;                      // one of them could not occur
+  std::string unchecked = {};                    // why the run has no verdict, if so
+  sim::Duration window = {};                     // the longest of any fault
+  std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
+  // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway,
+  // with work left.
+  std::string stop = {}, stop_without_faults = {};
+  bool has_awaited_fault = false;  // A fault has ended a poll that is endless without one.
+  std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
+  ClusterChange change = {};
+  std::uint64_t work = 0;  // of simulating it, in the events of Cluster::count_events()
+
+  std::uint64_t get(Measure measure) const { return extent[static_cast<std::size_t>(measure)]; }
+
+  auto members() {  // for serialization
+    return std::tie(seed, outcome, violation, named_violations, faults, fault_count, departure,
+                    lacks_fault, unchecked, window, step_lengths, stop, stop_without_faults,
+                    has_awaited_fault, extent, change, work);
+  }
+};
+
+bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
+                   std::optional<sim::Severity> fail_on);
+
+// What the runs of a scenario need to know in advance. It does not depend on their seeds.
+struct Pilot {
+  std::map<std::string, sim::Duration> lengths = {};  // of the independent operators, each alone
+  // Runs without faults, if they have enough steps to stand for that of any seed.
+  std::vector<run::RunOutcome> shared_runs = {};
+};
+Pilot make_pilot(const TimedScenario& timed, const Backend& backend);
+
+// Returns `run` with the outcome of `judged`, and the worst violation that the scenario asks about.
+OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::RunOutcome judged);
+
+// The seed alone determines the run, including its order of config epochs and node IDs.
+// ERRORS: the functions with a backend throw as its cluster does.
+OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
+                         std::uint64_t seed);
+
+// Repeats a run of the model, and continues it with `recovery` under the same traffic.
+RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
+                              const OrdinaryRun& known, const scenario::OperatorSpec& recovery,
+                              bool records);
+
+struct RecordedRun : OrdinaryRun {
+  sim::Instant start = {};  // on the cluster's clock; the times of the events count from it
+  // Its commands, replies and faults, and last its violation. On the model, also what each node has
+  // changed, except for the keys that the violation does not name.
+  std::vector<sim::TraceEvent> events = {};
+  std::vector<std::pair<sim::Duration, sim::Fault>> injections = {};  // of nodes, and recoveries
+  std::vector<RunPlot::Mark> failovers = {};
+  std::vector<sim::Duration> step_times = {};  // when the first operator has begun each step
+  cause::History reasons = {};  // of its ReasonObserver, if it has one and a violation
+  cause::Chain chain = {};      // empty if no reason is known
+  std::vector<StoryLine> story = {};
+  RunPlot plot = {};
+};
+// Repeats and records a run. On a binary, `known` needs only its seed.
+RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
+                            const OrdinaryRun& known, bool has_plot = false);
+
+}  // namespace slotlab::frequency

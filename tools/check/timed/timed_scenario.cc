@@ -1,0 +1,146 @@
+#include "tools/check/timed/timed_scenario.h"
+
+#include "models/scenario/default_checks.h"
+#include "models/scenario/ranges.h"
+#include "tools/check/target/initial_orders.h"
+#include "tools/check/timed/shard_census.h"
+#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/traffic.h"
+
+namespace slotlab::frequency {
+namespace {
+
+scenario::Scenario apply_keys_and_batch(scenario::Scenario scenario) {
+  std::optional<std::uint16_t>& batch = scenario.timing.batch;
+  if (scenario.timing.keys && !batch) batch = oper::kDefaultBatch;
+  for (scenario::OperatorSpec& op : scenario.operators) {
+    if (op.tool && batch) op.tool->batch = *batch;
+    for (oper::Step& step : op.steps) {
+      if (step.move && batch) step.move->batch = *batch;
+    }
+  }
+  return scenario::add_timed_keys(std::move(scenario));
+}
+
+// Returns "t:", or a longer prefix if a key that the scenario names begins with that.
+std::string select_traffic_prefix(const scenario::Scenario& scenario) {
+  std::set<std::string> keys = scenario::list_client_keys(scenario);
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (std::string& key : node.key_names()) keys.insert(std::move(key));
+  }
+  std::string prefix = "t:";
+  const auto has_prefix = [&](const std::string& key) { return key.starts_with(prefix); };
+  while (std::ranges::any_of(keys, has_prefix)) prefix.insert(0, 1, 't');
+  return prefix;
+}
+
+}  // namespace
+
+std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario) {
+  std::vector<std::string> names;
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    const auto waits = [](const auto& each) { return each.wait_for.has_value(); };
+    if (!waits(op) && std::ranges::none_of(op.steps, waits)) names.push_back(op.name.value);
+  }
+  return names;
+}
+
+bool TimedScenario::search_assumes(std::string_view name) const {
+  return contains(assumptions_, name, &scenario::Assumption::name);
+}
+
+TimedScenario::TimedScenario(const CheckTarget& target)
+    : with_ranges_(apply_keys_and_batch(target.whole())),
+      assumptions_(target.assumptions),
+      id_chooser_(make_target(target.whole(), target.dialect)),  // with all nodes
+      varies_epochs_(has_open_epochs(target.whole())),
+      changes_topology_(frequency::changes_topology(target.whole())) {
+  with_ranges_.dialects = {{target.dialect, {}}};
+  scenario_ = scenario::expand_step_ranges(with_ranges_);
+  const protocol::SlotRanges moved =
+      protocol::intersect_ranges(protocol::kEverySlot, scenario::list_moved_slots(with_ranges_));
+  protocol::SlotRanges with_keys;
+  size_.slots = count_slots(moved);
+  for (const auto& [slot, count] : scenario::count_keys(with_ranges_)) {
+    with_keys.push_back({slot, slot});
+    size_.keys += count;
+    size_.moving_keys += contains_slot(moved, slot) ? count : 0;
+    size_.keys_per_slot = std::max<std::uint64_t>(size_.keys_per_slot, count);
+  }
+  if (!scenario_.operators.empty())
+    size_.slots_in_a_row = count_slots_in_a_row(scenario_.operators.front().name.value);
+  add_traffic(moved.empty() ? with_keys : moved);
+}
+
+void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
+  const std::uint32_t rate = scenario_.timing.traffic.value_or(
+      scenario::has_default_checks(with_ranges_) ? scenario::kDefaultTraffic : 0);
+  const std::string prefix = select_traffic_prefix(with_ranges_);
+  std::vector<std::string> keys;
+  for (const protocol::SlotRange range : slots) {
+    for (protocol::Slot slot = range.first; rate > 0 && slot <= range.last; ++slot) {
+      const scenario::NodeSpec* const owner = scenario_.find_owner(slot);
+      if (owner && owner->joined) keys.push_back(run::name_traffic_key(prefix, slot));
+    }
+  }
+  if (keys.empty()) return;
+  traffic_keys_ = std::move(keys);
+  scenario_.timing.traffic_prefix = prefix;
+  size_.traffic = rate;
+}
+
+scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
+  scenario::Scenario result = scenario::expand_ranges(scenario_);
+  scenario::add_named_keys(result, traffic_keys_);
+  std::vector<scenario::NodeSpec>& nodes = result.nodes;
+  const std::vector<protocol::Epoch> epochs = scenario::list_initial_epochs(nodes);
+  std::vector<std::size_t> masters, by_id;  // the nodes with an open epoch, and with an open ID
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (varies_epochs_ && !nodes[i].replica_of && !nodes[i].epoch) masters.push_back(i);
+    if (!nodes[i].id) by_id.push_back(i);
+  }
+  std::vector<std::size_t> by_epoch = masters;
+  shuffle_items(by_epoch, random);
+  for (std::size_t i = 0; i < masters.size(); ++i)
+    nodes[by_epoch[i]].epoch = Sourced<protocol::Epoch>{epochs[masters[i]]};
+  shuffle_items(by_id, random);
+  std::vector<IdPair> order;
+  for (std::size_t i = 1; i < by_id.size(); ++i) order.push_back({by_id[i - 1], by_id[i]});
+  const auto ids = id_chooser_.choose_ids(order);  // unless a command states one of these IDs
+  for (std::size_t i = 0; ids && i < nodes.size(); ++i)
+    nodes[i].id = Sourced<std::string>{(*ids)[i]};
+  return result;
+}
+
+std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec) const {
+  const sim::Window first = run::resolve_window(scenario_, spec);
+  const scenario::OperatorSpec& op = with_ranges_.get_operator(spec.operator_name);
+  if (!op.slots) {
+    const std::size_t steps = scenario_.get_operator(spec.operator_name).steps.size();
+    return scenario::repeat_window(first, static_cast<std::uint32_t>(steps), 1);
+  }
+  return scenario::repeat_window(first, static_cast<std::uint32_t>(op.steps.size()),
+                                 static_cast<std::uint32_t>(op.slots->value.size()));
+}
+
+std::uint64_t TimedScenario::count_slots_in_a_row(const std::string& operator_name) const {
+  const scenario::OperatorSpec& op = with_ranges_.get_operator(operator_name);
+  if (op.selects_slots())
+    return std::max<std::size_t>(1, scenario::list_planned_moves(with_ranges_, op).size());
+  return op.slots ? op.slots->value.size() : 1;
+}
+
+std::vector<sim::Duration> TimedScenario::sum_step_lengths(
+    const std::vector<sim::Duration>& times) const {
+  const oper::Plan& steps = with_ranges_.operators.front().steps;
+  std::vector<sim::Duration> lengths(steps.size());
+  for (std::size_t i = 0, phase = 0; !steps.empty() && phase + 1 < times.size(); ++i) {
+    const std::optional<protocol::SlotRange>& range = steps[i % steps.size()].range;
+    const std::size_t next =
+        std::min<std::size_t>(phase + (range ? range->size() : 1), times.size() - 1);
+    lengths[i % steps.size()].us += times[next].us - times[std::exchange(phase, next)].us;
+  }
+  return lengths;
+}
+
+}  // namespace slotlab::frequency

@@ -1,0 +1,106 @@
+// What a check has found in one run, wherever that run comes from: the search, a timed run, a run
+// of binaries with random timing, or a run of a program under `test`.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/outcome.h"
+#include "models/properties/violation.h"
+#include "sim/base/ranges.h"
+#include "sim/time/instant.h"
+#include "tools/cluster/cause/run_table.h"
+
+namespace slotlab {
+
+// Something that a run of the search takes from its environment, and an ordinary run lacks.
+struct Need {
+  enum class Kind : std::uint8_t {  // from the least to the most
+    race,                           // An event overtakes a message or a timer that is on time.
+    lost_packets,   // Messages that a node has written are lost when its host fails.
+    slow_operator,  // An operator waits between two commands.
+    late_message,
+    stalled_node,  // It does nothing, although a timer has expired.
+    no_times,      // A timer is overdue on a node that does other work.
+  };
+  enum class Subject : std::uint8_t { gossip, replication, keys, command, timer };
+
+  Kind kind = Kind::race;
+  Subject subject = Subject::gossip;
+  std::string from = {};             // the sender, or the actor that is late
+  std::vector<std::string> to = {};  // the receivers, if it is a message
+  // The events of the run after which it begins and with which it ends, from 1, and as clauses.
+  std::size_t first = 0, end = 0;
+  std::string since = {}, until = {};
+  // The lateness if every timer is as short as it can be, or as long; `least` is the smaller.
+  sim::Duration least = {}, enough = {};
+  bool is_lost = false;  // Its sender crashes, so that it never arrives.
+
+  auto rank() const { return std::pair(kind, least); }  // The greater is less likely.
+};
+
+// One line of the story of a run.
+struct StoryLine {
+  std::optional<sim::Duration> time = {};  // since the start of the run
+  std::string text = {};                   // a sentence
+};
+
+struct Finding {
+  enum class Source : std::uint8_t { search, timed_run, random_run, program_run };
+  // One sentence of the chain of reasons (see chain.h).
+  struct Link {
+    std::size_t event = 0, row = 0;  // in the run and in `table`; 0 is the initial state
+    std::string node = {}, kind = {}, text = {};
+    std::vector<std::string> epoch_nodes = {};  // those whose config epochs it concerns
+  };
+
+  Source source = Source::search;
+  bool is_failure = true;  // If false, Redis Cluster permits the damage.
+
+  // The outcome and its extent.
+  properties::Violation violation = {};  // the worst of the run
+  properties::Outcome outcome = {};
+  std::string headline = {};   // The worst lasting damage, as a clause for a user.
+  std::string reason = {};     // For the severity: `violation` with its excuse.
+  bool names_outcome = false;  // See checks_outcome().
+
+  // The causes. They are set only if the question has asked for them.
+  std::vector<StoryLine> story = {};  // the faults and the reasons, in the order of time
+  std::string mechanism = {};  // The kinds of reason that the damage needs, or "" if none is known.
+  std::optional<int> entry = {};                    // in docs/findings.md, if that has this chain
+  std::string workaround = {};                      // of that entry, as a sentence
+  std::vector<std::string> minority_replicas = {};  // See cause::list_minority_replicas().
+  // These three belong to a run of the search.
+  std::vector<Link> chain = {};
+  RunTable table = {};
+  std::uint32_t line = 0;  // The line of the scenario file that has the cause, or 0.
+
+  // How often it occurs: the timed or random runs that end like this one. 0 if none does.
+  std::uint64_t runs = 0;
+  // What a run of the search needs, the least likely first. Unset if that is unknown.
+  std::optional<std::vector<Need>> needs = {};
+  std::uint32_t delays = 0;           // of the search; see RunOrigin
+  bool may_need_more = false;         // `delays` is only a lower bound.
+  std::uint64_t faults = 0;           // that occur in the run
+  bool occurs_without_fault = false;  // The search has a run without faults that ends like it.
+  bool has_client = false;            // It was found in a scenario with a client.
+
+  // How to repeat it: with its seed, or as the counterexample of the property with this index.
+  std::optional<std::uint64_t> seed = {};
+  std::optional<std::size_t> property = {};
+  std::string server = {};  // the binaries on which it has occurred, such as "redis 8.8.0", or ""
+
+  // Returns the outcome of the damage that is as severe as `violation`.
+  properties::OutcomeKind kind() const {
+    return is_failure && violation.severity == sim::Severity::permanent ? outcome.permanent
+                                                                        : worst_kind();
+  }
+  // Returns the outcome of all its damage. Of a random run, only the kind is known.
+  properties::OutcomeKind worst_kind() const { return std::max(outcome.kind(), outcome.permanent); }
+  std::vector<std::string> list_causes() const { return map_to_vector(chain, &Link::text); }
+};
+
+}  // namespace slotlab

@@ -1,0 +1,282 @@
+#include "tools/servers/test/campaign.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "models/scenario/requests.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/parallel/batch.h"
+#include "tools/servers/test/accepted_failures.h"
+#include "tools/servers/test/fault_plan.h"
+#include "tools/servers/test/test_runner.h"
+
+namespace slotlab::test {
+namespace {
+
+constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
+constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
+
+using OptionalRun = std::optional<TestRun>;  // nullopt if the run was interrupted
+
+std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
+  std::vector<scenario::Assumption> list;
+  if (options.binaries.empty()) {  // model nodes
+    scenario::Scenario served = serve::prepare_for_serving(options.scenario);
+    served.operators.clear();  // the program is the operator
+    list = cluster::list_served_assumptions(std::move(served), options.dialect.value_or(""));
+  }
+  for (const auto& [name, binary] : options.binaries) {
+    list.push_back({"server-binary", binary.description() + " in simulated time"});
+  }
+  for (const std::string& check : options.scenario.skipped_checks) {
+    list.push_back({"skipped-" + check, check + " skipped by the scenario"});
+  }
+  list.push_back({"one-schedule", "one message schedule per seed while the program runs"});
+  if (options.max_faults > 0) list.push_back({"nodes-recover", "crashed nodes restart eventually"});
+  return list;
+}
+
+// Lists the features, kinds of fault and properties of the scenario that the campaign ignores.
+std::vector<std::string> list_untested(const ToolTestOptions& options) {
+  using enum scenario::Feature;
+  using enum sim::FaultKind;
+  const sim::FaultKind faults[] = {crash, pause, drop_reply, abort};  // those that it injects
+  std::vector honoured = {client_access, clients};
+  if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
+  if (options.binaries.empty()) honoured.push_back(full_sync);  // 'partial-resync: false'
+  std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured, faults);
+  for (const scenario::CheckSpec& check : list_named_checks(options.scenario)) {
+    if (!is_testable(check)) untested.push_back("property " + check.name());
+  }
+  return untested;
+}
+
+// Returns how many runs to execute in parallel. A run that waits in real time leaves its core idle,
+// so there can be more runs than cores. The target is 50 % CPU load, so that no program times out.
+unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> baselines,
+                       double cpu_seconds) {
+  if (!options.adds_threads) return options.threads;
+  double waited = 0;
+  for (const TestRun& run : baselines) waited += static_cast<double>(run.real_wait_us) / 1e6;
+  const double runs_per_core = waited / (2 * std::max(cpu_seconds, 0.01));
+  const double workers = std::min(runs_per_core, kMaxWorkersPerThread) * options.threads;
+  return std::max(options.threads, static_cast<unsigned>(std::min(workers, kMaxWorkers)));
+}
+
+// Several --inject at one command are one fault, such as a pause, and share its name.
+std::vector<TestFault> name_requested_faults(std::vector<TestFault> faults,
+                                             const TestRun& baseline) {
+  std::map<std::uint64_t, std::vector<serve::FaultTrigger>> triggers;
+  for (const TestFault& fault : faults) append_range(triggers[fault.command()], fault.triggers);
+  for (TestFault& fault : faults)
+    fault.name = name_fault(triggers[fault.command()], baseline.faultable_commands());
+  return faults;
+}
+
+class Campaign {
+ public:
+  Campaign(const ToolTestOptions& options, const AnalysisContext& context)
+      : options_(options), context_(context), search_(options) {}
+
+  TestAnswer run_all() {
+    result_.assumptions = list_assumptions(options_);
+    const double cpu_before = os::cpu_seconds_with_children();
+    if (run_baselines()) {
+      workers_ =
+          count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
+      run_faults();
+      result_.runs = accept_failures(std::move(result_.runs), options_);
+    }
+    if (const auto ignored = list_untested(options_); !ignored.empty()) {
+      run::RunOutcome& first = result_.baselines.front().outcome;
+      first.is_complete = false;
+      first.unchecked.insert(
+          fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
+    }
+    for (const TestRun* run : result_.list_all_runs()) add_findings(*run);
+    result_.status = compute_status();
+    return std::move(result_);
+  }
+
+ private:
+  std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
+
+  OptionalRun run_one(TestRunner& runner, const PlannedRun& plan) const {
+    const bool has_faults = !plan.faults.empty();
+    const TestRun* baseline = has_faults ? &result_.baselines[plan.seed - options_.seed] : nullptr;
+    OptionalRun result;
+    sim::run_within({.interrupt = options_.interrupt},
+                    [&] { result = runner.run(plan, baseline); });
+    if (options_.is_interrupted()) return {};  // the signal may have ended this run
+    // A run with the maximum number of faults is not used to plan more, so free its largest parts.
+    if (has_faults && options_.requested.empty() && plan.faults.size() == options_.max_faults) {
+      result->commands = std::vector<ToolCommand>();
+      result->resolved = std::vector<ViolationPeriod>();
+    }
+    return result;
+  }
+
+  // Every MPI rank executes the fault-free run, so that all detect invalid input. All then use the
+  // result of rank 0, so that they derive the same plan even from a nondeterministic program.
+  TestRun run_baseline(std::uint64_t seed) {
+    context_.on_progress("fault-free run with seed " + std::to_string(seed));
+    std::vector<OptionalRun> results =
+        sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
+          TestRunner runner(options_, search_);
+          return run_one(runner, {.seed = seed});
+        });
+    sim::share_results(context_.communicator, results);
+    OptionalRun& run = results.front();
+    if (!run) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+    run->plan.seed = seed;  // ranks do not exchange the plan
+    return std::move(*run);
+  }
+
+  // Executes one fault-free run per seed, until these runs have used a quarter of the budget.
+  // Returns false if one fails, times out or reaches the command limit; no faults are injected in
+  // that case.
+  bool run_baselines() {
+    const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
+    std::uint64_t cost = 0;
+    for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
+      const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
+      if (run.compute_status(options_.fail_on) == Status::failed) return false;
+      if (run.timed_out || run.commands.size() >= kMaxRunCommands) return false;
+      cost += kRunOverhead + run.commands.size();
+    }
+    return true;
+  }
+
+  std::vector<OptionalRun> run_batch(std::span<const PlannedRun> batch) {
+    const sim::Workers workers{.threads = workers_,
+                               .ranks = context_.communicator,
+                               .is_pinned = true,  // to one core, as simulated binaries require
+                               .threads_per_rank = true};
+    // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
+    std::shared_ptr<TestRunner> runner;
+    return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
+      if (options_.is_interrupted()) return OptionalRun();
+      if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+      return run_one(*runner, batch[i]);
+    });
+  }
+
+  // Works in batches, because only the calling thread may report progress. Ranks may have different
+  // numbers of threads, so they use a single batch.
+  void run_plan(const FaultPlan& plan) {
+    const std::size_t count = plan.runs.size();
+    const std::size_t size =
+        context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
+    std::set<std::size_t> groups;
+    for (std::size_t first = 0; first < count; first += size) {
+      context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
+      const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
+      std::vector<OptionalRun> results = run_batch(batch);
+      for (std::size_t i = 0; i < batch.size(); ++i) {
+        if (!results[i]) {
+          ++result_.missing;
+          continue;
+        }
+        result_.runs.push_back(std::move(*results[i]));
+        result_.runs.back().plan = batch[i];  // ranks do not exchange the plan
+        groups.insert(batch[i].group);
+      }
+    }
+    result_.points += plan.point_count;
+    result_.groups += plan.group_count;
+    result_.groups_run += groups.size();
+    // Groups without a run make the test inconclusive, unless the user has chosen the budget.
+    if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
+  }
+
+  void run_faults() {
+    if (!options_.requested.empty()) {  // the user has named the faults
+      const PlannedRun run{
+          .seed = options_.seed,
+          .faults = name_requested_faults(options_.requested, result_.baselines.front())};
+      return run_plan({.runs = {run}, .point_count = 1, .group_count = 1});
+    }
+    if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
+    if (options_.max_faults >= 2 && result_.missing == 0) {
+      run_plan(plan_faults(options_, result_.runs, budget()));  // adds a second fault to each run
+    }
+  }
+
+  void add_findings(const TestRun& run) {
+    for (const run::RunViolation& each : run.outcome.violations) {
+      if (each.severity < options_.fail_on) continue;
+      auto known = std::ranges::find_if(result_.findings, [&](const Finding& other) {
+        return other.violation.property == each.property &&
+               other.violation.severity == each.severity;
+      });
+      if (known == result_.findings.end()) known = result_.findings.emplace(known);
+      if (++known->runs > 1 && each.rank() <= known->violation.rank()) continue;
+      *known = {.source = Finding::Source::program_run,
+                .violation = each,
+                .outcome = {.is_unfinished = true, .permanent = each.outcome()},
+                .headline = describe_failure(run, each),
+                .story = map_to_vector(run.causes, [](auto& text) { return StoryLine{{}, text}; }),
+                .runs = known->runs,
+                .faults = run.plan.faults.size(),
+                .seed = run.plan.seed};
+    }
+  }
+
+  Status compute_status() const {
+    if (!result_.findings.empty()) return Status::failed;
+    const auto is_complete = [](const TestRun* run) { return run->outcome.is_complete; };
+    const bool has_all_runs = result_.missing == 0 && !result_.exceeds_budget;
+    return has_all_runs && std::ranges::all_of(result_.list_all_runs(), is_complete)
+               ? Status::passed
+               : Status::inconclusive;
+  }
+
+  const ToolTestOptions& options_;
+  const AnalysisContext& context_;
+  GossipSearch search_;
+  TestAnswer result_;
+  unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
+};
+
+}  // namespace
+
+std::vector<const TestRun*> TestAnswer::list_all_runs() const {
+  std::vector<const TestRun*> all;
+  for (const TestRun& run : baselines) all.push_back(&run);
+  for (const TestRun& run : runs) all.push_back(&run);
+  return all;
+}
+
+const TestRun& TestAnswer::find_run(const Finding& finding) const {
+  const std::vector<const TestRun*> all = list_all_runs();
+  return **std::ranges::find_if(all, [&](const TestRun* run) {
+    return std::ranges::any_of(run->outcome.violations, [&](const properties::Violation& each) {
+      return each == finding.violation;
+    });
+  });
+}
+
+std::string describe_failure(const TestRun& run, const run::RunViolation& violation) {
+  std::string text = format_violation(violation);
+  const std::uint64_t count = violation.key_count;
+  if (count > 1 && violation.property == properties::kNoKeyLoss) {
+    text = fmt::format("{} are lost, such as {}", format_count(count, "key"),
+                       printable(violation.key));
+  } else if (count > 1) {
+    text += fmt::format(" ({} cannot be read correctly)", format_count(count, "key"));
+  }
+  if (!run.false_success || violation.property != properties::kGoal) return text;
+  return fmt::format("the program exited with status 0{}, but {}",
+                     run.false_success->empty() ? "" : " although " + *run.false_success, text);
+}
+
+TestAnswer run_campaign(const ToolTestOptions& options, const AnalysisContext& context) {
+  return Campaign(options, context).run_all();
+}
+
+}  // namespace slotlab::test

@@ -40,12 +40,12 @@ Op make_op(const Args& command, std::size_t key) {
 
 }  // namespace
 
-Clients::Clients(ClientsSpecPtr spec) : spec_(std::move(spec)) {
+Clients::Clients(ClientsConfigPtr spec) : spec_(std::move(spec)) {
   if (spec_ == nullptr || spec_->sessions.empty() || spec_->sessions.size() > 16) {
     throw std::invalid_argument("clients need 1 to 16 sessions");
   }
-  for (const SessionSpec& session : spec_->sessions) {
-    Session& start = state_.sessions.emplace_back();
+  for (const SessionConfig& session : spec_->sessions) {
+    SessionState& start = state_.sessions.emplace_back();
     start.slot_map = session.slot_map;
     if (!session.policy.follows_unknown) {
       for (const auto& [slot, node] : session.slot_map) start.known_nodes.insert(node);
@@ -97,20 +97,20 @@ std::uint8_t Clients::target(std::size_t session, const PendingCommand& pending)
   if (pending.node != kUnknownNode) return pending.node;
   const std::uint8_t replica = spec_->sessions[session].reads_from;
   if (replica != kUnknownNode && !pending.use_master && is_read_only(session)) return replica;
-  const Session& current = state_.sessions[session];
+  const SessionState& current = state_.sessions[session];
   if (current.connected_node != kUnknownNode) return current.connected_node;
   return find_or_default(current.slot_map, command_slot(item(session), pending), kUnknownNode);
 }
 
-const Request* Clients::find_outstanding(std::size_t session) const {
-  return find_by(state_.outstanding, &Request::session, session);
+const PendingRequest* Clients::find_outstanding(std::size_t session) const {
+  return find_by(state_.outstanding, &PendingRequest::session, session);
 }
 
-std::optional<Request> Clients::take_outstanding(
-    const std::function<bool(const Request&)>& matches) {
+std::optional<PendingRequest> Clients::take_outstanding(
+    const std::function<bool(const PendingRequest&)>& matches) {
   const auto at = std::ranges::find_if(state_.outstanding, matches);
   if (at == state_.outstanding.end()) return std::nullopt;
-  const Request request = *at;
+  const PendingRequest request = *at;
   state_.outstanding.erase(at);
   return request;
 }
@@ -123,7 +123,7 @@ std::uint8_t Clients::connection_id(std::size_t session, std::uint8_t node) cons
 }
 
 void Clients::drop_connection(std::size_t session, std::uint8_t node, sim::Effects& effects) {
-  const auto uses_connection = [&](const Request& request) {
+  const auto uses_connection = [&](const PendingRequest& request) {
     return request.node == node && (spec_->shared_connection || request.session == session);
   };
   const auto first = static_cast<std::uint8_t>(spec_->shared_connection ? 0 : session);
@@ -138,7 +138,7 @@ void Clients::enabled_steps(std::vector<sim::EnabledStep>& out) const {
     sim::EnabledStep enabled{.guard = sim::Guard::reachable};
     enabled.delay_min = sim::milliseconds(1);
     enabled.delay_max = sim::milliseconds(50);
-    const Request* request = find_outstanding(i);
+    const PendingRequest* request = find_outstanding(i);
     const std::uint8_t node = request ? request->node : target(i, remaining_commands(i).front());
     if (node != kUnknownNode) {
       enabled.peer = spec_->nodes[node].actor;
@@ -171,7 +171,7 @@ void Clients::take(sim::StepCode code, sim::Effects& effects) {
   SIM_ASSERT(session < state_.sessions.size() && !is_finished(session));
   if (action >= kRefresh) {
     state_.sessions[session].refresh_due = false;
-    send(session, static_cast<std::uint8_t>(action - kRefresh), 0, Request::Kind::slots,
+    send(session, static_cast<std::uint8_t>(action - kRefresh), 0, PendingRequest::Kind::slots,
          {"CLUSTER", "SLOTS"}, effects);
   } else if (action == kPeerUnreachable) {
     on_unreachable(session, effects);
@@ -202,8 +202,8 @@ void Clients::begin_ops(std::size_t session, PendingCommand& pending) {
   }
 }
 
-void Clients::send(std::size_t session, std::uint8_t node, std::uint8_t command, Request::Kind kind,
-                   Args args, sim::Effects& effects) {
+void Clients::send(std::size_t session, std::uint8_t node, std::uint8_t command,
+                   PendingRequest::Kind kind, Args args, sim::Effects& effects) {
   auto message = std::make_shared<protocol::Command>();
   message->args = std::move(args);
   message->connection = connection_id(session, node);
@@ -247,9 +247,9 @@ void Clients::send_pending(std::size_t session, PendingCommand pending, sim::Eff
   const bool executes = current.kind != ProgramItem::Kind::transaction || exec;
   for (Args& args : next_requests(session, pending)) {
     const bool is_preamble = args[0] == "ASKING" || args[0] == "READONLY";
-    const auto kind = is_preamble ? Request::Kind::ignored
-                      : executes  ? Request::Kind::command
-                                  : Request::Kind::queued;
+    const auto kind = is_preamble ? PendingRequest::Kind::ignored
+                      : executes  ? PendingRequest::Kind::command
+                                  : PendingRequest::Kind::queued;
     send(session, node, pending.command, kind, std::move(args), effects);
   }
 }
@@ -272,7 +272,7 @@ std::vector<PendingCommand> Clients::select_outgoing(std::size_t session) const 
 }
 
 void Clients::send_commands(std::size_t session, sim::Effects& effects) {
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   const Policy& policy = spec_->sessions[session].policy;
   const std::vector<PendingCommand> outgoing = select_outgoing(session);
   if (current.pending.empty()) begin_item(session);
@@ -311,9 +311,9 @@ void Clients::abandon_commands(std::size_t session, sim::Effects& effects) {
 // Handles an unreachable node. Outstanding requests are lost. If there are none, the next command
 // uses up an attempt without being sent.
 void Clients::on_unreachable(std::size_t session, sim::Effects& effects) {
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   if (find_outstanding(session) != nullptr) {
-    while (const Request* lost = find_outstanding(session))
+    while (const PendingRequest* lost = find_outstanding(session))
       drop_connection(session, lost->node, effects);
     return;
   }
@@ -341,7 +341,7 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
             .description = "CLUSTER SLOTS",
             .id = {.args = {"refresh", name}}};
   }
-  const Request* request = find_outstanding(session);
+  const PendingRequest* request = find_outstanding(session);
   const std::vector<PendingCommand> outgoing = select_outgoing(session);
   const std::string& peer = spec_->nodes[request ? request->node : outgoing.front().node].name;
   if (action == kPeerUnreachable) {
@@ -380,7 +380,7 @@ std::string Clients::describe_message(const sim::Message& message) const {
 std::vector<sim::Fact> Clients::local_view() const {
   std::vector<sim::Fact> facts;
   for (std::size_t i = 0; i < state_.sessions.size(); ++i) {
-    const Session& current = state_.sessions[i];
+    const SessionState& current = state_.sessions[i];
     const auto add = [&](std::string value) {
       facts.push_back(sim::make_labelled_fact(spec_->sessions[i].name, std::move(value)));
     };
@@ -389,7 +389,7 @@ std::vector<sim::Fact> Clients::local_view() const {
       add(fmt::format("slot {} at {}", slot, spec_->nodes[node].name));
     }
     if (current.errors > 0) add(fmt::format("errors {}", current.errors));
-    if (const Request* request = find_outstanding(i)) {
+    if (const PendingRequest* request = find_outstanding(i)) {
       add(fmt::format("waits for {}", spec_->nodes[request->node].name));
     }
   }

@@ -48,7 +48,7 @@ struct PendingCommand {
   bool operator==(const PendingCommand&) const = default;
 };
 
-struct Session {
+struct SessionState {
   std::uint16_t item = 0;                           // Number of finished program items.
   std::vector<PendingCommand> pending;              // Empty until the current item starts.
   std::map<protocol::Slot, std::uint8_t> slot_map;  // Slot to node index.
@@ -63,18 +63,18 @@ struct Session {
     return std::tie(item, pending, slot_map, known_nodes, connected_node, refresh_due,
                     peak_redirects, moved, errors, has_abandoned);
   }
-  bool operator==(const Session&) const = default;
+  bool operator==(const SessionState&) const = default;
 };
 
 // A request that awaits its reply.
-struct Request {
+struct PendingRequest {
   enum class Kind : std::uint8_t { command, queued, ignored, slots };
   std::uint8_t session = 0;
   std::uint8_t node = 0;
   std::uint8_t command = 0;  // Index into ProgramItem::commands.
   Kind kind = Kind::command;
   auto members() const { return std::tie(session, node, command, kind); }
-  bool operator==(const Request&) const = default;
+  bool operator==(const PendingRequest&) const = default;
 };
 
 // A reply that no order of the operations on its key explains.
@@ -87,8 +87,8 @@ struct WrongReply {
 };
 
 struct ClientsState {
-  std::vector<Session> sessions;
-  std::vector<Request> outstanding;  // In send order.
+  std::vector<SessionState> sessions;
+  std::vector<PendingRequest> outstanding;  // In send order.
   // Counts, modulo 16, how often each connection was dropped with a reply outstanding, so that a
   // late reply can be recognized. Keyed by the connection's first session and its node index.
   std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> generations;
@@ -103,9 +103,9 @@ struct ClientsState {
 class Clients final : public sim::Actor {
  public:
   // REQUIRES: `spec` is within the limits in program.h and its commands pass validate_command().
-  explicit Clients(ClientsSpecPtr spec);
+  explicit Clients(ClientsConfigPtr spec);
 
-  const ClientsSpec& spec() const { return *spec_; }
+  const ClientsConfig& spec() const { return *spec_; }
   const ClientsState& state() const { return state_; }
   struct Failure {
     std::string session, error;  // the server's error, or "no reply"
@@ -131,8 +131,9 @@ class Clients final : public sim::Actor {
   bool is_read_only(std::size_t session) const;  // Applies to the current item.
   std::uint8_t target(std::size_t session, const PendingCommand& pending) const;
   std::vector<PendingCommand> select_outgoing(std::size_t session) const;
-  const Request* find_outstanding(std::size_t session) const;
-  std::optional<Request> take_outstanding(const std::function<bool(const Request&)>& matches);
+  const PendingRequest* find_outstanding(std::size_t session) const;
+  std::optional<PendingRequest> take_outstanding(
+      const std::function<bool(const PendingRequest&)>& matches);
   std::uint8_t connection_id(std::size_t session, std::uint8_t node) const;
   // Treats the outstanding requests on the connection as lost. Late replies to them are ignored.
   void drop_connection(std::size_t session, std::uint8_t node, sim::Effects& effects);
@@ -140,7 +141,7 @@ class Clients final : public sim::Actor {
 
   void begin_item(std::size_t session);
   void begin_ops(std::size_t session, PendingCommand& pending);
-  void send(std::size_t session, std::uint8_t node, std::uint8_t command, Request::Kind kind,
+  void send(std::size_t session, std::uint8_t node, std::uint8_t command, PendingRequest::Kind kind,
             Args args, sim::Effects& effects);
   void send_pending(std::size_t session, PendingCommand pending, sim::Effects& effects);
   void send_commands(std::size_t session, sim::Effects& effects);
@@ -148,21 +149,22 @@ class Clients final : public sim::Actor {
   void abandon_commands(std::size_t session, sim::Effects& effects);
   void on_unreachable(std::size_t session, sim::Effects& effects);
 
-  void on_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
+  void on_reply(const PendingRequest& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_slots(std::size_t session, const protocol::Reply& reply);
   bool follow_redirect(std::size_t session, PendingCommand& pending,
                        const protocol::Redirection& redirection);
   void prepare_retry(std::size_t session, PendingCommand& pending);
-  void on_error(const Request& request, PendingCommand& pending, const std::string& error,
+  void on_error(const PendingRequest& request, PendingCommand& pending, const std::string& error,
                 sim::Effects& effects);
-  void on_reply_lost(const Request& request, sim::Effects& effects);
+  void on_reply_lost(const PendingRequest& request, sim::Effects& effects);
   void finish(std::size_t session, std::uint8_t command);
   void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
                     sim::Effects& effects);
-  void check_reply(const Request& request, PendingCommand& pending, const protocol::Reply& reply);
+  void check_reply(const PendingRequest& request, PendingCommand& pending,
+                   const protocol::Reply& reply);
   PendingCommand* find_pending(std::size_t session, std::uint8_t command);
 
-  ClientsSpecPtr spec_;
+  ClientsConfigPtr spec_;
   ClientsState state_;
   std::optional<Failure> last_failure_;  // It affects no later event, so it is not in the state.
 };

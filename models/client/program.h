@@ -12,11 +12,12 @@
 #include <vector>
 
 #include "models/protocol/directory.h"
+#include "models/protocol/resp.h"
 #include "models/protocol/slots.h"
 
 namespace slotlab::client {
 
-using Args = std::vector<std::string>;  // A command name followed by its arguments.
+using protocol::Args;
 
 // Routing and retry behaviour. Each member models a difference between real clients.
 struct Policy {
@@ -68,7 +69,7 @@ struct ProgramItem {
   bool operator==(const ProgramItem&) const = default;
 };
 
-struct SessionSpec {
+struct SessionConfig {
   std::string name;
   Policy policy;
   std::vector<ProgramItem> program;
@@ -79,9 +80,9 @@ struct SessionSpec {
   std::uint8_t reads_from = 255;
 };
 
-struct ClientsSpec {
+struct ClientsConfig {
   std::vector<protocol::Identity> nodes;
-  std::vector<SessionSpec> sessions;      // 1..16 entries.
+  std::vector<SessionConfig> sessions;    // 1..16 entries.
   std::vector<std::string> initial_keys;  // Keys that start with kInitialValue.
   // The nodes to which the clients have a link on protocol::kAbandoned.
   std::vector<sim::ActorId> linked_nodes = {};
@@ -89,7 +90,7 @@ struct ClientsSpec {
   std::uint8_t max_redirects = 2;  // Per-command limit for bounded-redirects.
   std::uint8_t max_moved = 255;    // Per-session limit on MOVED; 255: unlimited.
 };
-using ClientsSpecPtr = std::shared_ptr<const ClientsSpec>;
+using ClientsConfigPtr = std::shared_ptr<const ClientsConfig>;
 
 // The value of every key that exists in the initial state.
 inline constexpr const char* kInitialValue = "v0";

@@ -14,7 +14,7 @@ namespace {
 
 using protocol::Identity;
 using protocol::Reply;
-using Kind = Request::Kind;
+using Kind = PendingRequest::Kind;
 
 // Returns the index of the node with this address, or kUnknownNode.
 std::uint8_t find_node_by_address(const std::vector<Identity>& nodes, std::string_view ip,
@@ -50,7 +50,7 @@ void increment_up_to(std::uint8_t& counter, unsigned limit) {
 void Clients::receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                       sim::Effects& effects) {
   const auto* reply_message = dynamic_cast<const protocol::ReplyMessage*>(&message);
-  const auto matches = [&](const Request& request) {
+  const auto matches = [&](const PendingRequest& request) {
     if (spec_->nodes[request.node].actor != from) return false;
     return reply_message == nullptr ||
            connection_id(request.session, request.node) == reply_message->connection;
@@ -66,11 +66,11 @@ void Clients::receive(sim::ActorId from, std::uint8_t, const sim::Message& messa
 
 void Clients::on_call_failed(sim::ActorId to, const sim::Message& message, sim::Effects& effects) {
   const auto& command = static_cast<const protocol::Command&>(message);
-  const auto matches = [&](const Request& request) {
+  const auto matches = [&](const PendingRequest& request) {
     return spec_->nodes[request.node].actor == to &&
            connection_id(request.session, request.node) == command.connection;
   };
-  const Request* const failed = find_first_if(state_.outstanding, matches);
+  const PendingRequest* const failed = find_first_if(state_.outstanding, matches);
   if (failed != nullptr) drop_connection(failed->session, failed->node, effects);
 }
 
@@ -78,7 +78,7 @@ PendingCommand* Clients::find_pending(std::size_t session, std::uint8_t command)
   return find_by(state_.sessions[session].pending, &PendingCommand::command, command);
 }
 
-void Clients::on_reply(const Request& request, const Reply& reply, sim::Effects& effects) {
+void Clients::on_reply(const PendingRequest& request, const Reply& reply, sim::Effects& effects) {
   if (request.kind == Kind::ignored) return;
   if (request.kind == Kind::slots) return on_slots(request.session, reply);
   PendingCommand* pending = find_pending(request.session, request.command);
@@ -108,7 +108,7 @@ void Clients::prepare_retry(std::size_t session, PendingCommand& pending) {
 // Handles MOVED and ASK. Returns false if no node has the target address.
 bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
                               const protocol::Redirection& redirection) {
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   const Policy& policy = spec_->sessions[session].policy;
   const bool moved = !redirection.is_ask;
   const std::uint8_t node = find_redirect_target(spec_->nodes, redirection.address);
@@ -127,8 +127,8 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
   return true;
 }
 
-void Clients::on_error(const Request& request, PendingCommand& pending, const std::string& error,
-                       sim::Effects& effects) {
+void Clients::on_error(const PendingRequest& request, PendingCommand& pending,
+                       const std::string& error, sim::Effects& effects) {
   const std::size_t session = request.session;
   bool retry = false;
   if (const auto redirection = protocol::parse_redirection(error)) {
@@ -145,9 +145,9 @@ void Clients::on_error(const Request& request, PendingCommand& pending, const st
 }
 
 // Handles a lost reply. The client cannot determine whether the request was executed.
-void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
+void Clients::on_reply_lost(const PendingRequest& request, sim::Effects& effects) {
   const std::size_t session = request.session;
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   current.connected_node = kUnknownNode;
   if (request.kind == Kind::ignored || request.kind == Kind::slots) return;
   PendingCommand* pending = find_pending(session, request.command);
@@ -188,7 +188,7 @@ void Clients::fail_command(std::size_t session, PendingCommand& pending, const s
 }
 
 void Clients::finish(std::size_t session, std::uint8_t command) {
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   std::vector<PendingCommand>& pending = current.pending;
   std::erase_if(pending, [&](const PendingCommand& each) { return each.command == command; });
   if (!pending.empty()) return;
@@ -203,7 +203,8 @@ void Clients::finish(std::size_t session, std::uint8_t command) {
 }
 
 // Records the results of a command or transaction in the history and checks them.
-void Clients::check_reply(const Request& request, PendingCommand& pending, const Reply& reply) {
+void Clients::check_reply(const PendingRequest& request, PendingCommand& pending,
+                          const Reply& reply) {
   const ProgramItem& current = item(request.session);
   std::size_t op = 0;
   const bool exec = current.kind == ProgramItem::Kind::transaction;
@@ -233,7 +234,7 @@ void Clients::check_reply(const Request& request, PendingCommand& pending, const
 
 // Updates the slot map from a CLUSTER SLOTS reply, in which each range lists its master first.
 void Clients::on_slots(std::size_t session, const Reply& reply) {
-  Session& current = state_.sessions[session];
+  SessionState& current = state_.sessions[session];
   const bool restricted = !spec_->sessions[session].policy.follows_unknown;
   for (const Reply& range : reply.items) {
     if (range.items.size() < 3 || range.items[2].items.size() < 2) continue;

@@ -82,7 +82,7 @@ void before_sleep(Context& context) {
 
 void continue_iteration(Context& context) {
   SIM_ASSERT(context.loop != nullptr);
-  EventLoop& loop = *context.loop;
+  EventLoopState& loop = *context.loop;
   // A timed run has no power loss, so it does not matter whether the file has been synced.
   if (std::exchange(loop.save_end, std::nullopt)) write_config(context, /*fsync=*/true);
   if (std::exchange(loop.has_read_flags, true)) return;

@@ -14,12 +14,12 @@
 
 #include "models/protocol/command.h"
 #include "models/protocol/replication.h"
+#include "models/protocol/resp.h"
 #include "models/protocol/slots.h"
 
 namespace slotlab::node {
 
-using Args = std::vector<std::string>;  // the command name, then its arguments
-using protocol::Reply;
+using protocol::Args, protocol::Reply;
 
 // Identifies the connection that sent a command.
 struct Caller {

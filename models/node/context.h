@@ -49,7 +49,7 @@ struct ReasonFacts {
   std::string_view message = {};
 };
 
-struct EventLoop;
+struct EventLoopState;
 
 struct Context {
   NodeState& state;
@@ -63,7 +63,7 @@ struct Context {
   bool reply_later = false;                 // set by a command that replies in a later event
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
   Settings new_settings = {};               // set by CONFIG SET; they apply after the event
-  EventLoop* loop = nullptr;                // set in a timed run
+  EventLoopState* loop = nullptr;           // set in a timed run
 
   DurableState& config() { return state.config; }
   VolatileState& memory() { return state.memory; }

@@ -43,7 +43,7 @@ void defer_work_to_next_iteration(Context& context) {
 
 void hold_outputs(Context& context) {
   if (context.loop == nullptr) return;
-  EventLoop& loop = *context.loop;
+  EventLoopState& loop = *context.loop;
   if (!loop.wakeup && !loop.save_end && loop.work == LoopWork() && loop.next_work == LoopWork())
     return loop.unflushed_deletions.clear();
   std::erase_if(context.effects.outputs, [&](const sim::Output& output) {
@@ -56,7 +56,7 @@ void hold_outputs(Context& context) {
 
 void begin_save(Context& context, bool fsync) {
   SIM_ASSERT(context.loop != nullptr);
-  EventLoop& loop = *context.loop;
+  EventLoopState& loop = *context.loop;
   const sim::Instant start =
       std::max(context.settings.clock(), loop.save_end.value_or(sim::Instant{}));
   loop.save_end = start + context.settings.sample_save_time(fsync);
@@ -66,7 +66,7 @@ void begin_save(Context& context, bool fsync) {
 
 void end_iteration(Context& context) {
   SIM_ASSERT(context.loop != nullptr && context.loop->has_read_flags);
-  EventLoop& loop = *context.loop;
+  EventLoopState& loop = *context.loop;
   if (loop.save_end) return hold_outputs(context);
   std::vector<sim::Output>& outputs = context.effects.outputs;
   outputs.insert(outputs.begin(), std::make_move_iterator(loop.unsent.begin()),

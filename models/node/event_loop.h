@@ -37,7 +37,7 @@ struct LoopWork {
   bool operator==(const LoopWork&) const = default;
 };
 
-struct EventLoop {
+struct EventLoopState {
   LoopWork work;                         // for the end of the present iteration
   LoopWork next_work;                    // for the end of the next one
   bool has_read_flags = false;           // only a save and the writes are left of this iteration

@@ -84,7 +84,7 @@ std::string Node::describe_omission() const {
       settings_->dialect.descends_from(Release::valkey_8_0)) {
     return {};
   }
-  const History& history = state_.memory.history;
+  const ReplicationHistory& history = state_.memory.history;
   const bool follows_stream =
       !needs_full_sync(state_) || (history.id.is_set() && !history.from_disk);
   const bool may_be_equal = manual.master_offset == 0 || state_.memory.offset != 0;

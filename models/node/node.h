@@ -58,7 +58,7 @@ class Node final : public sim::Actor {
 
   Settings settings_;
   NodeState state_;
-  EventLoop loop_;  // only in timed runs, which compare no states
+  EventLoopState loop_;  // only in timed runs, which compare no states
 };
 
 }  // namespace slotlab::node

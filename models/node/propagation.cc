@@ -61,7 +61,7 @@ void propagate(Context& context, Message command) {
 }
 
 // Keeps an import that is retried indefinitely from making the backlog, and a search, infinite.
-bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& update) {
+bool repeats_last_entry(const ReplicationHistory& history, const protocol::ReplicatedJob& update) {
   if (history.backlog.empty()) return false;
   const auto* last =
       dynamic_cast<const protocol::ReplicatedJob*>(history.backlog.back().message.get());

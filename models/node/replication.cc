@@ -407,7 +407,7 @@ bool needs_full_sync(const NodeState& state) {
 bool has_reached_paused_offset(const NodeState& state) {
   const ManualFailover& manual = state.memory.manual;
   if (manual.master_has_no_stream && has_zero_offset(state)) return true;
-  const History& history = state.memory.history;
+  const ReplicationHistory& history = state.memory.history;
   return !state.memory.snapshot && state.memory.offset == manual.master_offset &&
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }

@@ -26,7 +26,7 @@ protocol::ReplicationId allocate_replication_id(Context& context) {
 }  // namespace
 
 void create_history(Context& context) {
-  History& history = context.memory().history;
+  ReplicationHistory& history = context.memory().history;
   if (!history.id.is_set()) history.id = allocate_replication_id(context);
 }
 
@@ -41,12 +41,12 @@ void discard_history(Context& context) {
 }
 
 bool has_zero_offset(const NodeState& state) {
-  const History& history = state.memory.history;
+  const ReplicationHistory& history = state.memory.history;
   return state.memory.offset == 0 && (!history.id.is_set() || history.from_disk);
 }
 
 void fork_history(Context& context) {
-  History& history = context.memory().history;
+  ReplicationHistory& history = context.memory().history;
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
   if (history.from_disk || !context.rule(Rule::resync_across_failover)) history = {};
   if (!history.id.is_set()) return;
@@ -54,7 +54,7 @@ void fork_history(Context& context) {
 }
 
 void adopt_history(NodeState& state, protocol::ReplicationId id) {
-  History& history = state.memory.history;
+  ReplicationHistory& history = state.memory.history;
   history.from_disk = false;
   if (history.id == id) return;
   history.previous_id = std::exchange(history.id, id);
@@ -70,7 +70,7 @@ void append_to_backlog(Context& context, sim::MessagePtr message) {
 
 std::optional<std::vector<protocol::StreamEntry>> read_backlog(
     const NodeState& state, const protocol::SyncRequest& request) {
-  const History& history = state.memory.history;
+  const ReplicationHistory& history = state.memory.history;
   const bool is_prefix = request.history == history.id ? request.offset <= state.memory.offset
                                                        : request.history == history.previous_id &&
                                                              request.offset <= history.previous_end;

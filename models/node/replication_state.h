@@ -14,7 +14,7 @@ namespace slotlab::node {
 
 // The replication stream that led to a node's data set.
 // SOURCE: Redis 7.0.15, replid, replid2, second_replid_offset and repl_backlog in src/server.h.
-struct History {
+struct ReplicationHistory {
   protocol::ReplicationId id = {};           // unset: the node has no backlog
   protocol::ReplicationId previous_id = {};  // the ID before the last failover
   std::uint64_t previous_end = 0;            // the last offset under `previous_id`
@@ -22,7 +22,7 @@ struct History {
   protocol::Backlog backlog = {};
   bool from_disk = false;  // loaded from dump.rdb, and not resumed since
   auto members() const { return std::tie(id, previous_id, previous_end, backlog, from_disk); }
-  bool operator==(const History&) const = default;
+  bool operator==(const ReplicationHistory&) const = default;
 };
 
 // The dump.rdb that a full sync leaves on a replica. A restart without an AOF loads it.

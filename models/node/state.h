@@ -186,7 +186,7 @@ struct VolatileState {
   // Both are empty unless NodeSettings::uses_wait is set.
   std::map<NodeId, std::uint64_t> acknowledged;  // replication offset by attached replica
   std::map<std::uint8_t, PendingWait> waits;     // by timer number
-  History history;
+  ReplicationHistory history;
   // cluster-replica-validity-factor forbids an automatic election until the next sync.
   bool data_too_old = false;
   std::uint8_t master_connection = 0;                  // SyncRequest::connection; wraps around

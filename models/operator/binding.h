@@ -21,7 +21,7 @@ struct Dependency {
 
 struct Binding {
   protocol::Directory nodes;
-  std::map<std::string, Dependency> dependencies;  // keyed by Step::wait_for
+  std::map<std::string, Dependency> dependencies;  // keyed by PlanStep::wait_for
 
   // ERRORS: both throw std::invalid_argument for an unknown node name.
   const protocol::Identity& find_node(const std::string& name) const;

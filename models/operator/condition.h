@@ -1,6 +1,6 @@
-// Conditions on the reply to a step. An operator uses them to check replies (Step::expect), to poll
-// (Step::until) and to skip steps (Step::only_if). A condition is evaluated on the text of one
-// reply, with node ids replaced by names. It has no access to node state.
+// Conditions on the reply to a step. An operator uses them to check replies (PlanStep::expect), to
+// poll (PlanStep::until) and to skip steps (PlanStep::only_if). A condition is evaluated on the
+// text of one reply, with node ids replaced by names. It has no access to node state.
 #pragma once
 
 #include <cstdint>

@@ -18,7 +18,7 @@ struct SlotRoles {
 };
 
 // Returns the masters that claim the slot or, since 5.0, have keys in it.
-std::vector<std::size_t> find_owners(Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+std::vector<std::size_t> find_owners(Planner& planner, const std::vector<NodeReport>& snapshots) {
   std::vector<std::size_t> owners = planner.masters();
   std::erase_if(owners, [&](std::size_t node) {
     return !snapshots[node].owns && (planner.is_redis_trib() || planner.key_count(node) == 0);
@@ -26,7 +26,7 @@ std::vector<std::size_t> find_owners(Planner& planner, const std::vector<NodeSna
   return owners;
 }
 
-SlotRoles classify_masters(Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+SlotRoles classify_masters(Planner& planner, const std::vector<NodeReport>& snapshots) {
   SlotRoles out;
   out.owners = find_owners(planner, snapshots);
   if (out.owners.size() == 1) out.owner = out.owners.front();
@@ -83,7 +83,7 @@ void fix_importing(const Tool& tool, Planner& planner, const SlotRoles& roles) {
 }
 
 // Case 3: several nodes are importing the slot and none of them has keys.
-void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& snapshots,
+void fix_multiple_importers(Planner& planner, const std::vector<NodeReport>& snapshots,
                             const SlotRoles& roles) {
   const std::size_t from = roles.migrating.front();
   const std::size_t target = snapshots[from].migrating_to;
@@ -112,10 +112,10 @@ void fix_coverage(const Tool& tool, Planner& planner) {
 
 // Applies cases 1 to 4 of clusterManagerFixOpenSlot, then fixes coverage if the slot would still be
 // unassigned.
-void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
   SlotRoles roles = classify_masters(planner, snapshots);
   // choose_owner() also covers the slot.
-  const bool covered = !roles.owner || std::ranges::any_of(snapshots, &NodeSnapshot::owns);
+  const bool covered = !roles.owner || std::ranges::any_of(snapshots, &NodeReport::owns);
   if (!roles.owner) choose_owner(planner, roles);
   const std::size_t migrating = roles.migrating.size(), importing = roles.importing.size();
   const auto has_keys = [&](std::size_t node) { return planner.key_count(node) > 0; };
@@ -147,7 +147,7 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSna
 // slot leaves one owner. The other owners are not set to importing before their keys are moved, so
 // they reject MIGRATE.
 void fix_multiple_owners(const Tool& tool, Planner& planner,
-                         const std::vector<NodeSnapshot>& snapshots) {
+                         const std::vector<NodeReport>& snapshots) {
   const std::vector<std::size_t> owners = find_owners(planner, snapshots);
   if (owners.size() < 2) return;
   const std::size_t owner = find_node_with_most_keys(planner, owners);
@@ -162,10 +162,10 @@ void fix_multiple_owners(const Tool& tool, Planner& planner,
 
 // Finds the open slots, and then those that no reachable master claims. The real tool gives each
 // empty one of the latter to a random master. Here one master gets them all, a range at a time.
-void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
   std::vector<protocol::Slot>& found = planner.plan().found_slots;
   protocol::SlotRanges unassigned = tool.all_slots;
-  for (const NodeSnapshot& snapshot : snapshots) {
+  for (const NodeReport& snapshot : snapshots) {
     for (const auto& [node, own] : snapshot.table) {
       unassigned = subtract_ranges(std::move(unassigned), own.slots);
       for (const auto& [slot, peer] : own.migrating) append_if_absent(found, slot);
@@ -187,20 +187,20 @@ void find_slots(const Tool& tool, Planner& planner, const std::vector<NodeSnapsh
 
 }  // namespace
 
-void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
   if (planner.masters().empty()) {
     return planner.fail("no master is reachable");
   }
-  const bool open = std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open);
+  const bool open = std::ranges::any_of(snapshots, &NodeReport::is_slot_open);
   if (tool.finds_slots) {
     find_slots(tool, planner, snapshots);
     if (planner.empty()) return;
-  } else if (!open && std::ranges::any_of(snapshots, &NodeSnapshot::owns)) {
+  } else if (!open && std::ranges::any_of(snapshots, &NodeReport::owns)) {
     if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
     return;
   }
   const bool has_unreachable_master = std::ranges::any_of(
-      snapshots, [](const NodeSnapshot& node) { return node.listed && !node.replied; });
+      snapshots, [](const NodeReport& node) { return node.listed && !node.replied; });
   if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
     return planner.fail("a master is unreachable, so fixing is unsafe");
   }

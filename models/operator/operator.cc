@@ -17,7 +17,7 @@ namespace {
 using protocol::Reply;
 using protocol::ReplyMessage;
 
-void check_step(const Step& step, const Binding& binding) {
+void check_step(const PlanStep& step, const Binding& binding) {
   const auto require = [&](bool condition, const char* message) {
     if (!condition) throw std::invalid_argument("step " + step.label.value + ": " + message);
   };
@@ -46,7 +46,7 @@ const StepResult kSuccess{.status = StepResult::Status::ok, .text = {}};
 
 Operator::Operator(Plan plan, OperatorConfig config)
     : config_(std::make_shared<const OperatorConfig>(std::move(config))) {
-  for (const Step& step : plan) check_step(step, config_->binding);
+  for (const PlanStep& step : plan) check_step(step, config_->binding);
   set_plan(std::move(plan));
   if (config_->tool) tool_ = {config_, &*config_->tool};
   while (state_.finished < plan_->steps.size() && current_step().only_if) ++state_.finished;
@@ -64,7 +64,7 @@ void Operator::set_plan(Plan plan, std::string final_error) {
       throw std::invalid_argument("duplicate step label " + plan[i].label.value);
   }
   for (std::uint32_t i = 0; i < plan.size(); ++i) {
-    const Step& step = plan[i];
+    const PlanStep& step = plan[i];
     bound.targets.push_back(config_->binding.find_node(step.to.value).actor);
     bound.records_epochs |=
         contains(list_conditions(step), Condition::Test::knows_epoch, &Condition::test);
@@ -84,7 +84,7 @@ const Dependency& Operator::current_dependency() const {
 }
 
 std::vector<CommandArg> Operator::next_args(const std::vector<std::string>& migrate_options) const {
-  const Step& step = current_step();
+  const PlanStep& step = current_step();
   if (step.send) return step.send->args;
   return state_.keys.empty() ? make_getkeys_args(*step.move)
                              : make_migrate_args(*step.move, state_.keys, migrate_options);
@@ -96,7 +96,7 @@ void Operator::encode(sim::Encoder& out) const { sim::encode(out, state_); }
 
 void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   if (!is_running()) return;
-  const Step& step = current_step();
+  const PlanStep& step = current_step();
   sim::EnabledStep next{
       .code = kNextCommand, .guard = sim::Guard::reachable, .peer = current_target()};
   next.fair = config_->fair;
@@ -146,7 +146,7 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
 }
 
 bool Operator::has_effect() const {
-  const Step& step = current_step();
+  const PlanStep& step = current_step();
   if (step.move) return !state_.keys.empty();  // MIGRATE, as opposed to GETKEYSINSLOT
   return !config_->is_query || !config_->is_query(*step.send);
 }
@@ -238,7 +238,7 @@ void Operator::on_reply(const Reply& reply, sim::Effects& effects) {
 }
 
 void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
-  const Step& step = current_step();
+  const PlanStep& step = current_step();
   const bool needs_text =
       step.until || !step.expect.empty() || !plan_->dependents.empty() || plan_->records_epochs;
   const StepResult result{
@@ -441,7 +441,7 @@ void Operator::abort() {
 }
 
 sim::EventLabel Operator::describe_step(sim::StepCode code) const {
-  const Step& step = current_step();
+  const PlanStep& step = current_step();
   if (code == kPollDependency) {
     return {.description = "checks whether " + current_dependency().description,
             .id = {.args = {"poll", step.label.value}}};

@@ -44,7 +44,7 @@ struct OperatorState {
   std::vector<std::string> keys;                 // returned by GETKEYSINSLOT, to be migrated next
   ReportedEpochs epochs;  // recorded only if the plan has a knows_epoch condition
   std::string error;      // the error that ended the plan, as received ("ERR ..."), if any
-  std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
+  std::vector<NodeReport> snapshots;  // tools only: probe results, which determine the plan
   bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
   // The last executed step, if it has OnError::proceed and has succeeded.
@@ -84,7 +84,7 @@ struct OperatorConfig {
   std::vector<sim::ActorId> linked_nodes = {};
   std::vector<sim::ActorId> partitioned_nodes = {};  // A fault can cut the operator off from them.
   // If set, returns true for commands that change nothing, so that it does not matter if they run.
-  std::function<bool(const Command&)> is_query = {};
+  std::function<bool(const PlanCommand&)> is_query = {};
   // If true, each node in a tie of the tool has a step that lets it win. Otherwise the first wins.
   bool varies_ties = false;
 };
@@ -145,7 +145,7 @@ class Operator final : public sim::Actor {
   std::vector<sim::Fact> local_view() const override;
 
  private:
-  const Step& current_step() const { return plan_->steps[state_.finished]; }
+  const PlanStep& current_step() const { return plan_->steps[state_.finished]; }
   sim::ActorId current_target() const { return plan_->targets[state_.finished]; }
   // Returns the command that kNextCommand sends. `migrate_options` are added to a MIGRATE.
   std::vector<CommandArg> next_args(const std::vector<std::string>& migrate_options = {}) const;

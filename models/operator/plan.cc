@@ -12,10 +12,10 @@ CommandArg address_arg(std::string node) {
   return {CommandArg::Kind::node_address, std::move(node)};
 }
 
-Step make_command_step(std::string to, std::vector<CommandArg> args) {
-  Step step;
+PlanStep make_command_step(std::string to, std::vector<CommandArg> args) {
+  PlanStep step;
   step.to.value = std::move(to);
-  Command& command = step.send.emplace();
+  PlanCommand& command = step.send.emplace();
   command.command_text.value = format_args(args);
   for (const CommandArg& arg : args) {
     std::optional<protocol::Slot> slot;
@@ -27,32 +27,33 @@ Step make_command_step(std::string to, std::vector<CommandArg> args) {
   return step;
 }
 
-Step make_setslot_step(std::string to, protocol::Slot slot, std::string action, std::string peer) {
+PlanStep make_setslot_step(std::string to, protocol::Slot slot, std::string action,
+                           std::string peer) {
   std::vector<CommandArg> args = {"CLUSTER", "SETSLOT", slot_arg(slot), std::move(action)};
   if (!peer.empty()) args.push_back(id_arg(std::move(peer)));
   return make_command_step(std::move(to), std::move(args));
 }
 
-Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace) {
-  Step step;
+PlanStep make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace) {
+  PlanStep step;
   step.to.value = std::move(from);
   step.move = {.slot = {slot}, .from = step.to, .to = {std::move(to)}, .replace = replace};
   return step;
 }
 
-Step make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
-                       const std::string& from, const std::string& to) {
+PlanStep make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
+                           const std::string& from, const std::string& to) {
   std::vector<CommandArg> args = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
   if (is_redis) args = {"CLUSTER", "MIGRATION", "IMPORT"};
   for (const protocol::SlotRange& range : ranges)
     args.insert(args.end(), {slot_arg(range.first), slot_arg(range.last)});
   if (!is_redis) args.insert(args.end(), {"NODE", id_arg(to)});
-  Step step = make_command_step(is_redis ? to : from, std::move(args));
+  PlanStep step = make_command_step(is_redis ? to : from, std::move(args));
   step.send->slots = ranges;
   return step;
 }
 
-std::vector<Condition> list_conditions(const Step& step) {
+std::vector<Condition> list_conditions(const PlanStep& step) {
   std::vector<Condition> conditions = step.expect;
   if (step.until) conditions.push_back(*step.until);
   if (step.only_if) conditions.push_back(step.only_if->condition);

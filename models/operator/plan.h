@@ -40,7 +40,7 @@ struct ErrorPolicy {
   OnError on_error = OnError::stop;
   OnNoReply on_no_reply = OnNoReply::wait;
   // Retries per step: 1..254, or 0 for unlimited. Errors, missing replies and replies that do not
-  // match Step::until all count.
+  // match PlanStep::until all count.
   std::uint8_t max_retries = 3;
   bool operator==(const ErrorPolicy&) const = default;
 };
@@ -73,14 +73,14 @@ CommandArg key_arg(std::string key);
 CommandArg id_arg(std::string node);
 CommandArg address_arg(std::string node);
 
-struct Command {
+struct PlanCommand {
   Sourced<std::string> command_text;  // as written in a scenario file and shown in timelines
   std::vector<CommandArg> args;
   std::vector<protocol::SlotRange> slots;  // slots that the command refers to
-  bool operator==(const Command&) const = default;
+  bool operator==(const PlanCommand&) const = default;
 };
 
-// The time between two polls of Step::until in a timed run.
+// The time between two polls of PlanStep::until in a timed run.
 inline constexpr sim::Duration kPollInterval = sim::milliseconds(10);
 
 inline constexpr std::uint16_t kDefaultBatch = 10;  // that of redis-cli
@@ -104,10 +104,10 @@ struct OnlyIf {
   bool operator==(const OnlyIf&) const = default;
 };
 
-struct Step {
-  Sourced<std::string> label;   // a number or a name; unique in the plan
-  Sourced<std::string> to;      // the node that receives the command; for `move`, the source
-  std::optional<Command> send;  // exactly one of `send` and `move` is set
+struct PlanStep {
+  Sourced<std::string> label;       // a number or a name; unique in the plan
+  Sourced<std::string> to;          // the node that receives the command; for `move`, the source
+  std::optional<PlanCommand> send;  // exactly one of `send` and `move` is set
   std::optional<MigrateKeys> move;
   ErrorPolicy error_policy;
   std::vector<std::string> ignored_errors;       // errors with these prefixes count as success
@@ -123,10 +123,10 @@ struct Step {
   std::optional<protocol::SlotRange> range = {};
 
   const std::string& base_label() const { return repeats ? *repeats : label.value; }
-  bool operator==(const Step&) const = default;
+  bool operator==(const PlanStep&) const = default;
 };
 
-using Plan = std::vector<Step>;
+using Plan = std::vector<PlanStep>;
 
 // Returns a label as it stands after the word "step": 4, but 'assign'.
 inline std::string quote_label(const std::string& label) {
@@ -136,18 +136,19 @@ inline std::string quote_label(const std::string& label) {
 // The following functions return a step with the default error policy and without a label.
 
 // Derives the command's text from `args`, and its slots from the slot and key arguments.
-Step make_command_step(std::string to, std::vector<CommandArg> args);
+PlanStep make_command_step(std::string to, std::vector<CommandArg> args);
 // CLUSTER SETSLOT. `peer` is empty if `action` is STABLE.
-Step make_setslot_step(std::string to, protocol::Slot slot, std::string action,
-                       std::string peer = {});
-Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace = false);
+PlanStep make_setslot_step(std::string to, protocol::Slot slot, std::string action,
+                           std::string peer = {});
+PlanStep make_migrate_step(protocol::Slot slot, std::string from, std::string to,
+                           bool replace = false);
 // Starts an atomic migration: Redis at the destination, and Valkey at the source.
 // SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
-Step make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
-                       const std::string& from, const std::string& to);
+PlanStep make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
+                           const std::string& from, const std::string& to);
 
 // Returns the conditions of `expect`, `until` and `only_if`.
-std::vector<Condition> list_conditions(const Step& step);
+std::vector<Condition> list_conditions(const PlanStep& step);
 
 // Labels the steps "1", "2" and so on.
 void number_steps(Plan& plan);

@@ -4,9 +4,10 @@
 
 namespace slotlab::oper {
 
-Step& Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
-                    std::vector<std::string> ignored_errors) {
-  Step& step = plan_.steps.emplace_back(make_command_step(tool_.nodes[node].name, std::move(args)));
+PlanStep& Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
+                        std::vector<std::string> ignored_errors) {
+  PlanStep& step =
+      plan_.steps.emplace_back(make_command_step(tool_.nodes[node].name, std::move(args)));
   step.error_policy = {.on_error = on_error, .on_no_reply = OnNoReply::stop};
   step.ignored_errors = std::move(ignored_errors);
   return step;
@@ -21,7 +22,7 @@ void Planner::setslot(std::size_t node, const char* action, std::size_t other, O
 void Planner::set_stable(std::size_t node) { send(node, {"CLUSTER", "SETSLOT", slot(), "STABLE"}); }
 
 void Planner::migrate_keys(std::size_t from, std::size_t to, bool replace) {
-  Step step = make_migrate_step(slot_, tool_.nodes[from].name, tool_.nodes[to].name, replace);
+  PlanStep step = make_migrate_step(slot_, tool_.nodes[from].name, tool_.nodes[to].name, replace);
   step.move->batch = tool_.batch;
   step.error_policy = kStopOnFailure;
   plan_.steps.push_back(std::move(step));

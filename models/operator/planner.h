@@ -14,13 +14,12 @@ namespace slotlab::oper {
 
 class Planner {
  public:
-  Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots,
-          const Precedence& precedence)
+  Planner(const Tool& tool, const std::vector<NodeReport>& snapshots, const Precedence& precedence)
       : tool_(tool), snapshots_(snapshots), precedence_(precedence), slot_(tool.slot) {}
 
   void select_slot(protocol::Slot slot) { slot_ = slot; }  // for the following steps
-  Step& send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
-             std::vector<std::string> ignored_errors = {});
+  PlanStep& send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
+                 std::vector<std::string> ignored_errors = {});
   void setslot(std::size_t node, const char* action, std::size_t other,
                OnError on_error = OnError::stop, std::vector<std::string> ignored_errors = {});
   void set_stable(std::size_t node);
@@ -57,7 +56,7 @@ class Planner {
   CommandArg slot() const { return slot_arg(slot_); }
 
   const Tool& tool_;
-  const std::vector<NodeSnapshot>& snapshots_;
+  const std::vector<NodeReport>& snapshots_;
   const Precedence& precedence_;
   protocol::Slot slot_;
   bool key_count_missing_ = false;  // key_count() was called for a node that did not reply
@@ -65,11 +64,10 @@ class Planner {
 };
 
 // Plans `--cluster fix`. Defined in fix.cc.
-void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
+void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots);
 // Plans the procedure of slotlab-resume. Defined in resume.cc.
-void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
+void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots);
 // Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
-void plan_multi_slot(const Tool& tool, Planner& planner,
-                     const std::vector<NodeSnapshot>& snapshots);
+void plan_multi_slot(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots);
 
 }  // namespace slotlab::oper

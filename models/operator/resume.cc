@@ -27,7 +27,7 @@ using Test = Condition::Test;
 // The replies of the nodes that belong to the cluster.
 class ClusterViews {
  public:
-  ClusterViews(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
+  ClusterViews(const Tool& tool, const std::vector<NodeReport>& snapshots)
       : tool_(tool), snapshots_(snapshots) {
     for (NodeIndex node = 0; node < snapshots.size(); ++node) {
       if (snapshots[node].table.size() <= 1) continue;
@@ -132,7 +132,7 @@ class ClusterViews {
 
  private:
   const Tool& tool_;
-  const std::vector<NodeSnapshot>& snapshots_;
+  const std::vector<NodeReport>& snapshots_;
   std::vector<NodeIndex> running_, masters_;
 };
 
@@ -326,7 +326,7 @@ class ResumePlanner {
   }
 
   void await(NodeIndex node, std::vector<CommandArg> args, Condition condition) {
-    Step& step = planner_.send(node, std::move(args));
+    PlanStep& step = planner_.send(node, std::move(args));
     step.until = std::move(condition);
     step.error_policy.max_retries = 0;
   }
@@ -371,7 +371,7 @@ class ResumePlanner {
 
   // Applies a condition to the steps from index `first` on.
   void make_conditional(std::size_t first, const OnlyIf& condition) {
-    for (Step& step : std::span(planner_.plan().steps).subspan(first)) step.only_if = condition;
+    for (PlanStep& step : std::span(planner_.plan().steps).subspan(first)) step.only_if = condition;
   }
 
   void open_slot(const Move& move, const std::optional<OnlyIf>& condition) {
@@ -466,7 +466,7 @@ class ResumePlanner {
 
 }  // namespace
 
-void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
   const ClusterViews views(tool, snapshots);
   if (std::string reason = views.find_instability(); !reason.empty()) {
     planner.plan().probes_again = tool.awaits_stability;

@@ -54,7 +54,7 @@ void transfer_slots(Balance& source, Balance& target, std::int64_t count,
 }
 
 std::vector<NodeSlots> collect_allocations(const Tool& tool,
-                                           const std::vector<NodeSnapshot>& snapshots) {
+                                           const std::vector<NodeReport>& snapshots) {
   std::vector<NodeSlots> allocations;
   for (std::size_t i = 0; i < snapshots.size(); ++i) {
     if (!snapshots[i].replied || !snapshots[i].master) continue;
@@ -72,10 +72,9 @@ std::vector<NodeSlots> collect_allocations(const Tool& tool,
 
 // SOURCE: redis-cli 8.8.0, clusterManagerGetCoveredSlots, which asks only the nodes that it
 // reaches.
-bool covers_all_slots(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+bool covers_all_slots(const Tool& tool, const std::vector<NodeReport>& snapshots) {
   protocol::SlotRanges claimed;
-  for (const NodeSnapshot& node : snapshots)
-    append_range(claimed, protocol::join_slots(node.slots));
+  for (const NodeReport& node : snapshots) append_range(claimed, protocol::join_slots(node.slots));
   return subtract_ranges(tool.all_slots, claimed).empty();
 }
 
@@ -138,9 +137,8 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
   return moves;
 }
 
-void plan_multi_slot(const Tool& tool, Planner& planner,
-                     const std::vector<NodeSnapshot>& snapshots) {
-  if (std::ranges::any_of(snapshots, &NodeSnapshot::open) || !covers_all_slots(tool, snapshots)) {
+void plan_multi_slot(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
+  if (std::ranges::any_of(snapshots, &NodeReport::open) || !covers_all_slots(tool, snapshots)) {
     return planner.fail(
         fmt::format("Please fix your cluster problems before {}",
                     tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));

@@ -19,7 +19,7 @@ std::uint8_t find_node_index(const Tool& tool, std::string_view id) {
 }
 
 // Records a column of a node's own line.
-void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeSnapshot& snapshot) {
+void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeReport& snapshot) {
   using Kind = protocol::SlotColumn::Kind;
   if (column.kind != Kind::owned) {
     snapshot.open = true;
@@ -63,8 +63,8 @@ std::string parse_version(std::string_view info) {
 // Parses the "myself" line of a CLUSTER NODES reply. The first reply also supplies the list of
 // other masters.
 void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& text,
-                         std::vector<NodeSnapshot>& snapshots) {
-  const bool first = std::ranges::none_of(snapshots, &NodeSnapshot::replied);
+                         std::vector<NodeReport>& snapshots) {
+  const bool first = std::ranges::none_of(snapshots, &NodeReport::replied);
   for (const std::string_view line : split(text, '\n')) {
     protocol::NodeColumns columns = protocol::split_node_line(line);
     if (columns.link_state.empty()) continue;
@@ -87,8 +87,8 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
   }
 }
 
-void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
-  if (std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open)) {
+void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeReport>& snapshots) {
+  if (std::ranges::any_of(snapshots, &NodeReport::is_slot_open)) {
     return planner.fail("Please fix your cluster problems before resharding");
   }
   if (snapshots[tool.to].owns) return planner.do_nothing("its destination already owns the slot");
@@ -125,17 +125,18 @@ Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::Slot
   Plan steps = {make_atomic_start(is_redis, ranges, from, to)};
   if (is_redis) {
     for (const std::string& node : {to, from}) {
-      Step& poll =
+      PlanStep& poll =
           steps.emplace_back(make_command_step(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}));
       poll.expect = {has_state("running or failed or completed")};  // Redis retries after a failure
       poll.until = has_state("completed");
     }
   } else {
-    Step& poll = steps.emplace_back(make_command_step(from, {"CLUSTER", "GETSLOTMIGRATIONS"}));
+    PlanStep& poll = steps.emplace_back(make_command_step(from, {"CLUSTER", "GETSLOTMIGRATIONS"}));
     poll.expect = {has_state("running or success")};
     poll.until = has_state("success");
   }
-  for (Step& step : steps) step.error_policy = {OnError::stop, OnNoReply::stop, /*max_retries=*/0};
+  for (PlanStep& step : steps)
+    step.error_policy = {OnError::stop, OnNoReply::stop, /*max_retries=*/0};
   return steps;
 }
 
@@ -143,7 +144,7 @@ Plan make_probe_steps(const Tool& tool) {
   Plan steps;
   for (const protocol::Identity& node : tool.nodes) {
     const auto probe = [&](const std::string& subject, std::vector<CommandArg> args) {
-      Step& step = steps.emplace_back(make_command_step(node.name, std::move(args)));
+      PlanStep& step = steps.emplace_back(make_command_step(node.name, std::move(args)));
       step.label.value = subject + " of " + node.name;
       step.error_policy = kContinueOnFailure;
     };
@@ -158,7 +159,7 @@ Plan make_probe_steps(const Tool& tool) {
 }
 
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
-                        std::int64_t number, std::vector<NodeSnapshot>& snapshots) {
+                        std::int64_t number, std::vector<NodeReport>& snapshots) {
   snapshots.resize(tool.nodes.size());
   if (!tool.names_slot() && tool.kind != ToolKind::resume) {
     parse_cluster_nodes(tool, probe, text, snapshots);
@@ -185,7 +186,7 @@ void record_winner(std::uint8_t winner, const std::vector<std::uint8_t>& tied_no
   }
 }
 
-ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots,
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeReport> snapshots,
                       const Precedence& precedence) {
   snapshots.resize(tool.nodes.size());
   Planner planner(tool, snapshots, precedence);

@@ -99,7 +99,7 @@ struct ListedNode {
 };
 
 // The state that one node reported about itself. Peers are indices into Tool::nodes.
-struct NodeSnapshot {
+struct NodeReport {
   bool replied = false;
   bool master = false;
   bool owns = false;
@@ -119,7 +119,7 @@ struct NodeSnapshot {
     return std::tie(replied, master, owns, migrating_to, importing_from, keys, listed, open, slots,
                     table, version);
   }
-  bool operator==(const NodeSnapshot&) const = default;
+  bool operator==(const NodeReport&) const = default;
 };
 
 // Returns the probe steps: CLUSTER NODES for each node in order, each followed by COUNTKEYSINSLOT
@@ -127,7 +127,7 @@ struct NodeSnapshot {
 Plan make_probe_steps(const Tool& tool);
 // Records the reply to the probe step with index `probe` in `snapshots`.
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
-                        std::int64_t number, std::vector<NodeSnapshot>& snapshots);
+                        std::int64_t number, std::vector<NodeReport>& snapshots);
 
 // What ties have shown of the order in which the real tool lists the nodes. That list begins with
 // the node on its command line, and goes on in the order of a hash table. Each pair has the indices
@@ -152,7 +152,7 @@ struct ToolPlan {
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in
 // src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
-ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots,
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeReport> snapshots,
                       const Precedence& precedence = {});
 
 }  // namespace slotlab::oper

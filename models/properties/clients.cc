@@ -183,9 +183,9 @@ std::optional<Violation> find_excess_redirections(const ActorRoles& roles,
                                                   const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
   if (clients == nullptr) return std::nullopt;
-  const client::ClientsSpec& spec = clients->spec();
+  const client::ClientsConfig& spec = clients->spec();
   for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
-    const client::Session& session = clients->state().sessions[i];
+    const client::SessionState& session = clients->state().sessions[i];
     if (session.peak_redirects > spec.max_redirects) {
       return Violation{.values = {spec.sessions[i].name, std::to_string(spec.max_redirects)}};
     }
@@ -209,8 +209,9 @@ std::optional<Violation> find_unfinished_client(const ActorRoles& roles,
 bool client_error(const ActorRoles& roles, const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
   return clients != nullptr &&
-         std::ranges::any_of(clients->state().sessions,
-                             [](const client::Session& session) { return session.errors > 0; });
+         std::ranges::any_of(clients->state().sessions, [](const client::SessionState& session) {
+           return session.errors > 0;
+         });
 }
 
 bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view) {
@@ -231,7 +232,7 @@ std::set<RegisterValue> list_final_values(const client::Clients& clients, const 
   const client::Register& history = clients.state().registers.at(key);
   std::set<RegisterValue> values = history.possible_values();
   if (!history.is_violated()) return values;
-  for (const client::SessionSpec& session : clients.spec().sessions) {
+  for (const client::SessionConfig& session : clients.spec().sessions) {
     for (const client::ProgramItem& item : session.program) {
       for (const client::Args& command : item.commands) {
         const std::vector<std::string> keys = client::extract_keys(command);

@@ -154,7 +154,7 @@ PropertyInfo make_goal(const char* name, PredicateFn holds, Input input, const c
 // Omits the slots that the operator only inspects.
 std::set<protocol::Slot> list_named_slots(const oper::Operator& op) {
   std::set<protocol::Slot> slots;
-  for (const oper::Step& step : op.plan()) {
+  for (const oper::PlanStep& step : op.plan()) {
     if (step.move) slots.insert(step.move->slot.value);
     if (!step.send || step.send->slots.empty()) continue;
     const std::string command = to_upper(step.send->args[0].text + " " + step.send->args[1].text);

@@ -37,7 +37,7 @@ std::optional<std::size_t> find_least_batch(const Scenario& scenario) {
   std::vector<std::size_t> batches;
   for (const OperatorSpec& op : scenario.operators) {
     if (op.tool && !oper::is_atomic(op.tool->version)) batches.push_back(op.tool->batch);
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.move) batches.push_back(step.move->batch);
     }
   }
@@ -214,7 +214,7 @@ bool has_opposite_moves(const Scenario& scenario) {
   std::map<std::pair<std::string, std::string>, const OperatorSpec*> senders;
   for (const OperatorSpec& op : scenario.operators) {
     if (op.wait_for) continue;
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (!step.move) continue;
       const auto opposite = senders.find({step.move->to.value, step.move->from.value});
       if (opposite != senders.end() && opposite->second != &op) return true;
@@ -288,7 +288,7 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
                     "no timeout of a step that waits, or whose node is reachable but blocked"});
   }
   const auto retries = [](const OperatorSpec& op) {
-    return std::ranges::any_of(op.steps, [](const oper::Step& step) {
+    return std::ranges::any_of(op.steps, [](const oper::PlanStep& step) {
       return step.error_policy.on_no_reply == oper::OnNoReply::retry;
     });
   };
@@ -365,7 +365,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   add_limits_of_operators(scenario, list);
   add_limits_of_checks(scenario, list);
   const auto may_have_slots = [&](const std::string& name) {
-    const auto adds_slots = [&](const oper::Step& step) {
+    const auto adds_slots = [&](const oper::PlanStep& step) {
       return step.send && step.to.value == name &&
              find_command_action(*step.send).starts_with("ADDSLOTS");
     };

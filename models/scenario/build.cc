@@ -34,7 +34,7 @@ std::uint16_t max_migrate_messages(const Scenario& scenario) {
     for (const KeysInSlot& each : node.keys) keys += each.names.size();
   }
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.send) args = std::max(args, step.send->args.size());
     }
   }
@@ -169,7 +169,7 @@ std::vector<sim::ActorId> list_unresponsive_nodes(const SystemLayout& layout,
 }
 
 bool can_give_up(const OperatorSpec& op) {
-  return op.tool || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+  return op.tool || std::ranges::any_of(op.steps, [](const oper::PlanStep& step) {
            return step.error_policy.on_no_reply != oper::OnNoReply::wait;
          });
 }
@@ -193,7 +193,7 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
   for (const OperatorSpec& op : layout.scenario->operators) {
     const sim::ActorId actor = layout.actors.at(op.name.value);
     if (op.name == wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
-    if (const auto step = find_index(op.steps, wait_for, &oper::Step::label)) {
+    if (const auto step = find_index(op.steps, wait_for, &oper::PlanStep::label)) {
       return oper::Dependency{actor, static_cast<std::uint32_t>(*step + 1),
                               fmt::format("step {} is done", wait_for.value)};
     }
@@ -201,18 +201,18 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
   return std::nullopt;  // an analysis has removed that operator from the scenario
 }
 
-bool sends_word(const oper::Step& step, const char* word) {
+bool sends_word(const oper::PlanStep& step, const char* word) {
   return step.send && std::ranges::any_of(step.send->args, [&](const oper::CommandArg& arg) {
            return equals_ignore_case(arg.text, word);
          });
 }
 
-bool cancels_migration(const oper::Step& step) {
+bool cancels_migration(const oper::PlanStep& step) {
   return sends_word(step, "CANCEL") || sends_word(step, "CANCELSLOTMIGRATIONS");
 }
 
 // By operator, the steps that may change the owner of one slot.
-using OwnerSteps = std::map<std::string_view, std::vector<const oper::Step*>>;
+using OwnerSteps = std::map<std::string_view, std::vector<const oper::PlanStep*>>;
 
 // Returns one element for each slot class.
 std::vector<OwnerSteps> list_owner_steps(const Scenario& scenario,
@@ -220,7 +220,7 @@ std::vector<OwnerSteps> list_owner_steps(const Scenario& scenario,
   const protocol::SlotRanges all = protocol::kEverySlot;
   std::vector<OwnerSteps> steps(slots.count());
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       const bool cancels = cancels_migration(step);
       if (!cancels && !sends_word(step, "NODE") && !sends_word(step, "IMPORT")) continue;
       for (const protocol::SlotRange range : cancels ? all : step.send->slots) {
@@ -236,11 +236,11 @@ std::vector<OwnerSteps> list_owner_steps(const Scenario& scenario,
 // Returns the shards that may have `slot` after `steps`, or none if these do not concern it. Adds
 // their destinations to `passed`, the shards that may have had it.
 std::set<std::string> list_final_shards(const Scenario& scenario,
-                                        const std::vector<const oper::Step*>& steps,
+                                        const std::vector<const oper::PlanStep*>& steps,
                                         protocol::Slot slot, std::set<std::string>& passed) {
   std::set<std::string> last;
-  for (const oper::Step* const each : steps) {
-    const oper::Step& step = *each;
+  for (const oper::PlanStep* const each : steps) {
+    const oper::PlanStep& step = *each;
     const std::string receiver = find_initial_shard(scenario, step.to.value);
     if (cancels_migration(step) && passed.contains(receiver)) last = passed;
     const bool names_owner = sends_word(step, "NODE");
@@ -353,17 +353,18 @@ std::vector<protocol::Identity> list_initial_identities(const SystemLayout& layo
   return {first, first + std::ssize(layout.scenario->nodes)};
 }
 
-client::ClientsSpecPtr make_clients(const SystemLayout& layout, const properties::ActorRoles& roles,
-                                    const std::vector<sim::ActorId>& linked_nodes) {
+client::ClientsConfigPtr make_clients(const SystemLayout& layout,
+                                      const properties::ActorRoles& roles,
+                                      const std::vector<sim::ActorId>& linked_nodes) {
   const Scenario& scenario = *layout.scenario;
-  client::ClientsSpec spec;
+  client::ClientsConfig spec;
   spec.linked_nodes = linked_nodes;
   const auto number = [&](const std::string& name) {
     return static_cast<std::uint8_t>(index(layout.directory.by_name(name)));
   };
   spec.nodes = list_initial_identities(layout);
   for (const SessionSpec& session : scenario.clients.sessions) {
-    client::SessionSpec& out = spec.sessions.emplace_back();
+    client::SessionConfig& out = spec.sessions.emplace_back();
     out.name = session.name.value;
     out.policy = session.policy;
     out.program = session.program;
@@ -376,7 +377,7 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout, const properties
   spec.shared_connection = scenario.clients.shared_connection;
   spec.max_redirects = scenario.clients.max_redirects;
   spec.max_moved = scenario.clients.max_moved;
-  return std::make_shared<const client::ClientsSpec>(std::move(spec));
+  return std::make_shared<const client::ClientsConfig>(std::move(spec));
 }
 
 // Returns the index of each node's initial master, or of the master that a step gives it.
@@ -384,7 +385,7 @@ std::vector<std::uint8_t> list_shards(const SystemLayout& layout) {
   const Scenario& scenario = *layout.scenario;
   std::map<std::string, std::string> masters;
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.send && step.send->args.back().is_node() &&
           find_command_action(*step.send) == "REPLICATE" &&
           scenario.node(step.to.value)->slots.empty())
@@ -466,7 +467,7 @@ std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,
   if (spec.tool) config.tool = make_tool(layout, *spec.tool);
   oper::Plan plan = config.tool ? oper::make_probe_steps(*config.tool) : spec.steps;
   if (!plan.empty() && !plan.front().wait_for) plan.front().wait_for = spec.wait_for;
-  for (oper::Step& step : plan) {
+  for (oper::PlanStep& step : plan) {
     if (!step.wait_for) continue;
     if (const auto dependency = make_dependency(layout, *step.wait_for)) {
       config.binding.dependencies[step.wait_for->value] = *dependency;
@@ -506,7 +507,7 @@ protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes) {
 sim::Window make_window(const Scenario& scenario, const WindowSpec& spec, sim::ActorId actor) {
   const oper::Plan& steps = scenario.get_operator(spec.operator_name).steps;
   const auto number = [&](const Sourced<std::string>& label) {
-    return static_cast<std::uint32_t>(find_index(steps, label, &oper::Step::label).value());
+    return static_cast<std::uint32_t>(find_index(steps, label, &oper::PlanStep::label).value());
   };
   sim::Window window{.actor = actor};
   if (spec.after) window.first = number(*spec.after) + 1;

@@ -13,7 +13,7 @@
 
 namespace slotlab::scenario {
 
-using Settings = std::vector<std::pair<std::string, std::string>>;
+using SettingList = std::vector<std::pair<std::string, std::string>>;
 
 // Node identities, actor ids and slot classes, computed before any actor is built.
 struct SystemLayout {
@@ -45,7 +45,7 @@ std::vector<node::Settings> assign_node_settings(const SystemLayout& layout,
                                                  const node::Settings& common);
 std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
                                               const std::vector<node::Settings>& settings);
-Settings describe_settings(const SystemLayout& layout, const node::NodeSettings& settings);
+SettingList describe_settings(const SystemLayout& layout, const node::NodeSettings& settings);
 // Whether an operator sends a command that might create or change a key.
 bool sends_data_commands(const Scenario& scenario);
 // Whether a node holds keys initially, or an operator or client might write one.

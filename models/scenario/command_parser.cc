@@ -64,7 +64,7 @@ class CommandParser {
     }
   }
 
-  oper::Command parse() {
+  oper::PlanCommand parse() {
     if (tokens_.empty()) value_.expected("a command");
     if (tokens_.size() > 1000) value_.fail("the command has more than 1000 arguments");
     if (!allows_unknown_ && equals_ignore_case(tokens_[0].text, "SHUTDOWN")) {
@@ -229,13 +229,13 @@ class CommandParser {
   const std::vector<std::string>& nodes_;
   bool allows_unknown_;
   std::vector<CommandToken> tokens_;
-  oper::Command out_;
+  oper::PlanCommand out_;
 };
 
 }  // namespace
 
-oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes,
-                            bool allows_unknown) {
+oper::PlanCommand parse_command(const Value& value, const std::vector<std::string>& nodes,
+                                bool allows_unknown) {
   return CommandParser(value, nodes, allows_unknown).parse();
 }
 

@@ -13,8 +13,8 @@ namespace slotlab::scenario {
 
 // `nodes` lists the valid node names. `allows_unknown` accepts commands that the model lacks.
 // ERRORS: throws InputError at the position of `value`.
-oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes,
-                            bool allows_unknown = false);
+oper::PlanCommand parse_command(const Value& value, const std::vector<std::string>& nodes,
+                                bool allows_unknown = false);
 
 // Parses a slot number, 0..16383.
 // ERRORS: throws InputError at the position of `value`.

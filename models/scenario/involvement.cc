@@ -42,7 +42,7 @@ constexpr Query kQueries[] = {
     {"SCAN", CountedState::keys},
 };
 
-const Query* find_query(const oper::Command& command) {
+const Query* find_query(const oper::PlanCommand& command) {
   // With an argument, PING only echoes it.
   if (command.args.size() > 1 && find_command_action(command) == "PING") return nullptr;
   return find_first_if(kQueries, [&](const Query& query) {
@@ -83,7 +83,7 @@ class InvolvementFinder {
     for (const ViewSpec& view : scenario.views) add_view(view);
     for (const OperatorSpec& op : scenario.operators) {
       add_dependency(op.wait_for);
-      for (const oper::Step& step : op.steps) add_step(step);
+      for (const oper::PlanStep& step : op.steps) add_step(step);
       if (op.tool) add_tool(op);
     }
     for (const SessionSpec& session : scenario.clients.sessions) {
@@ -180,12 +180,12 @@ class InvolvementFinder {
   void add_dependency(const std::optional<Sourced<std::string>>& label) {
     if (!label) return;
     for (const OperatorSpec& op : scenario_.operators) {
-      if (const auto* step = find_by(op.steps, &oper::Step::label, *label))
+      if (const auto* step = find_by(op.steps, &oper::PlanStep::label, *label))
         involve(find_step_subject(scenario_, *step));
     }
   }
 
-  void add_step(const oper::Step& step) {
+  void add_step(const oper::PlanStep& step) {
     add_dependency(step.wait_for);
     if (step.only_if) add_dependency(step.only_if->step);
     if (!is_notification(step)) involve(step.to.value);
@@ -268,7 +268,7 @@ bool has_fixed_epochs(const Scenario& scenario) {
          !has_default_views(scenario);
 }
 
-const std::string& find_step_subject(const Scenario& scenario, const oper::Step& step) {
+const std::string& find_step_subject(const Scenario& scenario, const oper::PlanStep& step) {
   const NodeSpec* const receiver = scenario.node(step.to.value);
   const bool awaits_member = receiver && !receiver->joined && step.until && is_query(*step.send) &&
                              step.until->test == oper::Condition::Test::master &&
@@ -293,7 +293,7 @@ std::vector<std::string> list_masters_at_risk(const Scenario& scenario) {
     for (const std::string& name : list_fault_targets(scenario, fault)) targets.insert(name);
   }
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.send && find_command_action(*step.send) == "REPLICATE")
         followed.insert(step.send->args.back().text);
     }
@@ -368,7 +368,7 @@ std::map<std::string, std::string> assign_representatives(const Scenario& scenar
 
 bool has_predictable_moves(const Scenario& scenario) {
   if (std::ranges::none_of(scenario.operators, &OperatorSpec::selects_slots)) return true;
-  const auto changes_slot = [](const oper::Step& step) {
+  const auto changes_slot = [](const oper::PlanStep& step) {
     return step.move || (!step.send->slots.empty() && !is_query(*step.send));
   };
   const auto moves = [&](auto& op) {
@@ -386,7 +386,7 @@ bool has_predictable_moves(const Scenario& scenario) {
          std::ranges::none_of(scenario.views, may_change_plan);
 }
 
-std::string find_command_action(const oper::Command& command) {
+std::string find_command_action(const oper::PlanCommand& command) {
   const auto& args = command.args;
   if (args.size() < 2 || !equals_ignore_case(args[0].text, "CLUSTER"))
     return to_upper(args[0].text);
@@ -396,7 +396,7 @@ std::string find_command_action(const oper::Command& command) {
 
 PlannedMembers list_planned_members(const Scenario& scenario, const oper::Plan& steps) {
   std::set<std::pair<std::string, std::string>> receives, is_named;  // the action and the node
-  for (const oper::Step& step : steps) {
+  for (const oper::PlanStep& step : steps) {
     if (!step.send) continue;
     const std::string action = find_command_action(*step.send);
     receives.emplace(action, step.to.value);
@@ -426,7 +426,7 @@ std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario
   std::map<std::string, std::string> masters;
   const std::set<std::string> outside = scenario.list_outside_nodes();
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.send && outside.contains(step.to.value) && step.send->args.back().is_node() &&
           find_command_action(*step.send) == "REPLICATE")
         masters[step.to.value] = step.send->args.back().text;
@@ -440,9 +440,9 @@ std::string find_initial_shard(const Scenario& scenario, const std::string& name
   return node != nullptr && node->replica_of ? node->replica_of->value : name;
 }
 
-bool is_query(const oper::Command& command) { return find_query(command) != nullptr; }
+bool is_query(const oper::PlanCommand& command) { return find_query(command) != nullptr; }
 
-CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step) {
+CountedState find_counted_state(const oper::Plan& plan, const oper::PlanStep& step) {
   constexpr Query kTransaction = {"EXEC",
                                   CountedState::keys};  // It has the replies of any queries.
   if (!step.send) return CountedState::none;
@@ -451,7 +451,7 @@ CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step) 
   if (query == nullptr) return CountedState::none;
   std::vector<oper::Condition> conditions = step.expect;
   if (step.until) conditions.push_back(*step.until);
-  for (const oper::Step& other : plan) {
+  for (const oper::PlanStep& other : plan) {
     if (other.only_if && other.only_if->step == step.label)
       conditions.push_back(other.only_if->condition);
   }
@@ -459,13 +459,13 @@ CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step) 
   return counts ? query->counted : CountedState::none;
 }
 
-bool is_notification(const oper::Step& step) {
+bool is_notification(const oper::PlanStep& step) {
   if (!step.send) return false;
   const std::string action = find_command_action(*step.send);
   return is_query(*step.send) || action == "NODE" || action == "FORGET";
 }
 
-std::vector<std::string> list_named_nodes(const oper::Step& step) {
+std::vector<std::string> list_named_nodes(const oper::PlanStep& step) {
   std::vector<std::string> names;
   if (step.move) names = {step.move->from.value, step.move->to.value};
   for (std::size_t i = 0; step.send && i < step.send->args.size(); ++i) {

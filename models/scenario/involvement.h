@@ -46,7 +46,7 @@ std::map<std::string, std::string> assign_representatives(const Scenario& scenar
 bool has_predictable_moves(const Scenario& scenario);
 
 // Returns "NODE" for CLUSTER SETSLOT 7 NODE B, "MEET" for CLUSTER MEET, and "GET" for GET k.
-std::string find_command_action(const oper::Command& command);
+std::string find_command_action(const oper::PlanCommand& command);
 // The nodes whose membership or role the operators' commands are to change, in scenario order.
 struct PlannedMembers {
   std::vector<std::string> joining = {};   // from outside the cluster, by CLUSTER MEET
@@ -61,15 +61,15 @@ std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario
 // Returns the initial master of the replica `name`, and any other name as it is.
 std::string find_initial_shard(const Scenario& scenario, const std::string& name);
 // Whether the command is known to change nothing on a node.
-bool is_query(const oper::Command& command);
+bool is_query(const oper::PlanCommand& command);
 // Returns what the conditions on the reply to `step` of `plan` count or search. A test whether
 // there is any key, or of the owner of one slot, counts nothing.
 enum class CountedState : std::uint8_t { none, slots, keys };
-CountedState find_counted_state(const oper::Plan& plan, const oper::Step& step);
+CountedState find_counted_state(const oper::Plan& plan, const oper::PlanStep& step);
 // Whether procedures send such a step to every node: a query, SETSLOT NODE or FORGET.
-bool is_notification(const oper::Step& step);
+bool is_notification(const oper::PlanStep& step);
 // Returns the nodes in the arguments and conditions of a step.
-std::vector<std::string> list_named_nodes(const oper::Step& step);
+std::vector<std::string> list_named_nodes(const oper::PlanStep& step);
 
 // Whether the views, if any, only separate the nodes that have not joined from the others.
 bool has_default_views(const Scenario& scenario);
@@ -78,6 +78,6 @@ bool has_fixed_epochs(const Scenario& scenario);
 
 // Returns the node without which the step would not exist. That is its receiver, unless it waits
 // until a joining node has learned of one member.
-const std::string& find_step_subject(const Scenario& scenario, const oper::Step& step);
+const std::string& find_step_subject(const Scenario& scenario, const oper::PlanStep& step);
 
 }  // namespace slotlab::scenario

@@ -49,30 +49,31 @@ bool has_word(std::string_view list, std::string_view name) {
 }
 
 // Assumes a connection in database 0, outside a transaction.
-KeyWrite classify_arguments(const protocol::Args& args) {
+PlannedWrite classify_arguments(const protocol::Args& args) {
   const std::string name = to_upper(args[0]);
-  const auto write_operands = [&](KeyWrite::Kind kind, std::size_t count) {
-    KeyWrite write{.kind = kind, .command = name};
+  const auto write_operands = [&](PlannedWrite::Kind kind, std::size_t count) {
+    PlannedWrite write{.kind = kind, .command = name};
     for (std::size_t i = 1; i <= count && i < args.size(); ++i) write.keys.try_emplace(args[i]);
     return write;
   };
   if (name == "SET" && args.size() > 3)
-    return {KeyWrite::other, {{args[1], std::nullopt}}, "SET with options"};
+    return {PlannedWrite::other, {{args[1], std::nullopt}}, "SET with options"};
   if (name == "SET" || name == "MSET") {
-    KeyWrite write{.kind = KeyWrite::plain, .command = name};
+    PlannedWrite write{.kind = PlannedWrite::plain, .command = name};
     for (std::size_t i = 2; i < args.size(); i += 2) write.keys[args[i - 1]] = args[i];
     return write;
   }
-  if (name == "DEL" || name == "UNLINK") return write_operands(KeyWrite::plain, args.size());
-  if (name == "RESTORE" || name == "RESTORE-ASKING") return write_operands(KeyWrite::restore, 1);
+  if (name == "DEL" || name == "UNLINK") return write_operands(PlannedWrite::plain, args.size());
+  if (name == "RESTORE" || name == "RESTORE-ASKING")
+    return write_operands(PlannedWrite::restore, 1);
   const std::string subcommand = args.size() > 1 ? to_upper(args[1]) : "";
   if ((name == "CLUSTER" || name == "DEBUG") && has_word(kWritingSubcommands, subcommand))
-    return {.kind = KeyWrite::any_key, .command = name + " " + subcommand};
-  if (has_word(kControlCommands, name)) return {KeyWrite::control};
-  if (has_word(kReadCommands, name)) return {KeyWrite::read};
-  if (has_word(kWritersOfFirstOperand, name)) return write_operands(KeyWrite::other, 1);
-  if (has_word(kWritersOfAnyOperand, name)) return write_operands(KeyWrite::other, args.size());
-  return {.kind = KeyWrite::any_key, .command = name};
+    return {.kind = PlannedWrite::any_key, .command = name + " " + subcommand};
+  if (has_word(kControlCommands, name)) return {PlannedWrite::control};
+  if (has_word(kReadCommands, name)) return {PlannedWrite::read};
+  if (has_word(kWritersOfFirstOperand, name)) return write_operands(PlannedWrite::other, 1);
+  if (has_word(kWritersOfAnyOperand, name)) return write_operands(PlannedWrite::other, args.size());
+  return {.kind = PlannedWrite::any_key, .command = name};
 }
 
 }  // namespace
@@ -94,11 +95,11 @@ void ConnectionState::record_reply(const protocol::Args& args, bool is_error) {
     is_in_database_0 = args.back() == "0" && (is_in_database_0 || !is_in_transaction);
 }
 
-KeyWrite classify_write(const protocol::Args& args, const ConnectionState& connection) {
-  KeyWrite write = classify_arguments(args);
+PlannedWrite classify_write(const protocol::Args& args, const ConnectionState& connection) {
+  PlannedWrite write = classify_arguments(args);
   const bool is_default_state = connection.is_in_database_0 && !connection.is_in_transaction;
-  if (write.kind != KeyWrite::plain || is_default_state) return write;
-  write.kind = KeyWrite::other;
+  if (write.kind != PlannedWrite::plain || is_default_state) return write;
+  write.kind = PlannedWrite::other;
   write.command += connection.is_in_transaction ? " in a transaction" : " outside database 0";
   return write;
 }

@@ -11,7 +11,7 @@
 
 namespace slotlab::scenario {
 
-struct KeyWrite {
+struct PlannedWrite {
   enum Kind : std::uint8_t {
     read,     // GET, INFO: it changes nothing.
     control,  // CLUSTER, MIGRATE, SAVE: it may change the servers, but must preserve all values.
@@ -39,6 +39,6 @@ struct ConnectionState {
 };
 
 // REQUIRES: `args` is not empty.
-KeyWrite classify_write(const protocol::Args& args, const ConnectionState& connection = {});
+PlannedWrite classify_write(const protocol::Args& args, const ConnectionState& connection = {});
 
 }  // namespace slotlab::scenario

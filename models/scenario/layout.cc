@@ -185,7 +185,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
   }
   for (const OperatorSpec& op : scenario.operators) {
     if (op.slots) named.push_back(op.slots->value);
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.range) named.push_back(*step.range);
       if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
       if (step.send) append_range(named, step.send->slots);
@@ -217,7 +217,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
 }
 
 std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args) {
-  const auto has_prefix = [&](const oper::Step& step) {
+  const auto has_prefix = [&](const oper::PlanStep& step) {
     if (!step.send || step.send->args.size() < args.size()) return false;
     const auto prefix = std::span(step.send->args).first(args.size());
     return std::ranges::equal(prefix, args, equals_ignore_case, &oper::CommandArg::text);
@@ -242,7 +242,7 @@ bool sends_command(const Scenario& scenario, const std::vector<std::string>& arg
 }
 
 bool sends_data_commands(const Scenario& scenario) {
-  const auto may_write = [](const oper::Step& step) {
+  const auto may_write = [](const oper::PlanStep& step) {
     if (!step.send) return false;
     const std::string name = to_upper(step.send->args.front().text);
     return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&
@@ -386,9 +386,9 @@ std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
   return states;
 }
 
-Settings describe_settings(const SystemLayout& layout, const node::NodeSettings& settings) {
+SettingList describe_settings(const SystemLayout& layout, const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;
-  Settings out;
+  SettingList out;
   out.emplace_back("dialect", layout.dialect.name);
   if (!layout.version_note.empty()) out.emplace_back("version", layout.version_note);
   out.emplace_back("slots", format_modelled_slots(layout) + "; no others exist");

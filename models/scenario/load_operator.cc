@@ -37,9 +37,9 @@ std::string read_label(const Value& value) {
   return label;
 }
 
-oper::Step read_send(const MapReader& map, const Value& send,
-                     const std::vector<std::string>& nodes) {
-  oper::Step step;
+oper::PlanStep read_send(const MapReader& map, const Value& send,
+                         const std::vector<std::string>& nodes) {
+  oper::PlanStep step;
   for (const char* key : {"from", "replace", "batch"}) {
     const auto value = map.find(key);
     if (value) value->fail(fmt::format("'{}' requires a step with 'migrate-keys'", key));
@@ -49,9 +49,9 @@ oper::Step read_send(const MapReader& map, const Value& send,
   return step;
 }
 
-oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
-                             const std::vector<std::string>& nodes, std::uint16_t batch) {
-  oper::Step step;
+oper::PlanStep read_migrate_keys(const MapReader& map, const Value& slot,
+                                 const std::vector<std::string>& nodes, std::uint16_t batch) {
+  oper::PlanStep step;
   oper::MigrateKeys& move = step.move.emplace();
   move.batch = batch;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
@@ -72,7 +72,7 @@ const char* const kConditions =
 
 // Refuses a state of an atomic migration that the reply to `step` never has.
 void check_migration_states(const Value& value, const oper::Condition& condition,
-                            const oper::Step& step) {
+                            const oper::PlanStep& step) {
   if (condition.test != oper::Condition::Test::migration) return;
   const std::string command = step.send ? oper::format_args(step.send->args) : "";
   std::vector<std::string> states = oper::list_final_states(command);
@@ -93,8 +93,8 @@ void check_migration_states(const Value& value, const oper::Condition& condition
 // spaces, so the longest match wins.
 oper::OnlyIf read_if(const Value& value, const oper::Plan& earlier) {
   const std::string text = value.text("the name of an earlier step and a condition");
-  const oper::Step* match = nullptr;
-  for (const oper::Step& step : earlier) {
+  const oper::PlanStep* match = nullptr;
+  for (const oper::PlanStep& step : earlier) {
     const std::string& label = step.label.value;
     const bool is_prefix = text == label || text.starts_with(label + " ");
     if (is_prefix && (match == nullptr || label.size() > match->label.value.size())) match = &step;
@@ -114,7 +114,8 @@ oper::OnlyIf read_if(const Value& value, const oper::Plan& earlier) {
 }
 
 // Reads a condition of `key`, which is "until" or "expect".
-oper::Condition read_reply_condition(const Value& value, const char* key, const oper::Step& step) {
+oper::Condition read_reply_condition(const Value& value, const char* key,
+                                     const oper::PlanStep& step) {
   if (step.move) value.fail(fmt::format("'{}' requires a step with 'send'", key));
   const auto condition = oper::parse_condition(value.text("a condition"));
   if (!condition) value.expected(kConditions);
@@ -131,7 +132,7 @@ oper::Condition read_reply_condition(const Value& value, const char* key, const 
   return *condition;
 }
 
-void read_reply_checks(const MapReader& map, oper::Step& step) {
+void read_reply_checks(const MapReader& map, oper::PlanStep& step) {
   if (const auto until = map.find("until"))
     step.until = read_reply_condition(*until, "until", step);
   if (const auto expect = map.find("expect")) {
@@ -146,7 +147,7 @@ void read_reply_checks(const MapReader& map, oper::Step& step) {
   }
 }
 
-void check_condition_nodes(const Value& value, const oper::Step& step,
+void check_condition_nodes(const Value& value, const oper::PlanStep& step,
                            const std::vector<std::string>& nodes) {
   for (const oper::Condition& condition : oper::list_conditions(step)) {
     for (const std::string& node : condition.nodes) {
@@ -171,8 +172,8 @@ struct StepDefaults {
   std::uint16_t batch = oper::kDefaultBatch;
 };
 
-oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
-                     const StepDefaults& defaults, const oper::Plan& earlier) {
+oper::PlanStep read_step(const Value& value, const std::vector<std::string>& nodes,
+                         const StepDefaults& defaults, const oper::Plan& earlier) {
   const MapReader map =
       value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
                  "retries", "if", "until", "wait-for", "expect", "ignore-errors", "batch"});
@@ -181,7 +182,7 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   if (send.has_value() == move.has_value()) {
     value.fail("a step: expected either 'send' or 'migrate-keys'");
   }
-  oper::Step step =
+  oper::PlanStep step =
       send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes, defaults.batch);
   const Value label = map.require("step");
   step.label = {.value = read_label(label), .at = label.at()};
@@ -197,12 +198,12 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
 }
 
 // Also accepts a range of slots in 'migrate-keys' and in CLUSTER SETSLOT.
-oper::Step read_ranged_step(const Value& value, const std::vector<std::string>& nodes,
-                            const StepDefaults& defaults, const oper::Plan& earlier) {
+oper::PlanStep read_ranged_step(const Value& value, const std::vector<std::string>& nodes,
+                                const StepDefaults& defaults, const oper::Plan& earlier) {
   const std::optional<RangedStep> ranged = find_step_range(value.tree());
   if (!ranged) return read_step(value, nodes, defaults, earlier);
-  oper::Step step = read_step(Value(ranged->first, value.at(), value.file(), value.label()), nodes,
-                              defaults, earlier);
+  oper::PlanStep step = read_step(Value(ranged->first, value.at(), value.file(), value.label()),
+                                  nodes, defaults, earlier);
   step.range = ranged->slots;
   if (step.send) step.send->command_text.value = ranged->text;
   return step;
@@ -368,7 +369,7 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   if (map.find("migrate")) {
     reject_keys(map, {"steps", "slots"}, "not allowed; 'migrate' runs the documented steps");
     std::tie(out.steps, out.slots) = read_migration(map, scenario);
-    for (oper::Step& step : out.steps) {
+    for (oper::PlanStep& step : out.steps) {
       step.error_policy = defaults.error_policy;
       if (step.move) step.move->batch = defaults.batch;
     }
@@ -392,21 +393,21 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
 // The labels of 'migrate' are not the user's choice. If they are taken, they become "4 (NAME)".
 void qualify_migration_labels(const MapReader& map, std::vector<OperatorSpec>& operators) {
   for (std::size_t i = operators.size(); i-- > 0;) {
-    const auto is_taken = [&](const oper::Step& step) {
+    const auto is_taken = [&](const oper::PlanStep& step) {
       return std::ranges::any_of(operators, [&](const OperatorSpec& other) {
-        return &other != &operators[i] && contains(other.steps, step.label, &oper::Step::label);
+        return &other != &operators[i] && contains(other.steps, step.label, &oper::PlanStep::label);
       });
     };
     const bool is_migration = contains(map.item(i).tree().keys, "migrate", &Key::text);
     if (!is_migration || std::ranges::none_of(operators[i].steps, is_taken)) continue;
-    for (oper::Step& step : operators[i].steps) qualify_label(step, operators[i].name.value);
+    for (oper::PlanStep& step : operators[i].steps) qualify_label(step, operators[i].name.value);
   }
 }
 
 // Faults refer to steps by label only, so labels must be unique across operators.
 void check_labels(const std::string& file, const oper::Plan& all_steps) {
   std::set<std::string> seen;
-  for (const oper::Step& step : all_steps) {
+  for (const oper::PlanStep& step : all_steps) {
     if (seen.insert(step.label.value).second) continue;
     throw InputError(file, step.label.at, "duplicate step label " + quote_input(step.label.value));
   }
@@ -421,7 +422,7 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
       for (const OperatorSpec& other : operators) {
         if (other.name == op.name) continue;
         others.push_back(other.name.value);
-        for (const oper::Step& step : other.steps) others.push_back(step.label.value);
+        for (const oper::PlanStep& step : other.steps) others.push_back(step.label.value);
       }
       if (contains(others, wait_for->value)) return;
       throw InputError(
@@ -432,11 +433,11 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
                                        format_alternatives(others), quote_input(wait_for->value)));
     };
     check(op.wait_for);
-    for (const oper::Step& step : op.steps) check(step.wait_for);
+    for (const oper::PlanStep& step : op.steps) check(step.wait_for);
   }
 }
 
-bool is_cluster_command(const oper::Step& step, const char* subcommand) {
+bool is_cluster_command(const oper::PlanStep& step, const char* subcommand) {
   return step.send && step.send->args.size() > 1 &&
          equals_ignore_case(step.send->args[0].text, "CLUSTER") &&
          to_upper(step.send->args[1].text).starts_with(subcommand);
@@ -447,10 +448,10 @@ bool is_cluster_command(const oper::Step& step, const char* subcommand) {
 void check_setslots(const Scenario& scenario, const oper::Plan& all_steps) {
   // The scenario has no operators yet, so these are the slots of 'cluster' and 'views'.
   std::vector<protocol::SlotRange> declared = named_slots(scenario);
-  for (const oper::Step& step : all_steps) {
+  for (const oper::PlanStep& step : all_steps) {
     if (is_cluster_command(step, "ADDSLOTS")) append_range(declared, step.send->slots);
   }
-  for (const oper::Step& step : all_steps) {
+  for (const oper::PlanStep& step : all_steps) {
     if (!is_cluster_command(step, "SETSLOT")) continue;
     const protocol::SlotRanges named = step.range ? std::vector{*step.range} : step.send->slots;
     for (const protocol::SlotRange& slot : protocol::subtract_ranges(named, declared)) {

@@ -79,7 +79,7 @@ class ScriptStepReader {
                            format_alternatives(kinds), value.found(), hint));
   }
 
-  Action read_action(const std::string& kind, const Value& value) const {
+  StepAction read_action(const std::string& kind, const Value& value) const {
     if (kind == "send") return read_send(value);
     if (kind == "migrate") return read_migrate(value);
     if (kind == "log") return read_log(value);

@@ -36,7 +36,7 @@ bool has_slot_operand(const oper::Condition& condition) {
 }
 
 // Calls `visit` for the name of each node that the step refers to.
-void visit_nodes(oper::Step& step, const std::function<void(std::string&)>& visit) {
+void visit_nodes(oper::PlanStep& step, const std::function<void(std::string&)>& visit) {
   visit(step.to.value);
   if (step.move) {
     visit(step.move->from.value);
@@ -51,7 +51,7 @@ void visit_nodes(oper::Step& step, const std::function<void(std::string&)>& visi
 }
 
 // Keeps the quotes of the other arguments, which can prevent their interpretation.
-void update_command_text(oper::Command& command) {
+void update_command_text(oper::PlanCommand& command) {
   std::string& text = command.command_text.value;
   std::vector<std::string_view> words = split_whitespace(text);
   for (std::size_t i = 0; i < words.size() && i < command.args.size(); ++i) {
@@ -62,7 +62,7 @@ void update_command_text(oper::Command& command) {
 }
 
 // REQUIRES: the command of the step names at most one slot.
-void set_command_slot(oper::Step& step, Slot slot) {
+void set_command_slot(oper::PlanStep& step, Slot slot) {
   if (step.move) step.move->slot.value = slot;
   if (!step.send) return;
   for (oper::CommandArg& arg : step.send->args) {
@@ -79,7 +79,7 @@ oper::Plan substitute_slot(const Scenario& scenario, oper::Plan steps, Slot orig
   const auto substitute = [&](oper::Condition& condition) {
     if (has_slot_operand(condition)) condition.number = slot;
   };
-  for (oper::Step& step : steps) {
+  for (oper::PlanStep& step : steps) {
     visit_nodes(step, [&](std::string& node) {
       if (node == owner || node == old_owner) node = node == owner ? old_owner : owner;
     });
@@ -103,7 +103,7 @@ oper::Plan repeat_steps(const Scenario& scenario, const OperatorSpec& op,
   oper::Plan plan;
   for (const Slot slot : select_slots(op.slots->value, selected)) {
     const std::string detail = fmt::format("slot {}", slot);
-    for (oper::Step& step : substitute_slot(scenario, op.steps, first, slot)) {
+    for (oper::PlanStep& step : substitute_slot(scenario, op.steps, first, slot)) {
       if (slot != first) qualify_label(step, detail);
       if (slot != first && step.only_if)
         step.only_if->step.value = append_detail(step.only_if->step.value, detail);
@@ -115,10 +115,10 @@ oper::Plan repeat_steps(const Scenario& scenario, const OperatorSpec& op,
 
 oper::Plan expand_steps(const oper::Plan& steps, const SlotSelection& selected) {
   oper::Plan plan;
-  for (const oper::Step& step : steps) {
+  for (const oper::PlanStep& step : steps) {
     if (!step.range) plan.push_back(step);
     for (const Slot slot : step.range ? select_slots(*step.range, selected) : std::vector<Slot>()) {
-      oper::Step& copy = plan.emplace_back(step);
+      oper::PlanStep& copy = plan.emplace_back(step);
       copy.range.reset();
       set_command_slot(copy, slot);
       if (slot != step.range->last) qualify_label(copy, fmt::format("slot {}", slot));
@@ -130,14 +130,14 @@ oper::Plan expand_steps(const oper::Plan& steps, const SlotSelection& selected) 
 // A window that opens after a step with a range opens after its first slot.
 void open_after_first_slot(const Scenario& scenario, WindowSpec& window) {
   const oper::Plan& steps = scenario.get_operator(window.operator_name).steps;
-  const oper::Step* step =
-      window.after ? find_by(steps, &oper::Step::label, *window.after) : nullptr;
+  const oper::PlanStep* step =
+      window.after ? find_by(steps, &oper::PlanStep::label, *window.after) : nullptr;
   if (step == nullptr || !step->range) return;
   window.after->value =
       append_detail(step->label.value, fmt::format("slot {}", step->range->first));
 }
 
-SlotRanges list_step_moves(const oper::Step& step) {
+SlotRanges list_step_moves(const oper::PlanStep& step) {
   if (step.range) return {*step.range};
   if (step.move) return {{step.move->slot.value, step.move->slot.value}};
   const auto& args = step.send->args;
@@ -192,7 +192,7 @@ std::vector<oper::SlotMove> select_moves(const Scenario& scenario, const ToolSpe
 }
 
 // Returns the slots for which the step names a new owner, each with that node.
-std::vector<std::pair<SlotRange, std::string>> list_assignments(const oper::Step& step) {
+std::vector<std::pair<SlotRange, std::string>> list_assignments(const oper::PlanStep& step) {
   std::vector<std::pair<SlotRange, std::string>> assigned;
   const std::string action = step.send ? find_command_action(*step.send) : "";
   if (action != "NODE" && action != "MIGRATESLOTS" && action != "MIGRATION") return assigned;
@@ -224,7 +224,7 @@ std::vector<oper::SlotMove> plan_moves(const Scenario& scenario, const OperatorS
   };
   if (op.names_slot() && op.tool->kind != oper::ToolKind::fix)
     add({op.tool->slot.value, op.tool->slot.value}, op.tool->to.value);
-  for (const oper::Step& step : op.steps) {
+  for (const oper::PlanStep& step : op.steps) {
     for (const auto& [range, node] : list_assignments(step))
       add(op.slots ? op.slots->value : range, node);
   }
@@ -235,7 +235,7 @@ PlannedCluster apply_operator(const Scenario& scenario, const OperatorSpec& op,
                               PlannedCluster cluster) {
   for (const oper::SlotMove& move : plan_moves(scenario, op, cluster))
     cluster.owners[move.slot] = move.to;
-  for (const oper::Step& step : op.steps) {
+  for (const oper::PlanStep& step : op.steps) {
     const std::string action = step.send ? find_command_action(*step.send) : "";
     const auto is_receiver = [&](const auto& master) { return master.second == step.to.value; };
     if (action == "FAILOVER") cluster.masters[find_shard(scenario, step.to.value)] = step.to.value;
@@ -325,7 +325,7 @@ Scenario expand_key_ranges(Scenario scenario) {
 
 bool has_ranges(const Scenario& scenario) {
   const auto has_keys = [](const NodeSpec& node) { return !node.key_ranges.empty(); };
-  const auto has_range = [](const oper::Step& step) { return step.range.has_value(); };
+  const auto has_range = [](const oper::PlanStep& step) { return step.range.has_value(); };
   return std::ranges::any_of(scenario.nodes, has_keys) ||
          std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
            return op.slots || std::ranges::any_of(op.steps, has_range);
@@ -334,7 +334,7 @@ bool has_ranges(const Scenario& scenario) {
 
 std::set<SlotRange> list_step_slots(const oper::Plan& steps) {
   std::set<SlotRange> slots;
-  for (const oper::Step& step : steps) {
+  for (const oper::PlanStep& step : steps) {
     if (step.range) slots.insert(*step.range);
     if (step.move) slots.insert({step.move->slot.value, step.move->slot.value});
     if (step.send) slots.insert(step.send->slots.begin(), step.send->slots.end());
@@ -383,7 +383,7 @@ SlotRanges list_moved_slots(const Scenario& scenario) {
   SlotRanges moved;
   for (const OperatorSpec& op : scenario.operators) {
     if (op.slots) moved.push_back(op.slots->value);
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (!op.slots) append_range(moved, list_step_moves(step));
     }
     if (op.names_slot()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
@@ -468,7 +468,7 @@ std::string describe_excess(const Scenario& scenario) {
   const std::uint64_t keys = count_all_keys(scenario);
   std::uint64_t steps = 0;
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps)
+    for (const oper::PlanStep& step : op.steps)
       steps += op.slots ? op.slots->value.size() : step.range ? step.range->size() : 1;
   }
   const auto describe = [](std::uint64_t count, const char* noun, std::uint64_t limit) {
@@ -491,7 +491,7 @@ std::string describe_excess(const Scenario& scenario) {
   return steps > kMaxExpandedSteps ? describe(steps, "step", kMaxExpandedSteps) : "";
 }
 
-void qualify_label(oper::Step& step, const std::string& detail) {
+void qualify_label(oper::PlanStep& step, const std::string& detail) {
   step.repeats = step.base_label();
   step.label.value = append_detail(step.label.value, detail);
 }
@@ -502,7 +502,7 @@ std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper:
   if (named.size() != 1 || named.begin()->size() != 1)
     return "only steps that name exactly one slot can be repeated for each slot";
   std::set<std::string> destinations, replicas;
-  for (oper::Step step : steps) {
+  for (oper::PlanStep step : steps) {
     visit_nodes(step, [&](const std::string& name) {
       if (scenario.node(name) && scenario.node(name)->replica_of) replicas.insert(name);
     });

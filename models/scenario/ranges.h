@@ -1,6 +1,6 @@
 // A scenario states a large operation by ranges of slots, of which there are three kinds:
 //   OperatorSpec::slots   all steps for one slot, then all for the next
-//   oper::Step::range     one step for each slot, before the next step
+//   oper::PlanStep::range     one step for each slot, before the next step
 //   NodeSpec::key_ranges  a number of keys in each slot
 // The loader keeps them. A timed run needs every slot and key, and gets them from expand_ranges().
 // A search can afford only a few; see slot_reduction.h.
@@ -61,7 +61,7 @@ std::vector<std::string> list_generated_keys(const Scenario& scenario, protocol:
 std::string describe_excess(const Scenario& scenario);
 
 // Turns the label "4" into "4 (DETAIL)", and "6 (D)" into "6 (D, DETAIL)".
-void qualify_label(oper::Step& step, const std::string& detail);
+void qualify_label(oper::PlanStep& step, const std::string& detail);
 
 // Returns why `steps` cannot be repeated for each of `slots`, as a clause, or "".
 std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper::Plan& steps,

@@ -11,23 +11,23 @@
 namespace slotlab::scenario {
 namespace {
 
-KeyWrite classify_step(const Step& step) {
+PlannedWrite classify_step(const Step& step) {
   const auto* send = std::get_if<SendAction>(&step.action);
-  return send == nullptr ? KeyWrite{} : classify_write(send->words());
+  return send == nullptr ? PlannedWrite{} : classify_write(send->words());
 }
 
 }  // namespace
 
 bool may_write_keys(const Scenario& scenario) {
-  return std::ranges::any_of(script_steps(scenario), &KeyWrite::may_write, classify_step);
+  return std::ranges::any_of(script_steps(scenario), &PlannedWrite::may_write, classify_step);
 }
 
 std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario) {
   const std::set<std::string> client_keys = list_client_keys(scenario);
   for (const Step& step : script_steps(scenario)) {
-    const KeyWrite write = classify_step(step);
+    const PlannedWrite write = classify_step(step);
     for (const std::string& key : client_keys) {
-      if (write.kind == KeyWrite::any_key || write.keys.contains(key))
+      if (write.kind == PlannedWrite::any_key || write.keys.contains(key))
         return {{key, std::get<SendAction>(step.action).command.command_text.at}};
     }
   }

@@ -87,7 +87,7 @@ Tree select_own_keys(const MapReader& cluster, SlotRange share) {
 oper::Plan make_documented_steps(const Scenario& scenario, Slot slot, const std::string& from,
                                  const std::string& to, Position at) {
   oper::Plan plan;
-  const auto add = [&](oper::Step step, const char* number, const std::string& detail = {}) {
+  const auto add = [&](oper::PlanStep step, const char* number, const std::string& detail = {}) {
     step.label = {number, at};
     if (!detail.empty()) qualify_label(step, detail);
     plan.push_back(std::move(step));

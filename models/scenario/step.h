@@ -74,7 +74,7 @@ struct AwaitAction {
 
 struct SendAction {
   std::vector<std::string> nodes = {};  // receive the command at the same time; not empty
-  oper::Command command = {};
+  oper::PlanCommand command = {};
   std::optional<oper::Condition> assertion = {};  // a reply that does not match is a violation ...
   sim::Duration within = {};                      // ... unless a repetition matches in this time
   std::string connection = {};                    // its name; empty for the default one
@@ -243,7 +243,7 @@ struct StoredKeysAction {
   std::vector<std::string> keys = {};
 };
 
-using Action =
+using StepAction =
     std::variant<AdvanceAction, SettleAction, NextAction, FlushAction, AwaitAction, SendAction,
                  ReplyAction, OperatorAction, MigrateAction, CliAction, WorkloadAction, LinkAction,
                  TakeAction, PacketAction, FaultAction, EditAction, CommandFault, UnblockAction,
@@ -251,7 +251,7 @@ using Action =
                  StoredKeysAction>;
 
 struct Step {
-  Action action = {};
+  StepAction action = {};
   sim::Duration after = {};  // the wait before the action
   bool background = false;   // The next step starts at once, and the outcome is ignored.
   bool is_optional = false;  // The run goes on if the step is impossible or fails.

@@ -606,7 +606,7 @@ std::optional<NodeCondition> parse_node_condition(std::string_view text) {
   return make_condition(is_job ? Kind::job_is : Kind::sees_slot_at, tokens[4], *slot);
 }
 
-std::string format_action(const Action& action) {
+std::string format_action(const StepAction& action) {
   return protocol::format_quoted(std::visit(ActionFormatter{}, action));
 }
 

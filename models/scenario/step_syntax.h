@@ -47,7 +47,7 @@ std::vector<std::string> split_steps(std::string_view text);
 std::optional<NodeCondition> parse_node_condition(std::string_view text);
 
 // The inverse of parse_step(), such as "crash B". REQUIRES: the action is available in kInServe.
-std::string format_action(const Action& action);
+std::string format_action(const StepAction& action);
 
 struct StepHelp {
   std::string_view name, arguments, description;

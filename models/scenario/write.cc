@@ -151,7 +151,7 @@ void add_error_policy(const oper::ErrorPolicy& policy, MapWriter& map) {
   }
 }
 
-std::string format_step(const oper::Step& step) {
+std::string format_step(const oper::PlanStep& step) {
   MapWriter map;
   map.add_text("step", step.label.value);
   if (const auto& move = step.move) {
@@ -217,7 +217,7 @@ std::string format_operators(const Scenario& scenario, const YamlComments& comme
     if (op.slots) map.add("slots", protocol::format_slot_range(op.slots->value));
     out += indent + op.name.value + ":\n" + map.format_block(indent + "  ");
     if (!op.steps.empty()) out += indent + "  steps:\n";
-    for (const oper::Step& step : op.steps) out += indent + "    - " + format_step(step) + "\n";
+    for (const oper::PlanStep& step : op.steps) out += indent + "    - " + format_step(step) + "\n";
   }
   return out;
 }

@@ -13,10 +13,10 @@
 namespace slotlab::textbook::handover {
 namespace {
 
-using enum Step::Kind;
+using enum Transition::Kind;
 using Index = std::uint8_t;
 
-// Indexed by Control and by Step::Kind.
+// Indexed by Control and by Transition::Kind.
 constexpr std::string_view kControls[] = {"",
                                           "-destination-creates",
                                           "-replica-creates",
@@ -49,28 +49,28 @@ std::optional<Index> find_master(const Specification& spec, const State& state, 
                                  std::optional<std::uint16_t> term = {}) {
   std::optional<Index> found;
   for (Index i = 0; i < spec.shard_of.size(); ++i) {
-    const Node& node = state.nodes[i];
+    const Participant& node = state.nodes[i];
     if (spec.shard_of[i] != shard || !node.is_master || (term && node.term != *term)) continue;
     if (!found || node.term > state.nodes[*found].term) found = i;
   }
   return found;
 }
 
-const Node& get_current(const Specification& spec, const State& state, Index shard) {
+const Participant& get_current(const Specification& spec, const State& state, Index shard) {
   return state.nodes[*find_master(spec, state, shard)];
 }
 
-bool is_sealed(const Node& node) { return node.target != kNone && !node.has_key; }
+bool is_sealed(const Participant& node) { return node.target != kNone && !node.has_key; }
 
-void set_record(Node& node, Index own_shard, int version, Index owner) {
+void set_record(Participant& node, Index own_shard, int version, Index owner) {
   node.version = static_cast<std::uint8_t>(version);
   node.owner = owner;
   node.target = kNone;
   node.has_key &= owner == own_shard;
 }
 
-bool is_enabled(const Specification& spec, const State& state, Step step) {
-  const Node& node = state.nodes[step.node];
+bool is_enabled(const Specification& spec, const State& state, Transition step) {
+  const Participant& node = state.nodes[step.node];
   const Index shard = spec.shard_of[step.node];
   const bool is_owner = node.owner == shard;
   const auto has_waited = [&](Control waiver) {
@@ -100,7 +100,7 @@ bool is_enabled(const Specification& spec, const State& state, Step step) {
              (state.receipts[node.version] & bit(node.target)) != 0;
     case hand_over:
       if (spec.control == Control::destination_creates) {  // after it has seen an empty source
-        const Node& source = get_current(spec, state, node.owner);
+        const Participant& source = get_current(spec, state, node.owner);
         return node.is_master && is_sealed(source) && source.target == shard &&
                source.version == node.version;
       }
@@ -118,7 +118,7 @@ class Model {
 
   explicit Model(Specification spec) : spec_(std::move(spec)) {
     for (Index node = 0; node < nodes_; ++node) {
-      for (const Step::Kind kind : {copy, restore, confirm, remove, hand_over, unpin}) {
+      for (const Transition::Kind kind : {copy, restore, confirm, remove, hand_over, unpin}) {
         steps_.push_back({kind, node});
       }
       for (Index shard = 0; shard < shards_; ++shard) {
@@ -155,7 +155,7 @@ class Model {
   }
 
   std::string describe(const State& now, sim::Action action) const {
-    const Step step = steps_[action.bits];
+    const Transition step = steps_[action.bits];
     const Index shard = spec_.shard_of[step.node];
     const char* role = now.nodes[step.node].is_master ? "a deposed master" : "a replica";
     if (find_master(spec_, now, shard) == step.node) role = "the master";
@@ -185,8 +185,8 @@ class Model {
     const std::span members(&state.nodes[find_first(spec_, shard)],
                             state.nodes.data() + find_first(spec_, shard + 1));
     unsigned terms = 0;
-    for (const Node& node : members) terms |= bit(node.term);
-    for (Node& node : members) {
+    for (const Participant& node : members) terms |= bit(node.term);
+    for (Participant& node : members) {
       node.term = static_cast<std::uint16_t>(2 * std::popcount(terms & (bit(node.term) - 1u)));
     }
     for (std::size_t i = 0; i < members.size(); ++i) {
@@ -194,7 +194,7 @@ class Model {
         if (members[i] >= members[j]) continue;
         std::swap(members[i], members[j]);
         const std::uint8_t both = bit(i) | bit(j);
-        for (Node& node : members) {
+        for (Participant& node : members) {
           if (std::has_single_bit<unsigned>(node.acks & both)) node.acks ^= both;
         }
       }
@@ -210,7 +210,7 @@ class Model {
 
   bool only_owner_serves(const State& state) const {
     for (Index shard = 0; shard < shards_; ++shard) {
-      const Node& master = get_current(spec_, state, shard);
+      const Participant& master = get_current(spec_, state, shard);
       const bool serves = master.owner == shard && !is_sealed(master);
       if (serves && shard != find_newest_record(state).second) return false;
     }
@@ -219,7 +219,7 @@ class Model {
 
   // The owner has the key, or redirects to a master that has it.
   bool is_key_reachable(const State& state) const {
-    const Node& owner = get_current(spec_, state, find_newest_record(state).second);
+    const Participant& owner = get_current(spec_, state, find_newest_record(state).second);
     return is_sealed(owner) ? get_current(spec_, state, owner.target).has_key : owner.has_key;
   }
 
@@ -250,7 +250,7 @@ class Model {
     if (!spec_.take(state, {hand_over, source})) return false;
     synchronize(state);
     for (Index i = 0; i < nodes_; ++i) {
-      const Node& node = state.nodes[i];
+      const Participant& node = state.nodes[i];
       if (node.owner != target || node.target != kNone) return false;
       if (node.has_key != (spec_.shard_of[i] == target)) return false;
     }
@@ -260,12 +260,13 @@ class Model {
   Specification spec_;
   std::size_t nodes_ = spec_.shard_of.size();
   int shards_ = spec_.shard_of.back() + 1;
-  std::vector<Step> steps_;  // indexed by action
+  std::vector<Transition> steps_;  // indexed by action
 };
 
 }  // namespace
 
-Node Specification::copy(Node replica, std::size_t node, const Node& master) const {
+Participant Specification::copy(Participant replica, std::size_t node,
+                                const Participant& master) const {
   const Index shard = shard_of[node];
   const bool omits_record = control == Control::importing_without_record && master.owner != shard;
   if (master.version > replica.version && !omits_record) {
@@ -276,10 +277,10 @@ Node Specification::copy(Node replica, std::size_t node, const Node& master) con
   return replica;
 }
 
-bool Specification::take(State& state, Step step) const {
-  using Kind = Step::Kind;
+bool Specification::take(State& state, Transition step) const {
+  using Kind = Transition::Kind;
   if (!is_enabled(*this, state, step)) return false;
-  Node& node = state.nodes[step.node];
+  Participant& node = state.nodes[step.node];
   const Index shard = shard_of[step.node];
   switch (step.kind) {
     case Kind::learn:
@@ -291,7 +292,7 @@ bool Specification::take(State& state, Step step) const {
       node.is_master = step.kind == Kind::promote;
       break;
     case Kind::copy: {
-      Node& master = state.nodes[*find_master(*this, state, shard, node.term)];
+      Participant& master = state.nodes[*find_master(*this, state, shard, node.term)];
       node = copy(node, step.node, master);
       master.acks |= bit(std::size_t{step.node} - find_first(*this, shard));
       break;

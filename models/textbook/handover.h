@@ -17,25 +17,25 @@ namespace slotlab::textbook::handover {
 inline constexpr std::size_t kMaxNodes = 9, kMaxVersions = 16;
 inline constexpr std::uint8_t kNone = 7;  // greater than any shard
 
-struct Node {
+struct Participant {
   std::uint16_t term = 0;  // that it leads or follows
   bool is_master = false;
   std::uint8_t version = 0, owner = 0;  // its record; the owner is a shard
   std::uint8_t target = kNone;          // set only in the owner's shard
   bool has_key = false;
   std::uint8_t acks = 0;  // bit i: member i has copied this master's present state
-  auto operator<=>(const Node&) const = default;
+  auto operator<=>(const Participant&) const = default;
 };
 
 struct State {
-  std::array<Node, kMaxNodes> nodes = {};  // ordered by shard
+  std::array<Participant, kMaxNodes> nodes = {};  // ordered by shard
   // The messages that were ever sent, and may arrive at any time. By version, one bit per shard:
   std::array<std::uint8_t, kMaxVersions> records = {};
   std::array<std::uint8_t, kMaxVersions> receipts = {};  // that shard has stored the key
   bool operator==(const State&) const = default;
 };
 
-struct Step {
+struct Transition {
   enum class Kind : std::uint8_t {
     learn,      // the record (`number`, `shard`)
     follow,     // the term `number`, as a replica
@@ -72,9 +72,9 @@ struct Specification {
   Control control = Control::none;
 
   // Takes the step and returns true, or returns false and changes nothing if it is not enabled.
-  bool take(State& state, Step step) const;
+  bool take(State& state, Transition step) const;
   // Returns replica `node` after it has copied `master`.
-  Node copy(Node replica, std::size_t node, const Node& master) const;
+  Participant copy(Participant replica, std::size_t node, const Participant& master) const;
 };
 
 // `parameters` is MEMBERS-HANDOVERS[-CONTROL], with one digit per shard: "32-2", "22-1-no-pin".

@@ -33,7 +33,8 @@ class EndJudge {
  public:
   virtual ~EndJudge() = default;
   // For a state in which nothing remains to happen. `history` is from BoundedModel::history.
-  virtual std::optional<EndClass> judge_state(const SystemView& end, const History& history) = 0;
+  virtual std::optional<EndClass> judge_state(const SystemView& end,
+                                              const HistoryVariable& history) = 0;
   // Continues the run until it is quiescent. This is slower, and overrides judge_state().
   virtual std::optional<EndClass> judge_run(const Run& run) = 0;
 };

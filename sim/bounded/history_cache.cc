@@ -16,7 +16,7 @@ HistoryCache::HistoryCache(const BoundedModel& model, const SystemTables& tables
   initial_hash_ = hash_history(*histories_[0]);
 }
 
-Fingerprint HistoryCache::hash_history(const History& history) {
+Fingerprint HistoryCache::hash_history(const HistoryVariable& history) {
   encoder_.clear();
   history.encode(encoder_);
   return XXH3_64bits(encoder_.view().data(), encoder_.view().size()) ^ initial_hash_;
@@ -66,7 +66,7 @@ Fingerprint HistoryCache::advance(Fingerprint history, std::span<const Id> befor
       can_cache = can_cache && contains(model_.servers, static_cast<ActorId>(i - 1));
   }
   if (const auto known = results_.find(key); known != results_.end()) return known->second;
-  std::unique_ptr<History> next =
+  std::unique_ptr<HistoryVariable> next =
       histories_.at(history)->advance(StateView(tables_, before), StateView(tables_, after));
   const Fingerprint hash = hash_history(*next);
   histories_.try_emplace(hash, std::move(next));

@@ -1,4 +1,5 @@
-// Follows the History (sim/property/history.h) of the runs of one thread of a bounded search.
+// Follows the HistoryVariable (sim/property/history.h) of the runs of one thread of a bounded
+// search.
 #pragma once
 
 #include <memory>
@@ -22,7 +23,9 @@ class HistoryCache {
   // the links may be missing. REQUIRES: `history` is 0, or an earlier result of this cache.
   Fingerprint advance(Fingerprint history, std::span<const Id> before, std::span<const Id> after);
 
-  const History& find(Fingerprint history) const { return *histories_.at(history); }  // likewise
+  const HistoryVariable& find(Fingerprint history) const {
+    return *histories_.at(history);
+  }  // likewise
 
  private:
   struct Hashes {
@@ -30,15 +33,15 @@ class HistoryCache {
   };
   Hashes hash_component(std::size_t component, Id id);
   Hashes add_hashes(std::size_t component, Id id);
-  Fingerprint hash_history(const History& history);
+  Fingerprint hash_history(const HistoryVariable& history);
   Fingerprint find_next(Fingerprint history, std::span<const Id> before, std::span<const Id> after);
 
   const BoundedModel& model_;
   const SystemTables& tables_;
   std::vector<std::vector<Hashes>> hashes_;  // by component and Id
   Fingerprint initial_hash_ = 0;
-  boost::unordered_flat_map<Fingerprint, std::unique_ptr<History>, IntegerHash> histories_;
-  // From a hash of all that History::advance() reads to its result.
+  boost::unordered_flat_map<Fingerprint, std::unique_ptr<HistoryVariable>, IntegerHash> histories_;
+  // From a hash of all that HistoryVariable::advance() reads to its result.
   boost::unordered_flat_map<Fingerprint, Fingerprint, IntegerHash> results_;
   Encoder encoder_;  // scratch
 };

@@ -191,7 +191,8 @@ bool Stepper::try_silent_delivery(GlobalState& state, LinkId link) {
     if (build(builder, state, action) && builder.finish(action, kUnfair)) break;
     compute(builder.miss, state);
   }
-  for (const Change& change : scratch_.changes) state.components[change.component] = change.value;
+  for (const ComponentChange& change : scratch_.changes)
+    state.components[change.component] = change.value;
   state.fingerprint = scratch_.entries[0].fingerprint;
 }
 

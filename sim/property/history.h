@@ -12,20 +12,20 @@ namespace slotlab::sim {
 
 // An immutable set of facts about the past of a run. A run that repeats a cycle must eventually
 // stop adding any.
-class History {
+class HistoryVariable {
  public:
-  virtual ~History() = default;
+  virtual ~HistoryVariable() = default;
   // Returns the facts after an event that leads from `before` to `after`. The actors of both views
   // outlive all histories.
-  virtual std::unique_ptr<History> advance(const SystemView& before,
-                                           const SystemView& after) const = 0;
+  virtual std::unique_ptr<HistoryVariable> advance(const SystemView& before,
+                                                   const SystemView& after) const = 0;
   virtual void encode(Encoder& out) const = 0;  // canonical
 };
 
-// History::advance() is too slow to call for each event. The projections say what it reads, so that
-// its results can be cached. It may also read the environment.
+// HistoryVariable::advance() is too slow to call for each event. The projections say what it reads,
+// so that its results can be cached. It may also read the environment.
 struct HistoryModel {
-  std::function<std::unique_ptr<History>(const SystemView& initial)> make_initial;
+  std::function<std::unique_ptr<HistoryVariable>(const SystemView& initial)> make_initial;
   // What it reads of any actor. An event that changes neither a summary nor the environment adds no
   // fact. If the summary of an actor other than a server changes, it may read everything.
   Projection summary = nullptr;

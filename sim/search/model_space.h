@@ -124,8 +124,8 @@ __attribute__((flatten)) void ModelSpace<M>::expand(std::span<const std::uint32_
       differs[i] = after[i] != word(state, i);
     });
     Fingerprint sum = before;
-    Change* const first = out.changes.prepare(kWidth);
-    Change* last = first;
+    ComponentChange* const first = out.changes.prepare(kWidth);
+    ComponentChange* last = first;
     for_each_component([&](std::uint32_t i) __attribute__((always_inline)) {
       if (!differs[i]) return;
       sum += removal_terms[i] + component_fingerprint(i, after[i]);

@@ -13,7 +13,7 @@ namespace slotlab::sim {
 
 class Communicator;  // sim/parallel/communicator.h
 
-struct Progress {
+struct ExplorationProgress {
   std::uint64_t states = 0;
   std::uint32_t depth = 0;
   std::uint64_t frontier = 0;  // unexpanded states of the current level
@@ -37,7 +37,7 @@ struct ExploreOptions {
   // Connects the single-threaded processes of a distributed search. Null for a single process.
   Communicator* communicator = nullptr;
   // Called about twice a second from the calling thread.
-  std::function<void(const Progress&)> progress = nullptr;
+  std::function<void(const ExplorationProgress&)> progress = nullptr;
 };
 
 }  // namespace slotlab::sim

@@ -287,7 +287,7 @@ void Search::build_rows() {
       const std::uint32_t* const from = local_states_.data() + candidate.parent * width_;
       std::copy(from, from + width_, state.begin());
       for (std::size_t i = 0; i < candidate.change_count; ++i) {
-        const Change& change = successors_.changes[candidate.first_change + i];
+        const ComponentChange& change = successors_.changes[candidate.first_change + i];
         state[change.component] = change.value;
       }
       SendBuffer& row = rows_[state_owner(id)];

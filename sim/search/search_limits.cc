@@ -59,7 +59,7 @@ std::uint64_t Search::memory_used() const { return std::max(memory_bytes(), os::
 // Estimates the process total from this rank, since states are spread evenly over the threads.
 std::uint64_t Search::memory_bytes() const {
   return (visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes() + RecentSet::bytes() +
-          successors_.changes.capacity() * sizeof(Change) +
+          successors_.changes.capacity() * sizeof(ComponentChange) +
           candidates_.capacity() * sizeof(Candidate) +
           local_states_.capacity() * sizeof(std::uint32_t)) *
              ranks_in_process_ +

@@ -26,7 +26,7 @@ namespace slotlab::sim {
 // must be well mixed.
 using Fingerprint = std::uint64_t;
 
-struct Change {
+struct ComponentChange {
   std::uint32_t component = 0;
   std::uint32_t value = 0;
 };
@@ -43,7 +43,7 @@ struct Successors {
     std::uint16_t fairness = kUnfair;  // weak-fairness class of the action
   };
   FlatVector<Entry> entries;
-  FlatVector<Change> changes;
+  FlatVector<ComponentChange> changes;
 
   // If false, the space may count self-loops instead of listing them. Safety checks do not need
   // them.
@@ -62,7 +62,8 @@ struct Successors {
 
   // Turns the parent `state` into the successor `entry`.
   void apply(const Entry& entry, std::span<std::uint32_t> state) const {
-    for (const Change& change : std::span(changes.begin() + entry.first_change, entry.change_count))
+    for (const ComponentChange& change :
+         std::span(changes.begin() + entry.first_change, entry.change_count))
       state[change.component] = change.value;
   }
   void clear() {

@@ -140,10 +140,10 @@ class SuccessorBuilder {
   bool drop_inert();
   bool drop_inert(LinkId link);
   void emit(Action action, std::uint16_t fairness) {
-    Change* const first = out_.changes.begin() + first_;
-    Change* const last = out_.changes.end();
-    Change* kept = first;
-    for (const Change* change = first; change != last; ++change) {
+    ComponentChange* const first = out_.changes.begin() + first_;
+    ComponentChange* const last = out_.changes.end();
+    ComponentChange* kept = first;
+    for (const ComponentChange* change = first; change != last; ++change) {
       if (state_[change->component] != change->value) *kept++ = *change;  // skip reverted changes
     }
     if (kept != last) out_.changes.resize(static_cast<std::size_t>(kept - out_.changes.begin()));

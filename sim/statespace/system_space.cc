@@ -57,7 +57,7 @@ std::vector<std::uint32_t> SystemSpace::intern_state(const World& world) const {
   for (LinkId link = 0; link < tables.links.size(); ++link) {
     std::vector<Id> items;
     for (const MessagePtr& message : world.link(link)) {
-      const Input input{Input::Kind::delivery, link, tables.cache.intern(message)};
+      const ActorInput input{ActorInput::Kind::delivery, link, tables.cache.intern(message)};
       items.push_back(tables.cache.intern(tables.receivers[link], input));
     }
     state.push_back(tables.intern(link, items));

@@ -125,7 +125,7 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ++computed;
   register_state(actor, transition.state);
   // A crash drops all messages in flight to the actor, so no message survives this edge.
-  if (options.drop_inert && cache.input(actor, input).kind != Input::Kind::crash) {
+  if (options.drop_inert && cache.input(actor, input).kind != ActorInput::Kind::crash) {
     inert.add_edge(actor, state, transition.state);
   }
   const std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];
@@ -281,18 +281,18 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
     EnabledFault item{.action = action, .effect = system.apply_fault(after, action)};
     item.env = intern(after);
     if (action.kind() == ActionKind::recovery) item.fairness = intern_fairness_class(action);
-    const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source,
+    const auto set_input = [&](ActorId actor, ActorInput::Kind kind, std::uint32_t source,
                                Id message = kUnknown) {
       if (actor == kNoActor) return;
       item.inputs.emplace_back(actor, cache.intern(actor, {kind, source, message}));
     };
     for (const ActorId crashed : item.effect.crashed)
-      set_input(crashed, Input::Kind::crash, static_cast<std::uint32_t>(item.effect.crash));
-    set_input(item.effect.restarted, Input::Kind::restart, 0);
-    set_input(item.effect.resumed, Input::Kind::resume, 0);
-    set_input(item.effect.aborted, Input::Kind::abort, 0);
+      set_input(crashed, ActorInput::Kind::crash, static_cast<std::uint32_t>(item.effect.crash));
+    set_input(item.effect.restarted, ActorInput::Kind::restart, 0);
+    set_input(item.effect.resumed, ActorInput::Kind::resume, 0);
+    set_input(item.effect.aborted, ActorInput::Kind::abort, 0);
     if (item.effect.called != kNoActor) {
-      set_input(item.effect.called, Input::Kind::call, static_cast<std::uint32_t>(kNoActor),
+      set_input(item.effect.called, ActorInput::Kind::call, static_cast<std::uint32_t>(kNoActor),
                 cache.intern(system.spec().faults[action.rule()].request));
     }
     faults.push_back(std::move(item));

@@ -24,7 +24,7 @@ Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
   value->enabled_steps(state.steps);
   state.step_inputs.reserve(state.steps.size());
   for (const EnabledStep& step : state.steps) {
-    state.step_inputs.push_back(intern(actor, {Input::Kind::step, step.code, kUnknown}));
+    state.step_inputs.push_back(intern(actor, {ActorInput::Kind::step, step.code, kUnknown}));
   }
   state.phase = value->phase();
   state.can_abort = value->can_abort();
@@ -43,7 +43,7 @@ Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
   return id;
 }
 
-Id TransitionCache::intern(ActorId actor, const Input& input) {
+Id TransitionCache::intern(ActorId actor, const ActorInput& input) {
   SIM_ASSERT(index(actor) < actors_.size());
   PerActor& table = actors_[index(actor)];
   const auto [it, inserted] =
@@ -63,34 +63,34 @@ Id TransitionCache::intern(const MessagePtr& message) {
 
 void TransitionCache::run_handler(ActorId actor, Actor& state, Id input_id,
                                   Effects& effects) const {
-  const Input& input = this->input(actor, input_id);
+  const ActorInput& input = this->input(actor, input_id);
   switch (input.kind) {
-    case Input::Kind::delivery: {
+    case ActorInput::Kind::delivery: {
       const LinkSpec& link = system_->spec().links[input.source];
       state.receive(link.from, link.stream, input_message(actor, input_id), effects);
       break;
     }
-    case Input::Kind::call:
-    case Input::Kind::reply:
+    case ActorInput::Kind::call:
+    case ActorInput::Kind::reply:
       state.receive(static_cast<ActorId>(input.source), 0, input_message(actor, input_id), effects);
       break;
-    case Input::Kind::call_failed:
+    case ActorInput::Kind::call_failed:
       state.on_call_failed(static_cast<ActorId>(input.source), input_message(actor, input_id),
                            effects);
       break;
-    case Input::Kind::step:
+    case ActorInput::Kind::step:
       state.take(input.source, effects);
       break;
-    case Input::Kind::crash:
+    case ActorInput::Kind::crash:
       state.crash(static_cast<CrashKind>(input.source), effects);
       break;
-    case Input::Kind::restart:
+    case ActorInput::Kind::restart:
       state.restart(effects);
       break;
-    case Input::Kind::resume:
+    case ActorInput::Kind::resume:
       state.resume();
       break;
-    case Input::Kind::abort:
+    case ActorInput::Kind::abort:
       state.abort();
       break;
   }
@@ -123,16 +123,16 @@ LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id 
     const Id message = intern(output.message);
     switch (output.kind) {
       case Output::Kind::send:
-        interned.input = intern(output.to, {Input::Kind::delivery, interned.link, message});
+        interned.input = intern(output.to, {ActorInput::Kind::delivery, interned.link, message});
         break;
       case Output::Kind::call: {
         const auto callee = static_cast<std::uint32_t>(index(output.to));
-        interned.input = intern(output.to, {Input::Kind::call, self, message});
-        interned.failure_input = intern(actor, {Input::Kind::call_failed, callee, message});
+        interned.input = intern(output.to, {ActorInput::Kind::call, self, message});
+        interned.failure_input = intern(actor, {ActorInput::Kind::call_failed, callee, message});
         break;
       }
       case Output::Kind::reply:
-        interned.input = intern(output.to, {Input::Kind::reply, self, message});
+        interned.input = intern(output.to, {ActorInput::Kind::reply, self, message});
         break;
     }
     transition.outputs.push_back(interned);

@@ -2,7 +2,7 @@
 // and the input, so SystemTables (system_tables.h) asks for each pair once and keeps the result.
 //
 //   LocalState       a state of one actor, with its enabled steps
-//   Input            a delivery, call, reply, failed call, internal step, fault or recovery
+//   ActorInput            a delivery, call, reply, failed call, internal step, fault or recovery
 //   LocalTransition  the next state and the outputs for one (local state, input)
 //
 // States, inputs and messages are interned and referred to by Id. Const member functions may run
@@ -21,7 +21,7 @@
 
 namespace slotlab::sim {
 
-struct Input {
+struct ActorInput {
   enum class Kind : std::uint8_t {
     delivery,
     call,
@@ -36,7 +36,7 @@ struct Input {
   Kind kind = Kind::delivery;
   std::uint32_t source = 0;  // link, actor, step code or CrashKind
   Id message = kUnknown;
-  auto operator<=>(const Input&) const = default;
+  auto operator<=>(const ActorInput&) const = default;
 };
 
 struct LocalState {
@@ -70,7 +70,7 @@ class TransitionCache {
 
   // Returns the Id of a local state, input or message, allocating one if the value is new.
   Id intern(ActorId actor, std::unique_ptr<const Actor> value);
-  Id intern(ActorId actor, const Input& input);
+  Id intern(ActorId actor, const ActorInput& input);
   Id intern(const MessagePtr& message);
 
   // Runs the handler. This may intern new values; references to states and inputs stay valid.
@@ -85,7 +85,7 @@ class TransitionCache {
   std::size_t message_count() const { return messages_.size(); }
   std::uint64_t memory_bytes() const;
   const LocalState& state(ActorId actor, Id id) const { return actors_[index(actor)].states[id]; }
-  const Input& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
+  const ActorInput& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
   const MessagePtr& message(Id id) const { return messages_[id]; }
   // Returns the message of an input. REQUIRES: the input has a message.
   const Message& input_message(ActorId actor, Id input) const {
@@ -99,8 +99,8 @@ class TransitionCache {
     // A copy of one state. Most inputs change nothing, so the next handler can run on it again.
     std::unique_ptr<Actor> copy;
     Id copied_state = kUnknown;
-    std::deque<Input> inputs;
-    std::array<IdMap, static_cast<std::size_t>(Input::Kind::abort) + 1> input_ids;  // by kind
+    std::deque<ActorInput> inputs;
+    std::array<IdMap, static_cast<std::size_t>(ActorInput::Kind::abort) + 1> input_ids;  // by kind
   };
   void run_handler(ActorId actor, Actor& state, Id input, Effects& effects) const;
   Id compute_next_state(ActorId actor, Id state, Id input, Effects& effects);

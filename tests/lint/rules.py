@@ -92,7 +92,7 @@ BANS = [
     Ban(r"\bSTD(?:IN|OUT|ERR)_FILENO\b", "a standard descriptor", "take it as a parameter",
         ("tools/cli/", "sim/os/")),
     Ban(r"\bExitStatus\b|\bEXIT_(?:SUCCESS|FAILURE)\b|(?<![\w.>])exit\(", "an exit status",
-        "return a slotlab::Status", ("tools/cli/",)),
+        "return a slotlab::AnalysisStatus", ("tools/cli/",)),
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
     Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness", ("sim/liveness/",)),
 ]

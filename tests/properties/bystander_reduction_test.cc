@@ -50,7 +50,7 @@ TEST(BystanderReduction, KeepsAllVoters) {
     const CheckTarget target = load_target(file, dialect, {});
     SearchOptions options;
     options.max_delays = 0;
-    EXPECT_EQ(search_target(target, options).status, Status::passed) << dialect;
+    EXPECT_EQ(search_target(target, options).status, AnalysisStatus::passed) << dialect;
   }
 }
 

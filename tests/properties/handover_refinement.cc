@@ -2,7 +2,7 @@
 
 namespace slotlab::generators {
 
-using AbstractStep = textbook::handover::Step;
+using AbstractStep = textbook::handover::Transition;
 
 Refinement::Refinement(const std::vector<const node::NodeState*>& nodes, protocol::SlotClass slot,
                        std::string key)

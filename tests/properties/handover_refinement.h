@@ -26,7 +26,7 @@ class Refinement {
   std::size_t checked_changes() const { return checked_changes_; }
 
  private:
-  using Node = textbook::handover::Node;
+  using Node = textbook::handover::Participant;
   using State = textbook::handover::State;
 
   Node abstract(const node::NodeState& state) const;

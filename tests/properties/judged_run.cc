@@ -136,7 +136,7 @@ class Runner {
     const auto* const fault = std::get_if<scenario::FaultAction>(&step.action);
     if (shuts_down_ && fault != nullptr && fault->key() == "crash")
       context_.monitor.history().record_shutdown(fault->fault.actor);
-    const steps::StepResult result = executor_.run(step);
+    const steps::TimedStepResult result = executor_.run(step);
     if (!result.error.empty() && !step.is_optional)
       throw std::runtime_error(fmt::format("'{}' has failed: {}", text, result.error));
     if (send != nullptr) executor_.advance(sim::milliseconds(10));  // Its effects spread.
@@ -148,7 +148,7 @@ class Runner {
     const std::optional<cluster::Evidence> end = execution_->observe_end();
     if (!end) return {};
     const RunOutcome outcome = execution_->judge(end);
-    const frequency::OrdinaryRun verdict = frequency::add_verdict({}, context_, outcome);
+    const timed::OrdinaryRun verdict = timed::add_verdict({}, context_, outcome);
 
     record(nodes_.nodes());
     mark_permanent_crashes(states_);

@@ -168,7 +168,7 @@ CheckTarget generate_target(const std::string& dialect, bool is_timed) {
   if (extra == "recovery" && is_timed && method.empty()) {
     scenario::OperatorSpec recovery = make_recovery(oper::ToolKind::resume, dialect);
     recovery.wait_for = scenario.operators.front().name;
-    for (oper::Step& step : scenario.operators.front().steps)
+    for (oper::PlanStep& step : scenario.operators.front().steps)
       step.error_policy = oper::kStopOnFailure;
     scenario.operators.push_back(recovery);
   }
@@ -180,16 +180,15 @@ CheckTarget generate_target(const std::string& dialect, bool is_timed) {
 constexpr std::uint32_t kConnection = 1'000'000;
 
 // These return what the JSON says, and what is observed.
-std::pair<Json, Json> make_timed_run(const frequency::Backend& backend,
-                                     const std::string& dialect) {
+std::pair<Json, Json> make_timed_run(const timed::Backend& backend, const std::string& dialect) {
   const CheckTarget target = generate_target(dialect, /*is_timed=*/true);
-  frequency::ClusterSource source;  // keeps the nodes running
+  timed::ClusterSource source;  // keeps the nodes running
   cluster::Cluster* cluster = nullptr;
   const auto start = [&](const scenario::Scenario& scenario, std::uint64_t seed) {
     source = backend.start(scenario, seed);
     return [&]() -> cluster::Cluster& { return *(cluster = &source()); };
   };
-  const frequency::TimedScenario timed(target);
+  const timed::TimedScenario timed(target);
   const auto run = run_ordinary(timed, {start, backend.server}, {},
                                 *rc::gen::resize(100, rc::gen::inRange(1u, 100'000u)));
   RC_PRE(run.unchecked.empty());
@@ -258,8 +257,7 @@ std::pair<Json, Json> make_searched_run(const std::string& dialect) {
 TEST(Outcomes, AreWhatAClientFinds) {
   const char* const path = std::getenv("SLOTLAB_SERVER");
   const auto servers = path ? make_servers({cli::load_servers({path})}) : nullptr;
-  const frequency::Backend backend =
-      servers ? servers->make_backend() : frequency::make_model_backend();
+  const timed::Backend backend = servers ? servers->make_backend() : timed::make_model_backend();
   std::map<std::string, int> counts;
   int runs = 0, searched = 0;
   ASSERT_TRUE(rc::check([&] {
@@ -303,7 +301,8 @@ RC_GTEST_PROP(WorstOutcome, IsNoMilderWithMoreFaultsOrAWiderWindow, ()) {
     // With a delay, the runs with a client are only a sample.
     const CheckResult result =
         search_outcomes(load_varied_target({}, variation, dialect, {}), delays, delays == 0);
-    RC_PRE(result.answer.unsearched.empty() && result.answer.status != Status::inconclusive);
+    RC_PRE(result.answer.unsearched.empty() &&
+           result.answer.status != AnalysisStatus::inconclusive);
     return std::pair(result.answer.answer == Answer::fail, static_cast<int>(result.answer.kind()));
   };
   RC_ASSERT(find_worst(narrow) <= find_worst(wide));

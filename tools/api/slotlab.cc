@@ -52,8 +52,8 @@ SearchOptions make_search_options(const CheckOptions& options) {
     throw Error(
         fmt::format("max_delays is {}; expected 0 to {}", *options.max_delays, sim::kMaxDelays));
   }
-  if (options.runs > frequency::kMaxRuns)
-    throw Error(fmt::format("runs is {}; expected 0 to {}", *options.runs, frequency::kMaxRuns));
+  if (options.runs > timed::kMaxRuns)
+    throw Error(fmt::format("runs is {}; expected 0 to {}", *options.runs, timed::kMaxRuns));
   SearchOptions search;
   search.max_delays = options.max_delays;
   search.threads = options.threads;
@@ -73,7 +73,8 @@ AnalysisContext make_context(const CheckOptions& options) {
     latest->seconds = clock.seconds();
     options.on_progress(*latest);
   };
-  context.on_search_progress = [latest, report = context.on_progress](const sim::Progress& now) {
+  context.on_search_progress = [latest,
+                                report = context.on_progress](const sim::ExplorationProgress& now) {
     *latest = {.states = now.states, .depth = now.depth};
     report("");
   };
@@ -91,9 +92,9 @@ Severity to_public(sim::Severity severity) {
   return severity == sim::Severity::documented ? Severity::documented : Severity::permanent;
 }
 
-Report::Status to_public(Status status) {
-  if (status == Status::passed) return Report::Status::passed;
-  return status == Status::failed ? Report::Status::failed : Report::Status::inconclusive;
+Report::Status to_public(AnalysisStatus status) {
+  if (status == AnalysisStatus::passed) return Report::Status::passed;
+  return status == AnalysisStatus::failed ? Report::Status::failed : Report::Status::inconclusive;
 }
 
 PropertyReport make_property_report(const CheckTarget& target, const SearchResult& result,

@@ -180,7 +180,8 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     return parsed;
   }
 
-  scenario::Step make_command_step(const std::string& node, const oper::Command& command) const {
+  scenario::Step make_command_step(const std::string& node,
+                                   const oper::PlanCommand& command) const {
     return {.action =
                 scenario::SendAction{
                     .nodes = {check_node(node)}, .command = command, .has_placeholders = false},
@@ -197,7 +198,7 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
       return is_plain(word) ? word : word.empty() ? "\"\"" : "'_'";
     });
     const scenario::Step step = scenario::parse_step(node + "> " + join_with_spaces(shown), scope_);
-    oper::Command command = std::get<scenario::SendAction>(step.action).command;
+    oper::PlanCommand command = std::get<scenario::SendAction>(step.action).command;
     for (std::size_t i = 0; i < words.size(); ++i) command.args.at(i).text = words[i];
     command.command_text.value = protocol::format_quoted(words);
     return make_command_step(node, command);
@@ -210,7 +211,7 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     const bool is_command = command != nullptr;
     if (is_command) advance(context.sample_round_trip(random_));
     const std::size_t line = add_line(step.text);
-    steps::StepResult result;
+    steps::TimedStepResult result;
     try {
       result = run(step);
     } catch (const cluster::NeedsBinary&) {
@@ -239,7 +240,7 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
                            const std::string& to) {
     const oper::Plan plan = scenario::make_documented_steps(scenario, slot, from, to);
     if (number < kLastMigrationStep) {
-      const oper::Step& step = plan[static_cast<std::size_t>(number - 1)];
+      const oper::PlanStep& step = plan[static_cast<std::size_t>(number - 1)];
       if (step.move) return move_keys(*step.move);
       take(make_command_step(step.to.value, *step.send));
       return;
@@ -308,7 +309,7 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     judged.end = verdict.end;
     judged.unchecked = verdict.unchecked;
     judged.is_complete = verdict.is_complete;
-    const frequency::OrdinaryRun rated = frequency::add_verdict({}, context, judged);
+    const timed::OrdinaryRun rated = timed::add_verdict({}, context, judged);
     if (!rated.unchecked.empty())
       throw InputError("the outcome is unknown; not checked: " + rated.unchecked);
     if (!judged.unchecked_keys.empty() &&

@@ -11,7 +11,7 @@
 namespace slotlab {
 
 // The overall result of an analysis, relative to what the user expects.
-enum class Status : std::uint8_t {
+enum class AnalysisStatus : std::uint8_t {
   passed,
   failed,        // A violation, or a verdict other than the expected one.
   inconclusive,  // A budget was exhausted, a query failed, or the analysis was cancelled.
@@ -23,7 +23,8 @@ inline constexpr double kSearchShare = 0.75;
 // The callbacks run on the calling thread and must not be empty.
 struct AnalysisContext {
   // Receives the statistics of a running state-space search.
-  std::function<void(const sim::Progress&)> on_search_progress = [](const sim::Progress&) {};
+  std::function<void(const sim::ExplorationProgress&)> on_search_progress =
+      [](const sim::ExplorationProgress&) {};
   // Receives a one-line description of any other work in progress, such as "run 12 of 40".
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
   // The processes that share the work; all must make the same call. Null for a single process.

@@ -294,7 +294,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_dialect(command, options.dialect,
               "Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
-  add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
+  add_count(command, "--runs", options.runs, {.min = 1, .max = timed::kMaxRuns},
             "Number of timed runs that estimate each outcome's share (default: 200, on a binary "
             "20, fewer if large), and of the runs of a binary with random timing (default: 50)");
   command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
@@ -349,7 +349,7 @@ void declare(CLI::App& command, CheckOptions& options) {
 
 }  // namespace
 
-void add_check(Program& program) {
+void add_check(CommandRegistry& program) {
   program.add({.name = "check",
                .group = kExploreGroup,
                .description = "Find out whether a migration can lose a slot or a key",

@@ -13,9 +13,9 @@ enum class ExitStatus : int {
   internal = 70,     // A bug in Slotlab.
 };
 
-constexpr ExitStatus to_exit_status(Status status) {
-  if (status == Status::passed) return ExitStatus::success;
-  return status == Status::failed ? ExitStatus::failure : ExitStatus::inconclusive;
+constexpr ExitStatus to_exit_status(AnalysisStatus status) {
+  if (status == AnalysisStatus::passed) return ExitStatus::success;
+  return status == AnalysisStatus::failed ? ExitStatus::failure : ExitStatus::inconclusive;
 }
 
 }  // namespace slotlab::cli

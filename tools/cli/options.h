@@ -34,9 +34,9 @@ struct CommandHelp {
 };
 
 // Registers commands with the argument parser and records the exit status of the one that runs.
-class Program {
+class CommandRegistry {
  public:
-  explicit Program(CLI::App& app) : app_(app) {}
+  explicit CommandRegistry(CLI::App& app) : app_(app) {}
 
   // Adds a command. `declare` binds flags to its options; `run` is called after parsing.
   template <class Options>
@@ -55,17 +55,17 @@ class Program {
   ExitStatus status_ = ExitStatus::success;
 };
 
-void add_check(Program& program);
-void add_compare(Program& program);
-void add_route(Program& program);
-void add_fuzz(Program& program);
-void add_learn(Program& program);
-void add_list(Program& program);
-void add_serve(Program& program);
-void add_show(Program& program);
-void add_step(Program& program);
-void add_crash_points(Program& program);
-void add_test(Program& program);
+void add_check(CommandRegistry& program);
+void add_compare(CommandRegistry& program);
+void add_route(CommandRegistry& program);
+void add_fuzz(CommandRegistry& program);
+void add_learn(CommandRegistry& program);
+void add_list(CommandRegistry& program);
+void add_serve(CommandRegistry& program);
+void add_show(CommandRegistry& program);
+void add_step(CommandRegistry& program);
+void add_crash_points(CommandRegistry& program);
+void add_test(CommandRegistry& program);
 
 unsigned default_thread_count();  // One per CPU, at most 64.
 CLI::Option* add_threads(CLI::App& command, unsigned& threads);

@@ -146,7 +146,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.set_help_flag("-h,--help", "Print this help");
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
-  Program program(app);
+  CommandRegistry program(app);
   add_check(program);
 #ifndef __wasm__  // The WebAssembly module has only `check`.
   for (const auto add : {add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,

@@ -31,12 +31,12 @@ class ClientHarness {
  public:
   explicit ClientHarness(Policy policy, std::vector<ProgramItem> program = {kGet, kGet},
                          bool with_map = true, std::uint8_t reads_from = kUnknownNode) {
-    ClientsSpec spec;
+    ClientsConfig spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
       spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), /*id=*/"", sim::ActorId{i},
                             "127.0.0.1", static_cast<std::uint16_t>(7001 + i)});
     }
-    SessionSpec session;
+    SessionConfig session;
     session.name = "c";
     session.policy = std::move(policy);
     session.program = std::move(program);
@@ -46,7 +46,7 @@ class ClientHarness {
     spec.sessions = {session};
     spec.initial_keys = {"{b}1"};
     spec.max_redirects = 100;
-    clients_ = std::make_unique<Clients>(std::make_shared<const ClientsSpec>(std::move(spec)));
+    clients_ = std::make_unique<Clients>(std::make_shared<const ClientsConfig>(std::move(spec)));
   }
 
   // Takes the step whose label starts with `prefix` and returns the requests sent in that event.
@@ -101,7 +101,7 @@ class ClientHarness {
   }
 
   bool is_finished() const { return clients_->is_finished(0); }
-  const Session& session() const { return clients_->state().sessions[0]; }
+  const SessionState& session() const { return clients_->state().sessions[0]; }
   bool is_violated() const { return !clients_->state().wrong_replies.empty(); }
 
  private:
@@ -380,14 +380,14 @@ TEST(Client, DetectsNonLinearizableReply) {
 
 TEST(Clients, AbandonsAWriteOnceAndKeepsItPending) {
   const auto make_clients = [](const ProgramItem& item) {
-    ClientsSpec spec;
+    ClientsConfig spec;
     spec.nodes = {{"A", /*id=*/"", sim::ActorId{0}, "127.0.0.1", 7001}};
     spec.linked_nodes = {sim::ActorId{0}};
-    SessionSpec& session = spec.sessions.emplace_back();
+    SessionConfig& session = spec.sessions.emplace_back();
     session.policy = get_policy("resending");
     session.program = {item};
     session.slot_map[3300] = 0;
-    return Clients(std::make_shared<const ClientsSpec>(std::move(spec)));
+    return Clients(std::make_shared<const ClientsConfig>(std::move(spec)));
   };
   const auto find_last_step = [](const Clients& clients) {
     std::vector<sim::EnabledStep> steps;

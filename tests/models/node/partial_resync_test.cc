@@ -257,7 +257,7 @@ TEST(ReplicaDump, MissingFileLeavesNoHistory) {
   Server a1(A1);
   a1.configure().persist_keys = false;
   a1.reboot();
-  EXPECT_TRUE(a1.memory().history == History{});
+  EXPECT_TRUE(a1.memory().history == ReplicationHistory{});
 }
 
 // Model only: save_dump().

@@ -24,15 +24,15 @@ constexpr ActorId kB{1};
 constexpr ActorId kOperator{2};
 const std::string kIdOfB(40, 'b');
 
-Step make_send_step(const std::string& label, ActorId target, ErrorPolicy policy = {}) {
-  Step step = make_setslot_step(target == kA ? "A" : "B", 7, "NODE", "B");
+PlanStep make_send_step(const std::string& label, ActorId target, ErrorPolicy policy = {}) {
+  PlanStep step = make_setslot_step(target == kA ? "A" : "B", 7, "NODE", "B");
   step.label.value = label;
   step.error_policy = policy;
   return step;
 }
 
-Step make_move_step(const std::string& label, ErrorPolicy policy = {}) {
-  Step step = make_migrate_step(7, "A", "B");
+PlanStep make_move_step(const std::string& label, ErrorPolicy policy = {}) {
+  PlanStep step = make_migrate_step(7, "A", "B");
   step.label.value = label;
   step.error_policy = policy;
   return step;
@@ -83,7 +83,7 @@ void poll_dependency(Operator& op, Operator& other) {
 
 TEST(Operator, WaitsForProgressOfAnotherOperator) {
   for (const std::uint16_t required_steps : {std::uint16_t{1}, std::uint16_t{0}}) {
-    Step dependent = make_send_step("late", kA);
+    PlanStep dependent = make_send_step("late", kA);
     dependent.wait_for.emplace().value = required_steps == 0 ? "other" : "4";
     Operator op = make_operator({dependent});
     Operator other = make_operator({make_send_step("4", kB), make_send_step("5", kB)});
@@ -101,7 +101,7 @@ TEST(Operator, WaitsForProgressOfAnotherOperator) {
 }
 
 TEST(Plan, DerivesTextAndSlotsFromArguments) {
-  const Command command = *make_command_step("A", {"SET", key_arg("{foo} bar"), ""}).send;
+  const PlanCommand command = *make_command_step("A", {"SET", key_arg("{foo} bar"), ""}).send;
   EXPECT_EQ(command.command_text.value, "SET \"{foo} bar\" \"\"");
   EXPECT_EQ(command.slots, (std::vector<protocol::SlotRange>{{12182, 12182}}));
 }
@@ -321,7 +321,7 @@ TEST(Operator, RejectsInvalidPlans) {
                std::invalid_argument);
   EXPECT_THROW(make_operator({make_send_step("1", kA, {.max_retries = 255})}),
                std::invalid_argument);
-  Step both = make_send_step("1", kA);
+  PlanStep both = make_send_step("1", kA);
   both.move = MigrateKeys{};
   EXPECT_THROW(make_operator({both}), std::invalid_argument);
   EXPECT_TRUE(make_operator({}).is_done());
@@ -423,8 +423,8 @@ TEST(OperatorInSystem, ResendsAfterDroppedReply) {
 
 Condition condition(const char* text) { return parse_condition(text).value(); }
 
-Step make_conditional_step(const std::string& label, const char* earlier, const char* text) {
-  Step out = make_send_step(label, kB);
+PlanStep make_conditional_step(const std::string& label, const char* earlier, const char* text) {
+  PlanStep out = make_send_step(label, kB);
   out.only_if = OnlyIf{.step = {earlier}, .condition = condition(text)};
   return out;
 }
@@ -499,7 +499,7 @@ TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
 }
 
 TEST(Operator, PollsUntilReplyMatches) {
-  Step wait = make_send_step("wait", kA, {.max_retries = 2});
+  PlanStep wait = make_send_step("wait", kA, {.max_retries = 2});
   wait.until = condition("is 0");
   Operator op = make_operator({wait, make_send_step("4", kB)});
   step(op, Reply::integer(2));

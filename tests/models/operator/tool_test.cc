@@ -15,7 +15,7 @@ namespace slotlab::oper {
 namespace tool_test {
 
 constexpr std::uint8_t kA = 0, kB = 1;
-const NodeSnapshot kHealthy{.replied = true, .master = true, .keys = 0, .slots = {}};
+const NodeReport kHealthy{.replied = true, .master = true, .keys = 0, .slots = {}};
 
 Tool make_tool(ToolKind kind, ToolVersion version = ToolVersion::redis_cli_7_0) {
   Tool tool;
@@ -32,8 +32,8 @@ Tool make_tool(ToolKind kind, ToolVersion version = ToolVersion::redis_cli_7_0) 
 }
 
 // A owns the slot and is migrating it to B, which is importing it.
-std::vector<NodeSnapshot> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) {
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+std::vector<NodeReport> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) {
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].owns = true;
   snapshots[kA].migrating_to = kB;
   snapshots[kA].keys = keys_a;
@@ -44,7 +44,7 @@ std::vector<NodeSnapshot> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) 
 
 std::vector<std::string> format_steps(const ToolPlan& plan) {
   std::vector<std::string> out;
-  for (const Step& step : plan.steps) {
+  for (const PlanStep& step : plan.steps) {
     std::string text =
         step.move ? "MIGRATE to " + step.move->to.value : step.send->command_text.value;
     for (const std::string_view prefix : {"CLUSTER SETSLOT 3300 ", "CLUSTER "}) {
@@ -102,20 +102,20 @@ TEST(Fix, RedisTribKeepsMigrationDirection) {
 }
 
 TEST(Fix, ClearsMigratingStateOnOwner) {
-  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
+  std::vector<NodeReport> snapshots = open_slot(2, 0);
   snapshots[kB].importing_from = kNoNodeIndex;
   EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)), (Lines{"A STABLE"}));
 }
 
 TEST(Fix, ClearsUnmatchedImportingState) {
-  std::vector<NodeSnapshot> snapshots = open_slot(0, 0);
+  std::vector<NodeReport> snapshots = open_slot(0, 0);
   snapshots[kA].migrating_to = kNoNodeIndex;
   EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)),
             (Lines{"B MIGRATE to A", "B STABLE", "B NODE A", "C NODE A"}));
 }
 
 TEST(Fix, LeavesHealthySlotUnchanged) {
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].owns = true;
   const ToolPlan plan = compute_plan(make_tool(ToolKind::fix), snapshots);
   EXPECT_TRUE(plan.steps.empty());
@@ -125,14 +125,14 @@ TEST(Fix, LeavesHealthySlotUnchanged) {
 // If COUNTKEYSINSLOT gets no reply, redis-cli 7.0.15 reports an error and changes nothing.
 TEST(Fix, FailsIfKeyCountIsMissing) {
   for (const std::uint8_t unresponsive : {kA, kB}) {
-    std::vector<NodeSnapshot> snapshots = open_slot(1, 1);
+    std::vector<NodeReport> snapshots = open_slot(1, 1);
     snapshots[unresponsive].keys.reset();
     const ToolPlan plan = compute_plan(make_tool(ToolKind::fix), snapshots);
     EXPECT_EQ(plan.error, "Can't select a slot owner. Impossible to fix.");
     EXPECT_TRUE(plan.steps.empty());
   }
   // A missing count is harmless if the tool does not need it.
-  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
+  std::vector<NodeReport> snapshots = open_slot(2, 0);
   snapshots[kB].importing_from = kNoNodeIndex;
   snapshots[kA].keys.reset();
   EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)), (Lines{"A STABLE"}));
@@ -140,8 +140,8 @@ TEST(Fix, FailsIfKeyCountIsMissing) {
 
 TEST(Fix, FailsIfListedMasterIsUnreachable) {
   Tool tool = make_tool(ToolKind::fix);
-  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
-  for (NodeSnapshot& each : snapshots) each.listed = true;
+  std::vector<NodeReport> snapshots = open_slot(2, 0);
+  for (NodeReport& each : snapshots) each.listed = true;
   snapshots[2].replied = false;
   EXPECT_NE(compute_plan(tool, snapshots).error.find("a master is unreachable"), std::string::npos);
   EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
@@ -159,7 +159,7 @@ TEST(Fix, FailsIfListedMasterIsUnreachable) {
 // redis-cli sends MIGRATE to the other owners without setting them to importing.
 TEST(Fix, ResolvesMultipleOwnersByKeyCount) {
   Tool tool = make_tool(ToolKind::fix);
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].owns = true;
   snapshots[kA].keys = 1;
   snapshots[kB].keys = 2;
@@ -178,7 +178,7 @@ TEST(Fix, ResolvesMultipleOwnersByKeyCount) {
 TEST(Fix, CoversSlotOfUnreachableOwner) {
   Tool tool = make_tool(ToolKind::fix);
   tool.unreachable_masters = true;
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].replied = false;
   snapshots[kB].importing_from = kA;
   snapshots[kB].keys = 1;
@@ -196,7 +196,7 @@ TEST(Reshard, RejectsOpenSlot) {
 
 TEST(Probe, ParsesMyselfLine) {
   const Tool tool = make_tool(ToolKind::fix);
-  std::vector<NodeSnapshot> snapshots;
+  std::vector<NodeReport> snapshots;
   const std::string b(40, 'b');
   record_probe_reply(tool, 0,
                      std::string(40, 'a') +
@@ -205,13 +205,13 @@ TEST(Probe, ParsesMyselfLine) {
                          " 127.0.0.1:7002@17002 master - 0 0 2 connected 5461-10922\n",
                      0, snapshots);
   record_probe_reply(tool, 1, "", 4, snapshots);
-  EXPECT_EQ(snapshots[kA], (NodeSnapshot{.replied = true,
-                                         .master = true,
-                                         .owns = true,
-                                         .migrating_to = kB,
-                                         .keys = 4,
-                                         .open = true,
-                                         .slots = {}}));
+  EXPECT_EQ(snapshots[kA], (NodeReport{.replied = true,
+                                       .master = true,
+                                       .owns = true,
+                                       .migrating_to = kB,
+                                       .keys = 4,
+                                       .open = true,
+                                       .slots = {}}));
   EXPECT_FALSE(snapshots[kB].replied);
   EXPECT_TRUE(snapshots[kB].listed);
   // The second node's view of other nodes is ignored.
@@ -310,12 +310,12 @@ TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
 TEST(Rebalance, MovesSlotsSequentiallyAndRejectsOpenSlots) {
   Tool tool = make_tool(ToolKind::rebalance);
   tool.use_empty_masters = true;
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].slots = {1, 2, 3};
   const ToolPlan plan = compute_plan(tool, snapshots);
   ASSERT_EQ(plan.error, "");
   std::vector<std::string> sent;
-  for (const Step& step : plan.steps) {
+  for (const PlanStep& step : plan.steps) {
     sent.push_back(step.to.value + " " +
                    (step.move ? "move" : step.send->command_text.value.substr(16)));
   }
@@ -335,7 +335,7 @@ TEST(Reshard, SelectsSlotsOnlyFromSources) {
   Tool tool = make_tool(ToolKind::reshard);
   tool.count = 1;
   tool.sources = {2};
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].slots = {1, 2, 3};
   snapshots[2].slots = {9};
   EXPECT_EQ(compute_plan(tool, snapshots).steps.front().send->command_text.value,
@@ -349,7 +349,7 @@ TEST(Reshard, MigratesAtomicallyOncePerSource) {
   Tool tool = make_tool(ToolKind::reshard, ToolVersion::valkey_cli_9_1_atomic);
   tool.count = 12;
   tool.sources = {kA, 2};
-  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  std::vector<NodeReport> snapshots(3, kHealthy);
   snapshots[kA].slots = {0, 1, 2, 5};
   for (protocol::Slot slot = 100; slot < protocol::kSlots; ++slot) {
     snapshots[slot <= 8000 ? kA : 2].slots.push_back(slot);
@@ -362,7 +362,7 @@ TEST(Reshard, MigratesAtomicallyOncePerSource) {
 TEST(Probe, RecordsAllSlotsForRebalance) {
   Tool tool = make_tool(ToolKind::rebalance);
   EXPECT_EQ(make_probe_steps(tool).size(), 3u);
-  std::vector<NodeSnapshot> snapshots;
+  std::vector<NodeReport> snapshots;
   record_probe_reply(tool, 1,
                      std::string(40, 'b') +
                          " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5-7 9 [9->-" +

@@ -134,12 +134,12 @@ class Properties : public ::testing::Test, public sim::SystemView {
   }
   // Adds one client session that routes to A and allows one redirection per command and one MOVED.
   void add_client(std::vector<client::Args> commands) {
-    client::ClientsSpec spec;
+    client::ClientsConfig spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
       spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), /*id=*/"", ActorId{i},
                             "127.0.0.1", static_cast<std::uint16_t>(7001 + i)});
     }
-    client::SessionSpec session{
+    client::SessionConfig session{
         .name = "c", .policy = {}, .program = {}, .slot_map = {{7, 0}}, .seed_nodes = {0}};
     for (client::Args& args : commands) {
       session.program.push_back({.kind = client::ProgramItem::Kind::commands, .commands = {args}});
@@ -149,7 +149,7 @@ class Properties : public ::testing::Test, public sim::SystemView {
     spec.max_redirects = 1;
     spec.max_moved = 1;
     clients = std::make_unique<client::Clients>(
-        std::make_shared<const client::ClientsSpec>(std::move(spec)));
+        std::make_shared<const client::ClientsConfig>(std::move(spec)));
     modify_roles([](ActorRoles& roles) { roles.clients = kClients; });
   }
   // Makes the client send or resend its command, and delivers `reply` from the addressed node.

@@ -34,7 +34,7 @@ sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::ui
       identities.insert(space.describe(state, entry.action).id);
     RC_ASSERT(identities.size() == successors.entries.size());
     for (std::uint32_t c = 0; c < edge->change_count; ++c) {
-      const sim::Change& change = successors.changes[edge->first_change + c];
+      const sim::ComponentChange& change = successors.changes[edge->first_change + c];
       state[change.component] = change.value;
     }
     RC_ASSERT(state == space.intern_state(world));

@@ -104,16 +104,16 @@ TEST(ScenarioLoad, ReadsOperatorsAndErrorPolicies) {
 
 TEST(ScenarioLoad, ParsesCommandArguments) {
   const Scenario s = load_text(kFull, "full");
-  const oper::Command& importing = *s.operators[0].steps[0].send;
+  const oper::PlanCommand& importing = *s.operators[0].steps[0].send;
   ASSERT_EQ(importing.args.size(), 5u);
   EXPECT_EQ(importing.args[4].kind, oper::CommandArg::Kind::node_id);
   EXPECT_EQ(importing.args[4].text, "A");
   EXPECT_EQ(importing.slots, (std::vector<protocol::SlotRange>{{7, 7}}));
-  const oper::Command& bad = *s.operators[0].steps[2].send;
+  const oper::PlanCommand& bad = *s.operators[0].steps[2].send;
   EXPECT_EQ(bad.args[2].text, "16384");  // single quotes skip validation
   EXPECT_TRUE(bad.slots.empty());
   EXPECT_EQ(s.operators[1].steps[0].send->args[2].kind, oper::CommandArg::Kind::node_address);
-  const oper::Command& migrate = *s.operators[1].steps[1].send;
+  const oper::PlanCommand& migrate = *s.operators[1].steps[1].send;
   EXPECT_EQ(migrate.args[1].kind, oper::CommandArg::Kind::node_address);
   EXPECT_EQ(migrate.args[2].text, "");
   EXPECT_EQ(migrate.slots, (std::vector<protocol::SlotRange>{{12182, 12182}}));

@@ -35,7 +35,7 @@ class PathChecker {
     ASSERT_NE(edge, successors_.entries.end()) << step.event.label.text();
     EXPECT_EQ(space_.describe(state_, step.event.action).text(), step.event.label.text());
     for (std::uint32_t c = 0; c < edge->change_count; ++c) {
-      const Change& change = successors_.changes[edge->first_change + c];
+      const ComponentChange& change = successors_.changes[edge->first_change + c];
       state_[change.component] = change.value;
     }
     ASSERT_EQ(state_, space_.intern_state(world)) << step.event.label.text();

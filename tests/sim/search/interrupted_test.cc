@@ -102,7 +102,7 @@ TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
     for (const os::Stopwatch delay; delay.seconds() < 0.6;) std::this_thread::yield();
   });
   ExploreOptions options{.threads = 3, .parallel_threshold = 1};
-  options.progress = [&, caller = std::this_thread::get_id()](const Progress& progress) {
+  options.progress = [&, caller = std::this_thread::get_id()](const ExplorationProgress& progress) {
     EXPECT_EQ(std::this_thread::get_id(), caller);
     EXPECT_GT(progress.states, 0u);
     ++reports;

@@ -52,7 +52,7 @@ inline ReachableSet explore_all(const std::shared_ptr<const System>& system,
       for (const Successors::Entry& entry : out.entries) {
         State next = state;
         for (std::size_t i = 0; i < entry.change_count; ++i) {
-          const Change& change = out.changes[entry.first_change + i];
+          const ComponentChange& change = out.changes[entry.first_change + i];
           next[change.component] = change.value;
         }
         RC_ASSERT(space.fingerprint(next) == entry.fingerprint);

@@ -13,8 +13,8 @@ const std::vector<protocol::SlotRange> kSlot7 = {{7, 7}}, kSlot8 = {{8, 8}};
 const properties::Violation kUnowned{.property = properties::kSlotHasOwner, .slots = kSlot7[0]};
 
 // A owns slot 7. Each reason is an event of its own.
-History make_history(const std::vector<protocol::Reason>& reasons) {
-  History history = list_initial_reasons({.name = "A", .owner = "A"}, kSlot7[0]);
+ReasonLog make_history(const std::vector<protocol::Reason>& reasons) {
+  ReasonLog history = list_initial_reasons({.name = "A", .owner = "A"}, kSlot7[0]);
   append_range(history, list_initial_reasons({.name = "B", .owner = "A"}, kSlot7[0]));
   for (const protocol::Reason& reason : reasons)
     history.push_back({reason, history.back().event + 1});
@@ -26,7 +26,7 @@ std::vector<std::size_t> list_events(const Chain& chain) {
 }
 
 TEST(Chain, FollowsTheEpochThatWinsAndNoOther) {
-  const History history = make_history({
+  const ReasonLog history = make_history({
       {.effect = Effect::new_epoch, .trigger = Trigger::command, .node = "A", .epoch = 4},
       {.effect = Effect::take_slot, .trigger = Trigger::setslot, .node = "B", .slots = kSlot7},
       {.effect = Effect::take_slot, .trigger = Trigger::setslot, .node = "B", .slots = kSlot8},

@@ -7,12 +7,12 @@ namespace slotlab::fuzz {
 namespace fuzz_test {
 
 TEST(Fuzz, IsInconclusiveIfTheTimeEndsBeforeTheFirstRun) {
-  const RunOptions options{.budget = {.max_seconds = 1e-9}};
+  const FuzzRequest options{.budget = {.max_seconds = 1e-9}};
   while (!options.budget.exhausted()) continue;  // until the clock ticks
   const FuzzResult result = fuzz_generated_scenarios("redis-8", 1, options);
   EXPECT_EQ(result.statistics.runs, 0u);
   EXPECT_EQ(result.stopped_by, sim::StopCause::time);
-  EXPECT_EQ(result.status, Status::inconclusive);
+  EXPECT_EQ(result.status, AnalysisStatus::inconclusive);
 }
 
 }  // namespace fuzz_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace interval_test {
 
 // For a count of 1, the Poisson limits are 0.0253 and 5.572 (Garwood, 1936).
@@ -40,4 +40,4 @@ TEST(Percentage, RoundsIntervalsOutwards) {
 }
 
 }  // namespace interval_test
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

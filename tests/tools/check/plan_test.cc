@@ -23,7 +23,7 @@ Question ask(const Variation& variation, std::optional<std::uint32_t> delays = {
   return prepare_question(std::move(question));
 }
 
-std::string describe(const Job& job) {
+std::string describe(const SearchJob& job) {
   if (job.engine == Engine::timed_runs) return "timed runs";
   if (job.engine != Engine::level) return job.engine == Engine::walks ? "walks" : "exhaustive";
   const Variant& variant = job.variant;
@@ -38,18 +38,18 @@ std::string describe(const Job& job) {
 // `timed_failure` is the outcome of each timed run.
 std::vector<JobResult> follow_plan(const Question& question, const Runner& search,
                                    OutcomeKind timed_failure = OutcomeKind::done) {
-  frequency::Estimate estimate{.runs = std::vector<frequency::OrdinaryRun>(10)};
-  for (frequency::OrdinaryRun& run : estimate.runs) {
+  timed::Estimate estimate{.runs = std::vector<timed::OrdinaryRun>(10)};
+  for (timed::OrdinaryRun& run : estimate.runs) {
     run.failure = run.outcome.permanent = timed_failure;
     if (timed_failure == OutcomeKind::done) continue;
     run.violation = {.property = "slot-has-owner", .kind = Violation::Kind::still_violated};
     run.outcome.unowned_slots = {{7, 7}};
   }
   std::vector<JobResult> results;
-  while (const std::optional<Job> job = choose_next_job(question, results)) {
+  while (const std::optional<SearchJob> job = choose_next_job(question, results)) {
     JobResult result{*job, std::make_shared<const CheckTarget>(
                                make_variant_target(*question.target, job->variant))};
-    if (!job->is_search()) result.estimate = std::make_shared<const frequency::Estimate>(estimate);
+    if (!job->is_search()) result.estimate = std::make_shared<const timed::Estimate>(estimate);
     results.push_back(job->is_search() ? search(std::move(result)) : std::move(result));
   }
   return results;
@@ -62,7 +62,7 @@ Lines list_jobs(const std::vector<JobResult>& results) {
 // Finds nothing. Level N needs work[N], and other jobs fit no budget.
 Runner pretend_levels(const std::vector<std::uint64_t>& work) {
   return [work](JobResult result) {
-    const Job& job = result.job;
+    const SearchJob& job = result.job;
     const bool is_known = job.engine == Engine::level && job.delays < work.size();
     result.search.is_complete = is_known && work[job.delays] <= job.max_work;
     result.search.work = result.search.is_complete ? work[job.delays] : job.max_work;
@@ -152,7 +152,7 @@ TEST(Plan, DoesNotDependOnTheTimedRuns) {
     std::vector<JobResult> results = follow_plan(question, search, timed);
     if (results.back().job.has_brief_delays) results.pop_back();
     return map_to_vector(results, [](const JobResult& each) {
-      const Job& job = each.job;
+      const SearchJob& job = each.job;
       return std::tuple(describe(job), job.max_work, job.min_work, job.max_faults, job.stop_at,
                         job.ignored_properties);
     });

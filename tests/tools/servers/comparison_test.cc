@@ -86,10 +86,10 @@ TEST(Comparison, NewDamageIsWorseAndItsAbsenceIsBetter) {
   EXPECT_EQ(worse.worse[0].rates.name, "lost-keys:family");
   EXPECT_EQ(worse.worse[0].rates.new_runs, worse.worse[0].rates.runs);
   EXPECT_EQ(worse.worse[0].rates.old_runs, 0u);
-  EXPECT_EQ(worse.status(), Status::failed);
+  EXPECT_EQ(worse.status(), AnalysisStatus::failed);
   const DamageComparison better = compare_fakes({make_fake(always, never)});
   EXPECT_EQ(better.better.size(), 1u);
-  EXPECT_EQ(better.status(), Status::passed);
+  EXPECT_EQ(better.status(), AnalysisStatus::passed);
   EXPECT_EQ(compare_fakes({make_fake(always, always)}).further_runs, 0u);
 }
 
@@ -104,7 +104,7 @@ TEST(Comparison, MoreFrequentAndGreaterDamageIsWorse) {
 TEST(Comparison, AnOutageInsteadOfALossIsBetter) {
   const DamageComparison result =
       compare_fakes({make_fake(with_chance(100, "a"), with_chance(100, "a", kOutage))});
-  EXPECT_EQ(result.status(), Status::passed);
+  EXPECT_EQ(result.status(), AnalysisStatus::passed);
   EXPECT_EQ(result.better.size(), 1u);
 }
 
@@ -129,26 +129,26 @@ TEST(Comparison, ManyRacesAreNotWorse) {
 TEST(Comparison, DamageThatDoesNotRecurIsUnknownIfTheOldBinaryNeverHasIt) {
   const Behaviour once = [](std::uint64_t seed) { return with_chance(seed == 1 ? 100 : 0, "")(0); };
   const ExperimentPtr rare = make_fake(with_chance(0, "a"), once);
-  EXPECT_EQ(compare_fakes({rare}).status(), Status::inconclusive);
+  EXPECT_EQ(compare_fakes({rare}).status(), AnalysisStatus::inconclusive);
   const ExperimentPtr known = make_fake(with_chance(100, "a"), with_chance(100, "a"), 1, "known");
-  EXPECT_EQ(compare_fakes({rare, known}).status(), Status::passed);
+  EXPECT_EQ(compare_fakes({rare, known}).status(), AnalysisStatus::passed);
 }
 
 TEST(Comparison, ARunWithoutAVerdictIsNoImprovement) {
   const Behaviour unjudged = [](std::uint64_t) { return Observation{.unchecked = "why"}; };
   const std::vector experiments = {make_fake(with_chance(100, "a"), unjudged)};
-  EXPECT_EQ(compare_fakes(experiments).status(), Status::inconclusive);
+  EXPECT_EQ(compare_fakes(experiments).status(), AnalysisStatus::inconclusive);
   EXPECT_TRUE(compare_fakes(experiments).better.empty());
-  EXPECT_EQ(compare_fakes(experiments, {"run"}).status(), Status::passed);
+  EXPECT_EQ(compare_fakes(experiments, {"run"}).status(), AnalysisStatus::passed);
 }
 
 TEST(Comparison, SharedDamageIsNoVerdict) {
   const Behaviour stopped = [](std::uint64_t) {
     return Observation{.damage = {{{kOutage, 1}}}, .unchecked = "why"};
   };
-  EXPECT_EQ(compare_fakes({make_fake(stopped, stopped)}).status(), Status::inconclusive);
+  EXPECT_EQ(compare_fakes({make_fake(stopped, stopped)}).status(), AnalysisStatus::inconclusive);
   EXPECT_EQ(compare_fakes({make_fake(stopped, with_chance(100, "a"))}).status(),
-            Status::inconclusive);
+            AnalysisStatus::inconclusive);
   EXPECT_EQ(compare_fakes({make_fake(stopped, with_chance(0, "a"))}).better.size(), 1u);
 }
 
@@ -161,8 +161,8 @@ TEST(Comparison, AcceptedDamageCoversMilderKindsOnlyInItsOwnRuns) {
     };
     return make_fake(with_chance(0, "a"), after, 20);
   };
-  EXPECT_EQ(compare_fakes({make(100)}, {"lost-keys:family"}).status(), Status::passed);
-  EXPECT_EQ(compare_fakes({make(30)}, {"lost-keys:family"}).status(), Status::failed);
+  EXPECT_EQ(compare_fakes({make(100)}, {"lost-keys:family"}).status(), AnalysisStatus::passed);
+  EXPECT_EQ(compare_fakes({make(30)}, {"lost-keys:family"}).status(), AnalysisStatus::failed);
   EXPECT_NE(name_damage({.detail = "one assertion"}, ""), name_damage({.detail = "another"}, ""));
 }
 
@@ -170,16 +170,19 @@ TEST(Comparison, AcceptedDamageCoversNoWorseKind) {
   const Behaviour never = with_chance(0, "a");
   const ExperimentPtr outage = make_fake(never, with_chance(100, "a", kOutage), 1, "outage");
   const ExperimentPtr loss = make_fake(never, with_chance(100, "a"), 1, "loss");
-  EXPECT_EQ(compare_fakes({outage}, {"unserved-keys:family"}).status(), Status::passed);
-  EXPECT_EQ(compare_fakes({outage, loss}, {"unserved-keys:family"}).status(), Status::failed);
+  EXPECT_EQ(compare_fakes({outage}, {"unserved-keys:family"}).status(), AnalysisStatus::passed);
+  EXPECT_EQ(compare_fakes({outage, loss}, {"unserved-keys:family"}).status(),
+            AnalysisStatus::failed);
 }
 
 TEST(Comparison, ExcusedDamageOnlyExcusesThatOfTheOtherBinary) {
   const Behaviour excused = [](std::uint64_t) { return Observation{.excused = {{{kLoss, 1}}}}; };
-  EXPECT_EQ(compare_fakes({make_fake(with_chance(0, "a"), excused)}).status(), Status::passed);
-  EXPECT_EQ(compare_fakes({make_fake(excused, with_chance(100, "a"))}).status(), Status::passed);
+  EXPECT_EQ(compare_fakes({make_fake(with_chance(0, "a"), excused)}).status(),
+            AnalysisStatus::passed);
+  EXPECT_EQ(compare_fakes({make_fake(excused, with_chance(100, "a"))}).status(),
+            AnalysisStatus::passed);
   EXPECT_EQ(compare_fakes({make_fake(excused, with_chance(100, "a", kLoss, 2))}).status(),
-            Status::failed);
+            AnalysisStatus::failed);
 }
 
 // A report prints the scenario, and says that `check` repeats the run from it.

@@ -125,10 +125,10 @@ TEST(Binaries, GetUnmodelledPacketsInAReplay) {
         cluster, steps::parse_directed_steps(script, cluster), server().dialect);
     const replay::ReplayResult result = replay::replay_on_servers(
         run.scenario, *run.system, run.actions, server(), {.observes = true});
-    EXPECT_TRUE(std::ranges::any_of(result.observations, [](const replay::Observation& each) {
+    EXPECT_TRUE(std::ranges::any_of(result.observations, [](const replay::ObservedValue& each) {
       return each.field.name == "packets sent to B" && each.value.starts_with("type 4");
     }));
-    const auto* epoch = find_first_if(result.observations, [](const replay::Observation& each) {
+    const auto* epoch = find_first_if(result.observations, [](const replay::ObservedValue& each) {
       return each.node == "B" && each.field == replay::kCurrentEpochField && each.value == "9";
     });
     return epoch == nullptr ? 0 : epoch->event;

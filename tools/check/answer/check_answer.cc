@@ -149,7 +149,7 @@ std::string format_share_of_runs(std::uint64_t count, std::uint64_t runs) {
 
 CheckAnswer make_answer(const Finding& failure) {
   return {.answer = Answer::fail,
-          .status = Status::failed,
+          .status = AnalysisStatus::failed,
           .findings = {failure},
           .names_outcome = failure.names_outcome};
 }
@@ -163,7 +163,7 @@ CheckAnswer make_answer(const CheckTarget& target, const SearchResult& result) {
                      .stop = result.stop};
   if (result.answer > Answer::pass && result.answer != Answer::fail)
     answer.bound = result.completed_delays();
-  if (result.status == Status::inconclusive) {
+  if (result.status == AnalysisStatus::inconclusive) {
     answer.unchecked = describe_inconclusive(result);
     answer.doubts = list_doubts(target, result);
   } else if (!result.ignored_input.empty()) {
@@ -190,7 +190,7 @@ CheckAnswer make_answer(const CheckTarget& target, const SearchResult& result) {
     if (i == shown && is_goal(property))
       answer.witness = {property.name, result.witness_event, result.witness_table};
   }
-  answer.is_expected = target.has_expectations && result.status == Status::passed;
+  answer.is_expected = target.has_expectations && result.status == AnalysisStatus::passed;
   return answer;
 }
 
@@ -323,8 +323,8 @@ std::size_t find_worst_answer(std::span<const CheckAnswer> answers) {
   SIM_ASSERT(!answers.empty());
   const auto rank = [](const CheckAnswer& brief) {  // The least rank is the worst.
     const auto negate = [](auto value) { return -static_cast<int>(value); };
-    return std::tuple(brief.status != Status::failed, brief.status != Status::inconclusive,
-                      brief.failed_runs.empty(),
+    return std::tuple(brief.status != AnalysisStatus::failed,
+                      brief.status != AnalysisStatus::inconclusive, brief.failed_runs.empty(),
                       negate(brief.told() ? brief.told()->outcome.permanent : OutcomeKind::done),
                       negate(brief.answer), brief.count_delays(),
                       brief.scope.larger ? brief.scope.larger->delays : std::optional(UINT32_MAX));

@@ -21,7 +21,8 @@ struct Witness {
 
 struct CheckAnswer {
   Answer answer = Answer::inconclusive;  // What was found, from best to worst.
-  Status status = Status::inconclusive;  // For the exit status: an expected failure has passed.
+  AnalysisStatus status =
+      AnalysisStatus::inconclusive;      // For the exit status: an expected failure has passed.
   std::string unchecked = {};            // Why that is inconclusive, as a clause; otherwise empty.
   std::vector<std::string> doubts = {};  // All that the check has left open, as clauses.
   std::vector<std::string> unmet = {};   // A clause for each expectation that is not met.

@@ -24,10 +24,10 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
 
 // A loss that was found is the answer even if the search is unfinished; the status shows that.
 Answer choose_answer(const CheckTarget& target, const SearchResult& result) {
-  if (result.status == Status::failed) return Answer::fail;
+  if (result.status == AnalysisStatus::failed) return Answer::fail;
   if (result.documented && result.verdict != sim::Verdict::violated)
     return make_documented_answer(result.documented->outcome.kind());
-  if (result.status == Status::inconclusive) return Answer::inconclusive;
+  if (result.status == AnalysisStatus::inconclusive) return Answer::inconclusive;
   if (const std::optional<std::size_t> shown = find_reported_property_or_witness(result))
     return is_goal(result.search.properties[*shown]) ? Answer::found : Answer::fail;
   const bool is_proof =
@@ -49,12 +49,12 @@ bool may_yet_meet_expectation(const CheckTarget& target, const SearchResult& res
 
 // An unexpected verdict takes precedence over an inconclusive one.
 void compare_with_expected(const CheckTarget& target, SearchResult& result) {
-  result.status = Status::passed;
+  result.status = AnalysisStatus::passed;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
     result.unexpected[i] = !may_yet_meet_expectation(target, result, i);
-    if (result.unexpected[i]) result.status = Status::failed;
-    if (result.status == Status::passed) result.status = Status::inconclusive;
+    if (result.unexpected[i]) result.status = AnalysisStatus::failed;
+    if (result.status == AnalysisStatus::passed) result.status = AnalysisStatus::inconclusive;
   }
 }
 
@@ -62,13 +62,14 @@ void compare_with_expected(const CheckTarget& target, SearchResult& result) {
 
 void draw_conclusions(const CheckTarget& target, SearchResult& result) {
   result.verdict = combine_verdicts(target, result.search.properties);
-  result.status = result.verdict == sim::Verdict::violated ? Status::failed : Status::passed;
-  if (result.verdict == sim::Verdict::inconclusive) result.status = Status::inconclusive;
+  result.status =
+      result.verdict == sim::Verdict::violated ? AnalysisStatus::failed : AnalysisStatus::passed;
+  if (result.verdict == sim::Verdict::inconclusive) result.status = AnalysisStatus::inconclusive;
   result.unexpected.assign(result.search.properties.size(), false);
   if (target.has_expectations) compare_with_expected(target, result);
   // Even an expected counterexample may depend on what the model has ignored.
-  if (!result.ignored_input.empty() && result.status == Status::passed)
-    result.status = Status::inconclusive;
+  if (!result.ignored_input.empty() && result.status == AnalysisStatus::passed)
+    result.status = AnalysisStatus::inconclusive;
   result.answer = choose_answer(target, result);
 }
 

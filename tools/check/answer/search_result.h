@@ -60,7 +60,7 @@ struct SearchResult : SearchFindings {
   // An expected violation has the answer `fail`, but the status `passed`.
   sim::Verdict verdict = sim::Verdict::inconclusive;  // The worst verdict of any property.
   Answer answer = Answer::inconclusive;
-  Status status = Status::inconclusive;  // Determines the exit status.
+  AnalysisStatus status = AnalysisStatus::inconclusive;  // Determines the exit status.
 
   AnswerScope scope;
   std::optional<ProcedureStop> stop;

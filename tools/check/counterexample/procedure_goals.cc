@@ -18,8 +18,8 @@ std::vector<StepEffect> list_step_effects(const scenario::Scenario& scenario) {
   std::vector<StepEffect> effects;
   for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
     const oper::Plan& plan = scenario.operators[i].steps;
-    for (const oper::Step& step : plan) {
-      const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
+    for (const oper::PlanStep& step : plan) {
+      const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::PlanStep& other) {
         return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
       });
       if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
@@ -33,7 +33,7 @@ std::vector<StepEffect> list_step_effects(const scenario::Scenario& scenario) {
 }
 
 std::string describe_missing_effect(const StepEffect& effect) {
-  const oper::Step& step = effect.step;
+  const oper::PlanStep& step = effect.step;
   const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
   const std::string subject = fmt::format("step {} ({})", step.label.value, command);
   if (effect.kind == StepEffect::Kind::joins_nodes) return subject + " joins the nodes in no run";
@@ -65,7 +65,7 @@ class EffectPredicate {
 
   bool operator()(const sim::SystemView& view) const {
     const auto& op = properties::get_operator(view, roles_->operators[effect_.operator_index]);
-    const auto step_index = find_index(op.plan(), effect_.step.label, &oper::Step::label);
+    const auto step_index = find_index(op.plan(), effect_.step.label, &oper::PlanStep::label);
     const std::size_t completed_steps = op.phase();
     if (completed_steps <= step_index.value()) return false;
     // The operator remembers only its latest step. That suffices, as a goal needs only one state.
@@ -138,7 +138,7 @@ void ProcedureGoals::add_to(CheckTarget& variant) const {
   set_properties(std::move(checked), variant);
 }
 
-std::string find_conditional_destination(const oper::Step& step) {
+std::string find_conditional_destination(const oper::PlanStep& step) {
   if (!step.send || !step.only_if || step.send->slots.empty()) return "";
   const std::string action = scenario::find_command_action(*step.send);
   if (action != "NODE" && action != "IMPORT" && action != "MIGRATESLOTS") return "";
@@ -151,9 +151,10 @@ std::string describe_untracked_write(const scenario::Scenario& scenario) {
   static const std::set<std::string> kWrites = {
       "SET",    "SETNX",  "GETSET", "MSET",     "MSETNX", "APPEND",  "INCR",          "DECR",
       "INCRBY", "DECRBY", "RENAME", "RENAMENX", "COPY",   "RESTORE", "RESTORE-ASKING"};
-  const oper::Step* const write = find_command_step(scenario, [](const oper::Command& command) {
-    return kWrites.contains(scenario::find_command_action(command));
-  });
+  const oper::PlanStep* const write =
+      find_command_step(scenario, [](const oper::PlanCommand& command) {
+        return kWrites.contains(scenario::find_command_action(command));
+      });
   if (!write) return {};
   return fmt::format(
       "the key that step {} writes could be lost unnoticed; write it under "

@@ -15,7 +15,7 @@ struct StepEffect {
   };
   Kind kind;
   std::size_t operator_index;
-  oper::Step step;
+  oper::PlanStep step;
 };
 
 // The goals are "a command is refused", "the procedure is done", "a client's command fails", and
@@ -38,7 +38,7 @@ class ProcedureGoals {
 };
 
 // If the step moves a slot, and an `if` may skip it, returns the destination. Otherwise returns "".
-std::string find_conditional_destination(const oper::Step& step);
+std::string find_conditional_destination(const oper::PlanStep& step);
 
 // Describes a step that stores a key, whose loss no property would notice, or returns "".
 std::string describe_untracked_write(const scenario::Scenario& scenario);

@@ -40,7 +40,7 @@ bool RecoveredRun::loses_data() const {
 std::string describe_wait(const oper::Operator& op) {
   const std::optional<std::string> reply = op.excerpt_last_poll();
   if (!reply) return {};
-  const oper::Step& step = op.plan()[op.phase()];
+  const oper::PlanStep& step = op.plan()[op.phase()];
   // An excerpt of CLUSTER NODES says less than the condition that it fails.
   return printable(step.until->tests_view()
                        ? fmt::format("{} does not show \"{}\"", step.to.value,
@@ -52,7 +52,7 @@ std::string describe_stop(const oper::Operator& op) {
   if (op.is_done()) return {};
   std::string place = "before its first step";
   if (op.phase() < op.plan().size()) {  // A user does not know the numbers of a tool's steps.
-    const oper::Step& step = op.plan()[op.phase()];
+    const oper::PlanStep& step = op.plan()[op.phase()];
     place =
         !op.config().tool ? "at step " + oper::quote_label(step.base_label())
         : step.move

@@ -60,7 +60,7 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
     if (tool && tool->version == oper::ToolVersion::valkey_cli_9_1_atomic && !has_migrateslots) {
       return "only Valkey 9 accepts the tool's atomic migration; use --dialect valkey-9";
     }
-    for (const oper::Step& step : target.scenario->operators[i].steps) {
+    for (const oper::PlanStep& step : target.scenario->operators[i].steps) {
       if (!step.send) continue;
       protocol::Command command;
       command.args = binding.resolve(step.send->args);  // Node names become IDs and addresses.

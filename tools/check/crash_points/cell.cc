@@ -13,8 +13,8 @@
 namespace slotlab::crash_points {
 namespace {
 
-EndState to_end_state(OutcomeKind kind) {
-  using enum EndState;
+CellOutcome to_end_state(OutcomeKind kind) {
+  using enum CellOutcome;
   return std::array{done, unfinished, outage, data_loss}.at(static_cast<std::size_t>(kind));
 }
 
@@ -23,43 +23,43 @@ bool is_only_unowned(const Outcome& outcome) {
   return outcome.kind() == OutcomeKind::outage && !outcome.unowned_slots.empty();
 }
 
-std::vector<EndStateCount> count_timed_ends(const frequency::Estimate& estimate) {
+std::vector<CellOutcomeCount> count_timed_ends(const timed::Estimate& estimate) {
   const OutcomeCounts counts = estimate.count_outcomes();
   const OutcomeKind usual = find_most_frequent(counts);
   const auto only_unowned = estimate.count([](auto& run) { return is_only_unowned(run.outcome); });
   const auto unowned = estimate.count([](auto& run) { return !run.outcome.unowned_slots.empty(); });
-  std::vector<EndStateCount> ends;
+  std::vector<CellOutcomeCount> ends;
   for (const auto& [kind, runs] : counts) {
     // Beside an outage or a loss, it is of no interest that other runs are unfinished.
     const bool is_minor = kind == OutcomeKind::unfinished && estimate.count_damaged() > 0;
     if (kind < usual || (kind != usual && is_minor)) continue;
     if (kind == OutcomeKind::outage && runs == only_unowned) {
-      ends.push_back({EndState::no_owner, unowned});
+      ends.push_back({CellOutcome::no_owner, unowned});
     } else {
       ends.push_back({to_end_state(kind), runs});
     }
   }
-  if (unowned > 0 && !contains(ends, EndState::no_owner, &EndStateCount::state))
-    ends.push_back({EndState::no_owner, unowned});
+  if (unowned > 0 && !contains(ends, CellOutcome::no_owner, &CellOutcomeCount::state))
+    ends.push_back({CellOutcome::no_owner, unowned});
   return ends;
 }
 
 // Of the search, a cell has only the worst outcome and any slot without an owner, since `check`
 // does not look for an outcome that is milder than a known one. A failure is named by its own
 // damage, and not by a known risk that the same run has.
-std::vector<EndStateCount> list_ends(const CheckResult& result) {
-  std::vector<EndStateCount> ends;
+std::vector<CellOutcomeCount> list_ends(const CheckResult& result) {
+  std::vector<CellOutcomeCount> ends;
   if (result.estimate) ends = count_timed_ends(*result.estimate);
   const Finding* worst = nullptr;
   for (const Finding& each : result.answer.findings) {
     if (worst == nullptr || each.kind() > worst->kind()) worst = &each;
     if (!each.outcome.unowned_slots.empty() &&
-        !contains(ends, EndState::no_owner, &EndStateCount::state))
-      ends.push_back({EndState::no_owner, 0, each.needs});
+        !contains(ends, CellOutcome::no_owner, &CellOutcomeCount::state))
+      ends.push_back({CellOutcome::no_owner, 0, each.needs});
   }
-  const EndState state = worst ? to_end_state(worst->kind()) : EndState::done;
-  const auto is_milder = [&](const EndStateCount& each) { return each.state < state; };
-  if (state > EndState::done && std::ranges::all_of(ends, is_milder))
+  const CellOutcome state = worst ? to_end_state(worst->kind()) : CellOutcome::done;
+  const auto is_milder = [&](const CellOutcomeCount& each) { return each.state < state; };
+  if (state > CellOutcome::done && std::ranges::all_of(ends, is_milder))
     ends.push_back({state, 0, worst->needs});
   return ends;
 }
@@ -77,7 +77,7 @@ Cell make_cell(const CheckResult& result) {
   SIM_ASSERT(result.search && !result.server);
   const SearchResult& search = *result.search;
   Cell cell{.answer = result.answer,
-            .estimate = result.estimate ? *result.estimate : frequency::Estimate(),
+            .estimate = result.estimate ? *result.estimate : timed::Estimate(),
             .ends = list_ends(result),
             .assumptions = search.assumptions};
   for (const std::string& reason :
@@ -96,7 +96,7 @@ std::vector<Cell> check_cells(std::size_t count,
                               const CellOptions& options, const AnalysisContext& context) {
   SIM_ASSERT(count > 0);
   // Much of a small check is sequential, so each thread takes whole cells. MPI ranks share each.
-  const frequency::TimedScenario timed(make_question(0).target.value());
+  const timed::TimedScenario timed(make_question(0).target.value());
   const sim::Workers workers{context.communicator ? 1 : limit_threads(options.search, timed)};
   std::mutex progress_mutex;
   std::atomic<std::size_t> done = 0;

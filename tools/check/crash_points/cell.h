@@ -13,20 +13,20 @@ namespace slotlab::crash_points {
 
 // The outcomes from the best to the worst, and among them a slot without an owner. A run with such
 // a slot also counts as an outage or a loss of data.
-enum class EndState : std::uint8_t { done, unfinished, outage, no_owner, data_loss };
+enum class CellOutcome : std::uint8_t { done, unfinished, outage, no_owner, data_loss };
 
-struct EndStateCount {
-  EndState state = EndState::done;
+struct CellOutcomeCount {
+  CellOutcome state = CellOutcome::done;
   std::uint64_t runs = 0;  // The timed runs that end in it; 0 if only the search has found it.
   std::optional<std::vector<Need>> needs = {};  // of the search's run, if that is known
 };
 
 struct Cell {
-  CheckAnswer answer = {};            // of the search and the timed runs together
-  frequency::Estimate estimate = {};  // without runs if none were made
+  CheckAnswer answer = {};        // of the search and the timed runs together
+  timed::Estimate estimate = {};  // without runs if none were made
   // The most frequent outcome of the timed runs, if there are any. Then follow their worse ones,
   // and last what only the search has found.
-  std::vector<EndStateCount> ends = {};
+  std::vector<CellOutcomeCount> ends = {};
   std::string unchecked = {};        // Why something worse may be missing, as a clause, or "".
   bool fails_without_fault = false;  // The reported counterexample has none.
   std::vector<scenario::Assumption> assumptions = {};
@@ -40,7 +40,7 @@ Cell make_cell(const CheckResult& result);
 // How the cells of a table are checked.
 struct CellOptions {
   SearchOptions search = {};  // The state limit applies to each cell, and the budget to all.
-  std::uint64_t runs = frequency::kUsualRuns;
+  std::uint64_t runs = timed::kUsualRuns;
   WantedEvidence wants = {};
   // If set, it gets the index and the whole result of each cell, on several threads at once.
   std::function<void(std::size_t, const CheckResult&)> on_result = {};

@@ -29,9 +29,9 @@ std::vector<StepWindow> list_step_windows(const oper::Plan& steps) {
   return windows;
 }
 
-std::vector<CrashKind> list_crash_kinds(const scenario::Scenario& scenario,
-                                        const std::string& process) {
-  using enum CrashKind;
+std::vector<CrashPointKind> list_crash_kinds(const scenario::Scenario& scenario,
+                                             const std::string& process) {
+  using enum CrashPointKind;
   if (!scenario.node(process)) return {abort};
   const std::optional master = Sourced<std::string>{process};
   if (!contains(scenario.nodes, master, &scenario::NodeSpec::replica_of))
@@ -41,10 +41,10 @@ std::vector<CrashKind> list_crash_kinds(const scenario::Scenario& scenario,
 
 std::vector<CrashPoint> list_points_in_windows(const CrashGrid& grid, const std::string& process) {
   std::vector<CrashPoint> points;
-  for (const CrashKind kind : list_crash_kinds(grid.scenario, process)) {
+  for (const CrashPointKind kind : list_crash_kinds(grid.scenario, process)) {
     for (const StepWindow& window : grid.windows) {
       // The operator cannot stop after its last step.
-      if (kind != CrashKind::abort || !window.steps.empty())
+      if (kind != CrashPointKind::abort || !window.steps.empty())
         points.push_back({process, kind, window});
     }
   }
@@ -56,13 +56,13 @@ std::vector<CrashPoint> list_all_points(const CrashGrid& grid) {
   append_range(involved, grid.sources);
   for (const std::string& node : grid.destinations) append_if_absent(involved, node);
   if (grid.sources.empty()) {
-    for (const oper::Step& step : grid.steps()) append_if_absent(involved, step.to.value);
+    for (const oper::PlanStep& step : grid.steps()) append_if_absent(involved, step.to.value);
   }
   std::vector<CrashPoint> points;
   for (const std::string& each : involved) append_range(points, list_points_in_windows(grid, each));
   for (const std::string& node : grid.scenario.node_names()) {
     if (contains(involved, node)) continue;
-    for (const CrashKind kind : list_crash_kinds(grid.scenario, node))
+    for (const CrashPointKind kind : list_crash_kinds(grid.scenario, node))
       points.push_back({node, kind});
   }
   return points;
@@ -114,10 +114,10 @@ CrashGrid make_crash_grid(const CheckTarget& target, const std::optional<std::st
 
 Variation make_point_variation(const CrashPoint& point) {
   Variation variation;
-  variation.abort = point.kind == CrashKind::abort;
-  if (point.kind == CrashKind::permanent) variation.crash = {point.process};
-  if (point.kind == CrashKind::restart) variation.restart = {point.process};
-  if (point.kind == CrashKind::failover) variation.failover = {point.process};
+  variation.abort = point.kind == CrashPointKind::abort;
+  if (point.kind == CrashPointKind::permanent) variation.crash = {point.process};
+  if (point.kind == CrashPointKind::restart) variation.restart = {point.process};
+  if (point.kind == CrashPointKind::failover) variation.failover = {point.process};
   if (point.window) variation.between = point.window->after + "," + point.window->before;
   return variation;
 }

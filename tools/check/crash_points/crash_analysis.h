@@ -12,7 +12,7 @@
 
 namespace slotlab::crash_points {
 
-enum class CrashKind : std::uint8_t {
+enum class CrashPointKind : std::uint8_t {
   abort,      // The operator stops and does not resume.
   permanent,  // A node crashes and stays down.
   restart,    // A node crashes and restarts at any later time.
@@ -20,7 +20,7 @@ enum class CrashKind : std::uint8_t {
 };
 
 // Returns a verb, such as "crashes" in "B crashes".
-constexpr const char* crash_kind_name(CrashKind kind) {
+constexpr const char* crash_kind_name(CrashPointKind kind) {
   constexpr const char* kNames[] = {"stops", "crashes", "restarts", "fails over"};
   return kNames[static_cast<std::size_t>(kind)];
 }
@@ -34,7 +34,7 @@ struct StepWindow {
 
 struct CrashPoint {
   std::string process;  // The name of the operator or node.
-  CrashKind kind = CrashKind::abort;
+  CrashPointKind kind = CrashPointKind::abort;
   std::optional<StepWindow> window = {};  // Unset for a fault at any time.
 };
 

@@ -25,8 +25,8 @@ std::optional<MethodRisk> measure_risk(std::size_t method, std::span<const Cell>
     damaged += cell.estimate.count_damaged();
     runs += cell.estimate.runs.size();
   }
-  const auto [low, high] = frequency::compute_interval(damaged, runs);
-  const frequency::Estimate& first = cells.front().estimate;
+  const auto [low, high] = timed::compute_interval(damaged, runs);
+  const timed::Estimate& first = cells.front().estimate;
   return MethodRisk{method, first.scale_window(low), first.scale_window(high)};
 }
 

@@ -25,7 +25,8 @@ bool precedes(const std::vector<T>& order, const T& first, const T& second) {
 }
 
 std::size_t find_step_index(const oper::Plan& steps, const std::string& label) {
-  const auto labels = map_to_vector(steps, [](const oper::Step& step) { return step.label.value; });
+  const auto labels =
+      map_to_vector(steps, [](const oper::PlanStep& step) { return step.label.value; });
   if (const auto found = find_index(labels, label)) return *found;
   throw InputError(fmt::format("unknown step '{}' in an ordering constraint{}", label,
                                format_name_hint(label, labels)));
@@ -90,7 +91,8 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
                        .runs = runs});
   const SearchResult& check = *answer.search;
   result.check = answer.answer;
-  result.is_blocked = result.check.status == Status::inconclusive && !check.unreached_step.empty();
+  result.is_blocked =
+      result.check.status == AnalysisStatus::inconclusive && !check.unreached_step.empty();
   if (result.check.answer != Answer::fail && !result.is_blocked)
     merge_assumptions(check.assumptions, analysis.assumptions);
 }
@@ -100,7 +102,7 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
   bool excludes_failure = false, admits_success = false, admits_only_proofs = true;
   for (const OrderResult& order : analysis.orders) {
     if (order.is_blocked) continue;
-    const bool fails = order.check.status == Status::failed;
+    const bool fails = order.check.status == AnalysisStatus::failed;
     if (precedes(order.steps, constraint.before, constraint.after)) {
       if (!fails) admits_success = true;
       if (order.check.answer != Answer::pass) admits_only_proofs = false;
@@ -133,12 +135,12 @@ OrderAnalysis analyze_orders(const CheckTarget& target,
     analysis.unchecked.emplace_back("every order reverses the steps between which a fault occurs");
   }
   const auto is_undecided = [](const OrderResult& order) {
-    return order.check.status == Status::inconclusive && !order.is_blocked;
+    return order.check.status == AnalysisStatus::inconclusive && !order.is_blocked;
   };
   if (std::ranges::any_of(analysis.orders, is_undecided)) return analysis;
   const oper::Plan& steps = scenario.operators.front().steps;
-  for (const oper::Step& before : steps) {
-    for (const oper::Step& after : steps) {
+  for (const oper::PlanStep& before : steps) {
+    for (const oper::PlanStep& after : steps) {
       evaluate_constraint({before.label.value, after.label.value}, analysis);
     }
   }

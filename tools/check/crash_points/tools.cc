@@ -71,7 +71,7 @@ void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string
   spec.tool.reset();
   // A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few
   // keys of a scenario reach those states only with a batch size of one.
-  for (oper::Step& step : spec.steps) {
+  for (oper::PlanStep& step : spec.steps) {
     if (step.move) step.move->batch = 1;
   }
 }
@@ -117,7 +117,7 @@ scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
 }
 
 void add_repair(RepairKind kind, scenario::Scenario& scenario) {
-  for (oper::Step& step : scenario.operators.front().steps) {
+  for (oper::PlanStep& step : scenario.operators.front().steps) {
     oper::OnNoReply& on_no_reply = step.error_policy.on_no_reply;
     if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
   }

@@ -83,12 +83,12 @@ RunTable::Row make_message_caption(const RunHistory& history, const RowEvents& r
     if (history.event(position).label.from == sender)
       append_if_absent(receivers, history.event(position).label.to);
   }
-  const Delay::Kind kind = classify_link(*history.find_link(row.positions.front()));
+  const RequiredDelay::Kind kind = classify_link(*history.find_link(row.positions.front()));
   const std::string text = fmt::format("{} {}{} from {}", join_with_and(receivers),
-                                       kind == Delay::Kind::bus ? "hear" : "receive",
+                                       kind == RequiredDelay::Kind::bus ? "hear" : "receive",
                                        receivers.size() == 1 ? "s" : "", sender);
-  if (kind == Delay::Kind::bus) return {"gossip", text};
-  return {kind == Delay::Kind::replication ? "sync" : "data", text};
+  if (kind == RequiredDelay::Kind::bus) return {"gossip", text};
+  return {kind == RequiredDelay::Kind::replication ? "sync" : "data", text};
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ std::optional<protocol::Reason> find_missed_messages(const RunHistory& run, std:
   const auto is_from_master = [&](const sim::LinkSpec* link) {
     return link && system.name(link->from) == promotion.peer &&
            system.name(link->to) == promotion.node &&
-           (classify_link(*link) == Delay::Kind::bus) == (kind == Effect::miss_gossip);
+           (classify_link(*link) == RequiredDelay::Kind::bus) == (kind == Effect::miss_gossip);
   };
   const auto has_link = [&](const std::vector<sim::LinkId>& links) {
     return std::ranges::any_of(links,
@@ -62,8 +62,9 @@ std::optional<protocol::Reason> find_refusal(const RunHistory& run, std::size_t 
       .effect = Effect::refuse, .node = node, .command = run.command_name(sent), .message = error};
 }
 
-History collect_reasons(const RunHistory& run, std::size_t end) {
-  History history = list_initial_reasons(run.roles(), sim::World(run.target().system), run.slot());
+ReasonLog collect_reasons(const RunHistory& run, std::size_t end) {
+  ReasonLog history =
+      list_initial_reasons(run.roles(), sim::World(run.target().system), run.slot());
   for (std::size_t position = 1; position <= end; ++position) {
     const auto add = [&](const std::optional<protocol::Reason>& reason) {
       if (reason) history.push_back({*reason, position});
@@ -88,7 +89,7 @@ History collect_reasons(const RunHistory& run, std::size_t end) {
 std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
                                                const properties::Violation& explained) {
   const Outcome& outcome = run.result().outcome;
-  const History history = collect_reasons(run, run.size());
+  const ReasonLog history = collect_reasons(run, run.size());
   const protocol::SlotRange slots = properties::at_slot(run.roles(), run.slot(), {}).slots.value();
   std::vector<Chain::Sentence> sentences = explain_slot_damage(history, outcome, explained, slots);
   const properties::SlotKeys keys = outcome.keys_of(protocol::key_slot(run.key()));
@@ -110,12 +111,12 @@ std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
 
 }  // namespace
 
-History list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
-                             protocol::SlotClass slot) {
+ReasonLog list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
+                               protocol::SlotClass slot) {
   const auto name = [&](protocol::NodeId id) {
     return id == protocol::kNoNode ? "" : roles.directory[id].name;
   };
-  History history;
+  ReasonLog history;
   for (const sim::ActorId actor : roles.nodes) {
     const node::NodeState& state = properties::node_state(initial, actor);
     const node::DurableState& config = state.config;
@@ -131,9 +132,9 @@ History list_initial_reasons(const properties::ActorRoles& roles, const sim::Sys
   return history;
 }
 
-History list_event_reasons(const sim::System& system, const sim::World::Event& event,
-                           std::size_t position) {
-  History history;
+ReasonLog list_event_reasons(const sim::System& system, const sim::World::Event& event,
+                             std::size_t position) {
+  ReasonLog history;
   const sim::EventId& id = event.label.id;
   if (const std::optional<Effect> effect = find_fault_effect(id.kind))
     history.push_back({{.effect = *effect, .node = id.actor, .peer = id.peer}, position});

@@ -21,9 +21,9 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property);
 
 // For a run that has no list of actions, such as a timed one: the reasons that state what the nodes
 // know about `slot` in `initial`, and those of the event with this 1-based number.
-History list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
-                             protocol::SlotClass slot);
-History list_event_reasons(const sim::System& system, const sim::World::Event& event,
-                           std::size_t position);
+ReasonLog list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
+                               protocol::SlotClass slot);
+ReasonLog list_event_reasons(const sim::System& system, const sim::World::Event& event,
+                             std::size_t position);
 
 }  // namespace slotlab::cause

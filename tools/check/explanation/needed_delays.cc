@@ -23,10 +23,10 @@ class DelayReducer {
     if (try_delays({})) return {actions_, {}};
     delay_everything();
     // A late timer is the last explanation, since a node that runs cannot have one.
-    try_delays(filter_to_vector(delays_, [&](const Delay& each) {
-      return each.kind != Delay::Kind::timers || !contains(target_.roles->nodes, each.from);
+    try_delays(filter_to_vector(delays_, [&](const RequiredDelay& each) {
+      return each.kind != RequiredDelay::Kind::timers || !contains(target_.roles->nodes, each.from);
     }));
-    if (!try_single_actor(&Delay::from)) try_single_actor(&Delay::to);
+    if (!try_single_actor(&RequiredDelay::from)) try_single_actor(&RequiredDelay::to);
     // Removing one delay can make another unnecessary.
     for (std::size_t before = 0; before != delays_.size();) {
       before = delays_.size();
@@ -46,16 +46,18 @@ class DelayReducer {
     }
     for (std::size_t i = 0; i < continuation_.space().system().actor_count(); ++i) {
       const auto actor = static_cast<sim::ActorId>(i);
-      delays_.push_back({Delay::Kind::timers, actor, actor, 0, actions_.size()});
+      delays_.push_back({RequiredDelay::Kind::timers, actor, actor, 0, actions_.size()});
     }
-    std::ranges::stable_sort(delays_, {}, &Delay::to);  // A chunk then has few receivers.
+    std::ranges::stable_sort(delays_, {}, &RequiredDelay::to);  // A chunk then has few receivers.
   }
 
   // Tries to keep only the delays whose `side` (sender or receiver) is one actor. That is the
   // simplest explanation, and remove_chunks() can miss it.
-  bool try_single_actor(sim::ActorId Delay::* side) {
+  bool try_single_actor(sim::ActorId RequiredDelay::* side) {
     for (std::size_t i = 0; i < continuation_.space().system().actor_count(); ++i) {
-      const auto is_of_actor = [&](const Delay& delay) { return sim::index(delay.*side) == i; };
+      const auto is_of_actor = [&](const RequiredDelay& delay) {
+        return sim::index(delay.*side) == i;
+      };
       if (try_delays(filter_to_vector(delays_, is_of_actor))) return true;
     }
     return false;
@@ -64,7 +66,7 @@ class DelayReducer {
   // Removes each block of `count` consecutive delays that the outcome does not need.
   void remove_chunks(std::size_t count) {
     for (std::size_t first = 0; first + count <= delays_.size();) {
-      std::vector<Delay> fewer = delays_;
+      std::vector<RequiredDelay> fewer = delays_;
       const auto begin = fewer.begin() + static_cast<std::ptrdiff_t>(first);
       fewer.erase(begin, begin + static_cast<std::ptrdiff_t>(count));
       if (!try_delays(fewer)) first += count;
@@ -75,12 +77,12 @@ class DelayReducer {
   void shorten(std::size_t index) {
     const std::size_t longest_step = std::bit_floor(actions_.size());
     for (std::size_t step = longest_step; step > 0; step /= 2) {
-      std::vector<Delay> shorter = delays_;
+      std::vector<RequiredDelay> shorter = delays_;
       shorter[index].end -= std::min(step, shorter[index].end);
       if (shorter[index].first < shorter[index].end) try_delays(shorter);
     }
     for (std::size_t step = longest_step; step > 0; step /= 2) {
-      std::vector<Delay> shorter = delays_;
+      std::vector<RequiredDelay> shorter = delays_;
       shorter[index].first += step;
       if (shorter[index].first < shorter[index].end) try_delays(shorter);
     }
@@ -88,7 +90,7 @@ class DelayReducer {
 
   // If a delay lasts until a fault or a recovery, tries to let that occur when the delay begins.
   void move_fault_forward(std::size_t index) {
-    const Delay delay = delays_[index];
+    const RequiredDelay delay = delays_[index];
     const std::vector<sim::Action> original = actions_;
     if (original[delay.end - 1].kind() < sim::ActionKind::fault) return;
     const auto at = [&](std::size_t i) {
@@ -103,7 +105,7 @@ class DelayReducer {
   }
 
   // Keeps `delays` if they suffice for the outcome.
-  bool try_delays(const std::vector<Delay>& delays) {
+  bool try_delays(const std::vector<RequiredDelay>& delays) {
     if (!has_same_outcome_(replay_promptly(target_, continuation_, actions_, delays).run))
       return false;
     delays_ = delays;
@@ -114,7 +116,7 @@ class DelayReducer {
   Continuation& continuation_;  // executes the runs
   std::vector<sim::Action> actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;
-  std::vector<Delay> delays_;
+  std::vector<RequiredDelay> delays_;
 };
 
 // What one delay holds back in a prompt run.
@@ -126,7 +128,7 @@ struct HeldEvent {
 // The first difference from the run without the delay shows what that holds back, and since when.
 HeldEvent find_held_event(const CheckTarget& target, Continuation& continuation,
                           const NeededDelays& needed, std::size_t index, const PromptRun& prompt) {
-  std::vector<Delay> others = needed.delays;
+  std::vector<RequiredDelay> others = needed.delays;
   others.erase(others.begin() + static_cast<std::ptrdiff_t>(index));
   const sim::Run other = replay_promptly(target, continuation, needed.actions, others).run;
   const auto [own, held] = std::ranges::mismatch(prompt.run.actions, other.actions);
@@ -146,13 +148,14 @@ sim::Duration subtract_time(sim::Duration time, sim::Duration part) {
   return {time.us - std::min(time, part).us};
 }
 
-Lateness measure_lateness(const CheckTarget& target, Continuation& continuation, const Delay& delay,
-                          const sim::Run& run, const HeldEvent& held, RunClock::Timers timers) {
+Lateness measure_lateness(const CheckTarget& target, Continuation& continuation,
+                          const RequiredDelay& delay, const sim::Run& run, const HeldEvent& held,
+                          RunClock::Timers timers) {
   const sim::System& system = *continuation.system();
   const sim::Stepper& stepper = continuation.scheduler().stepper();
   RunClock clock(target, continuation, timers);
   for (std::size_t i = 0; i < held.first; ++i) clock.take(run.actions[i]);
-  const bool is_timer = delay.kind == Delay::Kind::timers;
+  const bool is_timer = delay.kind == RequiredDelay::Kind::timers;
   sim::Duration due = clock.now();
   if (is_timer && held.action) due = clock.find_deadline(*held.action).value_or(due);
   // A node pings each other at least twice in a node timeout. SOURCE: Redis 7.0.15, clusterCron.
@@ -182,7 +185,7 @@ Lateness measure_lateness(const CheckTarget& target, Continuation& continuation,
 
 // Returns the number of events after which a message that the delay holds to its end is on its way.
 std::size_t locate_late_message(Continuation& continuation, const std::vector<sim::Action>& actions,
-                                const Delay& delay) {
+                                const RequiredDelay& delay) {
   const std::vector<sim::LinkSpec>& links = continuation.system()->spec().links;
   std::map<sim::LinkId, std::size_t> busy_since;
   continuation.restart();
@@ -202,7 +205,7 @@ std::size_t locate_late_message(Continuation& continuation, const std::vector<si
 
 // Whether the delay has to last until a periodic heartbeat, which can be a whole period away.
 bool awaits_heartbeat(const CheckTarget& target, Continuation& continuation,
-                      const std::vector<sim::Action>& actions, const Delay& delay) {
+                      const std::vector<sim::Action>& actions, const RequiredDelay& delay) {
   RunClock clock(target, continuation);
   bool is_heartbeat = false;
   for (const sim::Action action : std::span(actions).first(delay.end)) {
@@ -212,15 +215,16 @@ bool awaits_heartbeat(const CheckTarget& target, Continuation& continuation,
   return is_heartbeat;
 }
 
-Need::Kind classify_need(const CheckTarget& target, const Delay& delay, const Lateness& late) {
+Need::Kind classify_need(const CheckTarget& target, const RequiredDelay& delay,
+                         const Lateness& late) {
   using enum Need::Kind;
   if (late.time < kMaxRaceTime) return late.is_lost && late.passes_command ? lost_packets : race;
-  if (delay.kind != Delay::Kind::timers) return late_message;
+  if (delay.kind != RequiredDelay::Kind::timers) return late_message;
   if (!contains(target.roles->nodes, delay.from)) return slow_operator;
   return late.has_run ? no_times : stalled_node;
 }
 
-Need::Subject select_subject(const CheckTarget& target, const Delay& delay) {
+Need::Subject select_subject(const CheckTarget& target, const RequiredDelay& delay) {
   using enum Need::Subject;
   if (!contains(target.roles->nodes, delay.from)) return command;
   return std::array{gossip, replication, keys, command, timer}.at(
@@ -242,7 +246,7 @@ std::vector<Need> measure_needs(const CheckTarget& target, Continuation& continu
   const PromptRun prompt = replay_promptly(target, continuation, needed.actions, needed.delays);
   std::vector<Need> needs;
   for (std::size_t i = 0; i < needed.delays.size(); ++i) {
-    const Delay& delay = needed.delays[i];
+    const RequiredDelay& delay = needed.delays[i];
     const HeldEvent held = find_held_event(target, continuation, needed, i, prompt);
     const auto measure = [&](RunClock::Timers timers) {
       return measure_lateness(target, continuation, delay, prompt.run, held, timers);
@@ -258,7 +262,7 @@ std::vector<Need> measure_needs(const CheckTarget& target, Continuation& continu
              std::tie(own.kind, own.subject, own.from);
     });
     if (need == nullptr) need = &needs.emplace_back(own);
-    if (delay.kind != Delay::Kind::timers) need->to.push_back(system.name(delay.to));
+    if (delay.kind != RequiredDelay::Kind::timers) need->to.push_back(system.name(delay.to));
     need->first = std::min(need->first, own.first);
     need->end = std::max(need->end, delay.end);
     need->least = std::max(need->least, least.time);

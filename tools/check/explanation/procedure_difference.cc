@@ -20,7 +20,7 @@ struct MigrationStep {
   std::string source, destination;
 };
 
-std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
+std::optional<MigrationStep> parse_migration_step(const oper::PlanStep& step) {
   if (step.move) {  // A step either moves all keys of a slot, or sends one command to `step.to`.
     return MigrationStep{step.move->slot.value, "MIGRATE", step.move->from.value,
                          step.move->to.value};
@@ -44,7 +44,7 @@ std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
 bool is_documented_step(const oper::Plan& plan, std::size_t index) {
   const auto step = parse_migration_step(plan[index]);
   if (!step || step->action != "NODE") return step.has_value();
-  return std::ranges::any_of(plan, [&](const oper::Step& each) {
+  return std::ranges::any_of(plan, [&](const oper::PlanStep& each) {
     const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
     return other && other->slot == step->slot && other->destination == step->destination;
   });
@@ -85,7 +85,7 @@ class MigrationComparer {
   static constexpr std::size_t kSteps = 5;  // step 6 (NODE on the other masters) is not compared
 
   // Returns the number of the step in the documented procedure, or 0.
-  std::size_t find_number(const oper::Step& step) const {
+  std::size_t find_number(const oper::PlanStep& step) const {
     const auto parsed = parse_migration_step(step);
     if (!parsed || parsed->slot != slot_ || parsed->destination != destination_) return 0;
     if (parsed->action == "IMPORTING") return 1;
@@ -95,7 +95,7 @@ class MigrationComparer {
     return step.to.value == source_ ? 5 : 0;
   }
 
-  oper::Step make_step(std::size_t number) const {
+  oper::PlanStep make_step(std::size_t number) const {
     if (number == 1) return oper::make_setslot_step(destination_, slot_, "IMPORTING", source_);
     if (number == 2) return oper::make_setslot_step(source_, slot_, "MIGRATING", destination_);
     if (number == 3) return oper::make_migrate_step(slot_, source_, destination_);
@@ -141,7 +141,7 @@ class MigrationComparer {
       for (std::size_t earlier = 1; earlier < number; ++earlier) {
         if (indices_[earlier]) index = std::max(index, *indices_[earlier] + 1);
       }
-      oper::Step step = make_step(number);
+      oper::PlanStep step = make_step(number);
       step.label.value = fmt::format("added {} (slot {})", number, slot_);
       // The steps that were inserted earlier have lower numbers, and so precede it.
       change.plan.insert(change.plan.begin() + static_cast<std::ptrdiff_t>(index + names.size()),
@@ -176,7 +176,7 @@ std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot s
   PlanChange change{.plan = plan};
   std::vector<std::string> differences;
   for (const auto& [action, index] : indices) {
-    oper::Step& step = change.plan[index];
+    oper::PlanStep& step = change.plan[index];
     const std::string& peer =
         plan[indices.at(action == "IMPORTING" ? "MIGRATING" : "IMPORTING")].to.value;
     const std::string named = step.send->args[4].text;  // CLUSTER SETSLOT slot action peer

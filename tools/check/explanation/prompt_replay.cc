@@ -25,9 +25,9 @@ PendingEvent classify_first_choice(const std::vector<sim::Choice>& choices) {
   return is_delivery ? PendingEvent::message : PendingEvent::timer;
 }
 
-bool holds_timers(const std::vector<Delay>& active, sim::ActorId actor) {
-  return std::ranges::any_of(active, [&](const Delay& delay) {
-    return delay.kind == Delay::Kind::timers && delay.to == actor;
+bool holds_timers(const std::vector<RequiredDelay>& active, sim::ActorId actor) {
+  return std::ranges::any_of(active, [&](const RequiredDelay& delay) {
+    return delay.kind == RequiredDelay::Kind::timers && delay.to == actor;
   });
 }
 
@@ -40,14 +40,17 @@ class PromptReplay {
         stepper_(scheduler_.stepper()),
         clock_(target, continuation) {}
 
-  PromptRun run(const std::vector<sim::Action>& actions, const std::vector<Delay>& delays) && {
+  PromptRun run(const std::vector<sim::Action>& actions,
+                const std::vector<RequiredDelay>& delays) && {
     result_.sizes = {0};
     for (std::size_t i = 0; i < actions.size(); ++i) {
       const sim::Action next = actions[i];
       if (next.kind() == sim::ActionKind::step && early_steps_[next.actor()] > 0) {
         --early_steps_[next.actor()];
       } else {
-        const auto is_active = [&](const Delay& each) { return each.first <= i && i < each.end; };
+        const auto is_active = [&](const RequiredDelay& each) {
+          return each.first <= i && i < each.end;
+        };
         run_pending(filter_to_vector(delays, is_active), next);
         if (is_enabled(next)) take(next);
       }
@@ -66,7 +69,7 @@ class PromptReplay {
 
   // Takes what precedes `next`. The scheduler skips what is suspended: the delayed links, and the
   // timers that come after `next`.
-  void run_pending(const std::vector<Delay>& active, sim::Action next) {
+  void run_pending(const std::vector<RequiredDelay>& active, sim::Action next) {
     suspend_links(active);
     std::set<sim::Fingerprint> commanded;  // An operator can repeat a command that fails.
     for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
@@ -85,9 +88,9 @@ class PromptReplay {
     }
   }
 
-  void suspend_links(const std::vector<Delay>& active) {
+  void suspend_links(const std::vector<RequiredDelay>& active) {
     state().suspended.clear();
-    for (const Delay& delay : active) {
+    for (const RequiredDelay& delay : active) {
       // Links are sorted by sender and receiver. A scan would be quadratic while all are delayed.
       const auto get_ends = [](const sim::LinkSpec& link) { return std::pair(link.from, link.to); };
       for (const auto& link :
@@ -105,7 +108,8 @@ class PromptReplay {
 
   // Whether `timer` expires before `next` and is not delayed. Commands, faults and heartbeats can
   // occur at once, so this is only possible if `next` is a timer too.
-  bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const {
+  bool fires_first(sim::Action timer, sim::Action next,
+                   const std::vector<RequiredDelay>& active) const {
     const std::optional<sim::Duration> deadline = clock_.find_deadline(timer);
     return deadline && clock_.find_deadline(next) && timer != next &&
            !holds_timers(active, timer.actor()) && *deadline < clock_.find_time(next);
@@ -117,7 +121,7 @@ class PromptReplay {
 
   // An operator can start at any time, and then sends each command as soon as it has a reply. It
   // waits for a node that is silent, and between the attempts of a step.
-  bool take_command(const std::vector<Delay>& active) {
+  bool take_command(const std::vector<RequiredDelay>& active) {
     for (const sim::ActorId id : operators_) {
       const oper::Operator& op = get_operator(state(), id);
       if (op.phase() == 0 || holds_timers(active, id)) continue;
@@ -164,20 +168,22 @@ class PromptReplay {
 
 }  // namespace
 
-Delay::Kind classify_link(const sim::LinkSpec& link) {
+RequiredDelay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
-    return Delay::Kind::bus;  // A node sends on its own bus connection, and replies on its peer's.
-  if (link.stream == protocol::kAbandoned) return Delay::Kind::command;
-  return link.stream == protocol::kReplication ? Delay::Kind::replication : Delay::Kind::connection;
+    return RequiredDelay::Kind::bus;  // A node sends on its own bus connection, and replies on its
+                                      // peer's.
+  if (link.stream == protocol::kAbandoned) return RequiredDelay::Kind::command;
+  return link.stream == protocol::kReplication ? RequiredDelay::Kind::replication
+                                               : RequiredDelay::Kind::connection;
 }
 
-bool covers_link(const Delay& delay, const sim::LinkSpec& link) {
+bool covers_link(const RequiredDelay& delay, const sim::LinkSpec& link) {
   return delay.from == link.from && delay.to == link.to && delay.kind == classify_link(link);
 }
 
 PromptRun replay_promptly(const CheckTarget& target, Continuation& continuation,
                           const std::vector<sim::Action>& actions,
-                          const std::vector<Delay>& delays) {
+                          const std::vector<RequiredDelay>& delays) {
   return PromptReplay(target, continuation).run(actions, delays);
 }
 

@@ -12,15 +12,15 @@ namespace slotlab {
 
 // Holds back one kind of message between two actors, the timers of a node, or the commands of an
 // operator.
-struct Delay {
+struct RequiredDelay {
   enum class Kind : std::uint8_t { bus, replication, connection, command, timers };
   Kind kind = Kind::bus;
   sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
   std::size_t first = 0, end = 0;  // The events with an index in [first, end) overtake it.
 };
 
-Delay::Kind classify_link(const sim::LinkSpec& link);
-bool covers_link(const Delay& delay, const sim::LinkSpec& link);
+RequiredDelay::Kind classify_link(const sim::LinkSpec& link);
+bool covers_link(const RequiredDelay& delay, const sim::LinkSpec& link);
 
 struct PromptRun {
   sim::Run run;
@@ -34,11 +34,11 @@ struct PromptRun {
 // out. Uses the scheduler of `continuation`, but not its state. REQUIRES: as for RunClock.
 PromptRun replay_promptly(const CheckTarget& target, Continuation& continuation,
                           const std::vector<sim::Action>& actions,
-                          const std::vector<Delay>& delays);
+                          const std::vector<RequiredDelay>& delays);
 
 struct NeededDelays {
   std::vector<sim::Action> actions;  // The given ones, in which a fault may have moved forward.
-  std::vector<Delay> delays;
+  std::vector<RequiredDelay> delays;
 };
 
 // Returns delays with which replay_promptly() has the same outcome, and none of which can be left

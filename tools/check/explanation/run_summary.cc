@@ -62,7 +62,7 @@ Finding::Link make_chain_link(const RunHistory& history, const cause::Chain::Sen
 // If the last event of a run resolves a collision, says who takes which config epoch, and why.
 std::string describe_final_collision(const CheckTarget& target, const sim::Run& run) {
   sim::World world(target.system);
-  cause::History last;
+  cause::ReasonLog last;
   for (const sim::Action action : run.actions)
     last = cause::list_event_reasons(*target.system, world.take(action, sim::TraceLevel::notes), 0);
   const auto* const change = find_by(last, &protocol::Reason::effect, protocol::Effect::new_epoch);
@@ -225,8 +225,8 @@ class RunDescriber {
     std::vector<sim::Action> actions = needed.actions;
     const std::vector<sim::Duration> times =
         list_times(target_, classifier_.continuation(), actions);
-    for (const Delay& delay : needed.delays) {
-      if (delay.kind != Delay::Kind::timers || !contains(target_.roles->nodes, delay.from))
+    for (const RequiredDelay& delay : needed.delays) {
+      if (delay.kind != RequiredDelay::Kind::timers || !contains(target_.roles->nodes, delay.from))
         continue;
       const auto end = std::ranges::lower_bound(times, times[delay.end]) - times.begin();
       const auto command =

@@ -64,7 +64,7 @@ struct WalkSummary {  // the combined results of one or more searches
 };
 
 // Executes random runs (walks), until one has a violation of at least options.fail_on.
-SearchFindings search_walks(const CheckTarget& target, const RunOptions& options) {
+SearchFindings search_walks(const CheckTarget& target, const FuzzRequest& options) {
   BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
                                     .max_total_work = UINT64_MAX,
                                     .max_walks = options.runs,
@@ -81,7 +81,7 @@ SearchFindings search_walks(const CheckTarget& target, const RunOptions& options
 }
 
 WalkSummary summarize_walks(const CheckTarget& target, const SearchFindings& walked,
-                            const RunOptions& options) {
+                            const FuzzRequest& options) {
   WalkSummary summary;
   summary.statistics = {.runs = walked.bounded->walks,
                         .unsettled_runs = walked.walks.unsettled,
@@ -102,9 +102,9 @@ WalkSummary summarize_walks(const CheckTarget& target, const SearchFindings& wal
 }
 
 // Presents the run as a result of `check`, so that its functions can shrink and explain the run.
-FailureGroup make_finding(CheckTarget scenario, const ViolatingRun& failure,
-                          const RunOptions& options) {
-  FailureGroup finding;
+ViolationGroup make_finding(CheckTarget scenario, const ViolatingRun& failure,
+                            const FuzzRequest& options) {
+  ViolationGroup finding;
   CheckTarget& target = finding.target = std::move(scenario);
   target.has_expectations = false;
   SearchResult& result = finding.result;
@@ -130,25 +130,25 @@ FailureGroup make_finding(CheckTarget scenario, const ViolatingRun& failure,
 
 // Copies all of `summary` except its failures to `result`, and sets the status.
 // REQUIRES: result.findings is final.
-void finish_result(const WalkSummary& summary, const RunOptions& options, FuzzResult& result) {
+void finish_result(const WalkSummary& summary, const FuzzRequest& options, FuzzResult& result) {
   result.statistics = summary.statistics;
   result.stopped_by = summary.stopped_by;
   result.tolerated = summary.tolerated;
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
   if (!result.findings.empty()) {
-    result.status = Status::failed;
+    result.status = AnalysisStatus::failed;
     return;
   }
   result.coverage_gap = summary.unchecked;
   const bool has_ended_normally = !summary.stopped_by || summary.stopped_by == sim::StopCause::time;
   if (has_ended_normally && summary.statistics.runs > 0 && result.coverage_gap.empty()) {
-    result.status = Status::passed;
+    result.status = AnalysisStatus::passed;
   }
 }
 
 // Executes the runs on the calling thread, and resumes them after each violation.
-WalkSummary walk_past_violations(const CheckTarget& target, RunOptions remaining) {
+WalkSummary walk_past_violations(const CheckTarget& target, FuzzRequest remaining) {
   remaining.seed = 1;  // The result then depends only on the scenario.
   WalkSummary total;
   while (remaining.runs > 0 && !total.stopped_by &&
@@ -162,7 +162,7 @@ WalkSummary walk_past_violations(const CheckTarget& target, RunOptions remaining
 }
 
 WalkSummary fuzz_generated_scenario(std::uint64_t scenario_seed, const std::string& dialect,
-                                    const RunOptions& options) {
+                                    const FuzzRequest& options) {
   const auto walk = [&](bool has_fault) {
     const CheckTarget target =
         make_target(make_scenario(generate_scenario(scenario_seed, dialect, has_fault)));
@@ -207,14 +207,14 @@ std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<Violatin
 }
 
 // Makes one finding for a group of failures, from the shortest of its most severe runs.
-FailureGroup make_group_finding(const std::vector<ViolatingRun>& group, const std::string& dialect,
-                                const RunOptions& options) {
+ViolationGroup make_group_finding(const std::vector<ViolatingRun>& group,
+                                  const std::string& dialect, const FuzzRequest& options) {
   const ViolatingRun& example = *std::ranges::min_element(group, {}, [](const ViolatingRun& each) {
     return std::pair(-static_cast<int>(each.severity), each.run.actions.size());
   });
   scenario::Scenario scenario =
       make_scenario(generate_scenario(example.scenario_seed, dialect, example.has_fault));
-  FailureGroup finding = make_finding(make_target(scenario), example, options);
+  ViolationGroup finding = make_finding(make_target(scenario), example, options);
   finding.seed = example.scenario_seed;
   for (const ViolatingRun& each : group) {
     finding.occurrences[each.scenario_seed] = describe_procedure_kinds(
@@ -251,14 +251,14 @@ FuzzResult make_generator_result(const std::string& dialect) {
 }  // namespace
 
 FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
-                                    const RunOptions& options, const AnalysisContext& context) {
+                                    const FuzzRequest& options, const AnalysisContext& context) {
   // Ranks exchange all results of a batch, including its cancellation, so they stop together.
   const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
   WalkSummary total;
   for (std::uint64_t done = 0; done < count && !total.stopped_by;) {
     const std::size_t size =
         std::min<std::uint64_t>(workers.count() * kScenariosPerWorker, count - done);
-    RunOptions walks = options;
+    FuzzRequest walks = options;
     if (!total.failures.empty()) walks.budget = options.budget.scale_time(kSearchShare);
     const std::vector<WalkSummary> batch = sim::run_batch(workers, size, [&](std::size_t i) {
       return fuzz_generated_scenario(options.seed + done + i, dialect, walks);
@@ -273,19 +273,19 @@ FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t co
   FuzzResult result = make_generator_result(dialect);
   const sim::BudgetScope for_all(options.budget, sim::kGraceSeconds);
   auto findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
-    std::optional<FailureGroup> finding;
+    std::optional<ViolationGroup> finding;
     sim::finish_within(options.budget,
                        [&] { finding = make_group_finding(groups[i], dialect, options); });
     return finding;
   });
-  for (std::optional<FailureGroup>& each : findings) {
+  for (std::optional<ViolationGroup>& each : findings) {
     if (each) result.findings.push_back(std::move(*each));
   }
   finish_result(total, options, result);
   if (const std::size_t missing = groups.size() - result.findings.size(); missing > 0) {
     result.coverage_gap =
         fmt::format("no time was left to describe {} of failure", format_count(missing, "kind"));
-    if (result.findings.empty()) result.status = Status::inconclusive;
+    if (result.findings.empty()) result.status = AnalysisStatus::inconclusive;
   }
   return result;
 }

@@ -14,7 +14,7 @@
 
 namespace slotlab::fuzz {
 
-struct RunOptions {
+struct FuzzRequest {
   std::uint64_t seed = 1;                            // Of the first scenario.
   std::uint64_t runs = 64;                           // Per scenario.
   std::uint64_t max_events = 200;                    // Random events per run; at least 1.
@@ -23,11 +23,11 @@ struct RunOptions {
   sim::Budget budget = {};
 };
 
-// A violation of at least the severity RunOptions::fail_on.
-struct FailureGroup {
+// A violation of at least the severity FuzzRequest::fail_on.
+struct ViolationGroup {
   CheckTarget target;      // The scenario, with its expected verdicts removed.
   SearchResult result;     // Has a verdict only for its `selected_property`.
-  std::uint64_t seed = 0;  // Pass it as RunOptions::seed to find the violation again.
+  std::uint64_t seed = 0;  // Pass it as FuzzRequest::seed to find the violation again.
 
   std::string scenario;  // YAML that checks only this property.
   // Maps the seed of each scenario with such a violation to its operations: "reshard + failover".
@@ -44,11 +44,11 @@ struct RunStatistics {
 
 struct FuzzResult {
   // Passed if the search used its run or time budget without a finding, and has no coverage gap.
-  Status status = Status::inconclusive;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
   // If not empty, why the runs may have missed a violation.
   std::string coverage_gap = {};
   std::string title = {}, dialect = {};
-  std::vector<FailureGroup> findings = {};
+  std::vector<ViolationGroup> findings = {};
   std::vector<properties::Violation> tolerated = {};  // Below fail_on; property and severity only.
   RunStatistics statistics = {};
   std::optional<sim::StopCause> stopped_by = {};
@@ -61,6 +61,7 @@ struct FuzzResult {
 // those that need no fault, then those that need one.
 // REQUIRES: `dialect` is known.
 FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
-                                    const RunOptions& options, const AnalysisContext& context = {});
+                                    const FuzzRequest& options,
+                                    const AnalysisContext& context = {});
 
 }  // namespace slotlab::fuzz

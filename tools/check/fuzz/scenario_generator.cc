@@ -85,11 +85,11 @@ oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::stri
   const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
   const std::string &from = procedure.from, &to = procedure.to;
   const bool is_redis = !protocol::find_dialect(dialect)->descends_from(Release::valkey_9);
-  const oper::Step start = oper::make_atomic_start(is_redis, {{slot, slot}}, from, to);
+  const oper::PlanStep start = oper::make_atomic_start(is_redis, {{slot, slot}}, from, to);
   if (procedure.kind == ProcedureKind::atomic_migration) return {start};
   if (is_redis)
     return {start, oper::make_command_step(to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"})};
-  oper::Step cancel = oper::make_command_step(from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
+  oper::PlanStep cancel = oper::make_command_step(from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
   cancel.error_policy.on_error = oper::OnError::proceed;  // it fails if the migration has ended
   return {start, cancel};
 }
@@ -98,8 +98,8 @@ oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::stri
 oper::Plan make_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
   const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
   const std::string &from = procedure.from, &to = procedure.to;
-  const oper::Step importing = oper::make_setslot_step(to, slot, "IMPORTING", from);
-  const oper::Step migrating = oper::make_setslot_step(from, slot, "MIGRATING", to);
+  const oper::PlanStep importing = oper::make_setslot_step(to, slot, "IMPORTING", from);
+  const oper::PlanStep migrating = oper::make_setslot_step(from, slot, "MIGRATING", to);
   switch (procedure.kind) {
     case ProcedureKind::migration:
       return {importing, migrating, oper::make_migrate_step(slot, from, to),

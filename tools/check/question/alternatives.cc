@@ -45,21 +45,20 @@ std::vector<Candidate> list_candidates(const CheckTarget& target,
   return candidates;
 }
 
-frequency::Interval bound_damage(const frequency::Estimate& estimate,
-                                 OutcomeKind least = OutcomeKind::outage) {
-  return frequency::compute_interval(count_damage(estimate, least), estimate.runs.size());
+timed::Interval bound_damage(const timed::Estimate& estimate,
+                             OutcomeKind least = OutcomeKind::outage) {
+  return timed::compute_interval(count_damage(estimate, least), estimate.runs.size());
 }
 
-bool can_finish(const frequency::Estimate& estimate) {
+bool can_finish(const timed::Estimate& estimate) {
   const auto stops = [](const auto& run) { return !run.stop_without_faults.empty(); };
   return !estimate.runs.empty() && estimate.unchecked.empty() && estimate.count(stops) == 0;
 }
 
 // REQUIRES: both have runs.
-bool has_less_damage(const frequency::Estimate& one, const frequency::Estimate& other,
-                     OutcomeKind least) {
+bool has_less_damage(const timed::Estimate& one, const timed::Estimate& other, OutcomeKind least) {
   const auto fails = [](const auto& run) { return run.failure != OutcomeKind::done; };
-  const auto measure_exposure = [&](const frequency::Estimate& each) {
+  const auto measure_exposure = [&](const timed::Estimate& each) {
     return count_damage(each, least) * each.window().us / each.runs.size();
   };
   return bound_damage(one, least).high < bound_damage(other, least).low &&
@@ -69,8 +68,8 @@ bool has_less_damage(const frequency::Estimate& one, const frequency::Estimate& 
 }
 
 // The worst kind of damage in which they differ decides.
-void compare_damage(const frequency::Estimate& own, Alternative& alternative) {
-  const frequency::Estimate& other = alternative.estimate;
+void compare_damage(const timed::Estimate& own, Alternative& alternative) {
+  const timed::Estimate& other = alternative.estimate;
   if (count_damage(own, OutcomeKind::unfinished) > count_damage(own, OutcomeKind::outage))
     alternative.measure = OutcomeKind::unfinished;
   for (const OutcomeKind least :
@@ -89,7 +88,7 @@ void compare_damage(const frequency::Estimate& own, Alternative& alternative) {
 
 // Returns nullopt if the procedure is the documented one, or if that cannot do its work.
 std::optional<Alternative> try_documented_steps(const CheckTarget& target,
-                                                const frequency::Estimate& own,
+                                                const timed::Estimate& own,
                                                 const AlternativeRequest& request,
                                                 const SearchOptions& search,
                                                 const AnalysisContext& context) try {
@@ -101,13 +100,13 @@ std::optional<Alternative> try_documented_steps(const CheckTarget& target,
     return std::nullopt;
   const CheckTarget other = make_target(*documented, target.dialect);
   Alternative alternative{"the documented steps", {}, /*is_documented=*/true};
-  frequency::Estimate& sample = alternative.estimate;
+  timed::Estimate& sample = alternative.estimate;
   // Without a fault, its runs differ too little to be worth more.
   const bool has_faults = !run::list_fault_rules(scenario).empty();
   for (std::uint64_t count = std::min<std::uint64_t>(kFirstRuns, own.runs.size()); count > 0;) {
     const std::uint64_t done = sample.runs.size() + sample.other_runs.size();
-    frequency::Estimate more = frequency::estimate_frequency(
-        other, {count, request.seed + done}, search, context.with_prefix(alternative.name + ": "));
+    timed::Estimate more = timed::estimate_frequency(other, {count, request.seed + done}, search,
+                                                     context.with_prefix(alternative.name + ": "));
     more.runs.insert(more.runs.begin(), sample.runs.begin(), sample.runs.end());
     append_range(more.other_runs, sample.other_runs);
     sample = std::move(more);
@@ -135,13 +134,13 @@ bool can_hit_all_slots(const CheckTarget& target, SearchOptions options,
 
 }  // namespace
 
-std::uint64_t count_damage(const frequency::Estimate& estimate, OutcomeKind least) {
+std::uint64_t count_damage(const timed::Estimate& estimate, OutcomeKind least) {
   return estimate.count([&](const auto& run) {
     return run.failure >= least || run.outcome.kind() >= std::max(least, OutcomeKind::outage);
   });
 }
 
-std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
+std::vector<Alternative> try_alternatives(const CheckTarget& target, const timed::Estimate& own,
                                           const AlternativeRequest& request,
                                           const SearchOptions& search,
                                           const AnalysisContext& context) {
@@ -156,15 +155,15 @@ std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequ
     candidates = list_candidates(target, request);
   const auto can_decide = [&](std::uint64_t runs) {
     return runs > 0 && (!request.varies_server ||
-                        frequency::compute_interval(0, runs).high < bound_damage(own).low);
+                        timed::compute_interval(0, runs).high < bound_damage(own).low);
   };
   const std::uint64_t total = std::min<std::uint64_t>(own.runs.size(), own.spare_runs);
   std::size_t count = candidates.size();
   while (count > 0 && !can_decide(total / count)) --count;
   for (auto& [alternative, other] : std::span(candidates).first(count)) {
     const std::uint64_t runs = total / count;
-    alternative.estimate = frequency::estimate_frequency(
-        other, {runs, request.seed}, search, context.with_prefix(alternative.name + ": "));
+    alternative.estimate = timed::estimate_frequency(other, {runs, request.seed}, search,
+                                                     context.with_prefix(alternative.name + ": "));
     compare_damage(own, alternative);
     alternative.can_hit_all_slots = alternative.is_safer && own.size.slots > 1 &&
                                     scenario::starts_atomic_migration(other.whole()) &&

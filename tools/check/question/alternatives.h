@@ -13,7 +13,7 @@ namespace slotlab {
 struct Alternative {
   std::string name, option;    // "Valkey 9", "--dialect valkey-9"
   bool is_documented = false;  // It has the steps of the manual, and no option.
-  frequency::Estimate estimate = {};
+  timed::Estimate estimate = {};
   // Whether its 95 % interval of `measure` is wholly lower, or higher, and not just because one
   // window is longer. If neither is set, no difference was measured.
   bool is_safer = false, is_riskier = false;
@@ -22,13 +22,13 @@ struct Alternative {
 };
 
 // Counts the runs with at least this outcome. An unfinished one only counts if it fails.
-std::uint64_t count_damage(const frequency::Estimate& estimate, OutcomeKind least);
+std::uint64_t count_damage(const timed::Estimate& estimate, OutcomeKind least);
 
 // Returns the alternatives to which the question applies. The documented steps get runs until they
 // differ or have as many as `own`, the estimate for `target`. The others share that many. With
 // `varies_server`, the last get none if a share would be too small to show that one is safer.
 // REQUIRES: `own` has runs.
-std::vector<Alternative> try_alternatives(const CheckTarget& target, const frequency::Estimate& own,
+std::vector<Alternative> try_alternatives(const CheckTarget& target, const timed::Estimate& own,
                                           const AlternativeRequest& request,
                                           const SearchOptions& search,
                                           const AnalysisContext& context);

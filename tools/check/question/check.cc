@@ -13,13 +13,11 @@
 namespace slotlab {
 namespace {
 
-frequency::RecordedRun record_timed_run(const CheckResult& result,
-                                        const frequency::OrdinaryRun& known) {
-  frequency::RecordedRun run{known};
+timed::RecordedRun record_timed_run(const CheckResult& result, const timed::OrdinaryRun& known) {
+  timed::RecordedRun run{known};
   const auto stop = sim::finish_within(result.question.search.budget, [&] {
-    run =
-        record_ordinary(frequency::TimedScenario(result.target()), select_backend(result.question),
-                        result.estimate->pilot, known, result.question.wants.plot);
+    run = record_ordinary(timed::TimedScenario(result.target()), select_backend(result.question),
+                          result.estimate->pilot, known, result.question.wants.plot);
   });
   if (stop)
     run.story = {{{}, fmt::format("The run was not recorded ({}).", format_stop_cause(*stop))}};
@@ -30,7 +28,7 @@ frequency::RecordedRun record_timed_run(const CheckResult& result,
 bool has_one_migration(const scenario::Scenario& scenario) {
   const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
   const auto migrates = [&](const auto& op) {
-    const auto moves_keys = [](const oper::Step& step) { return step.move.has_value(); };
+    const auto moves_keys = [](const oper::PlanStep& step) { return step.move.has_value(); };
     return !list_planned_moves(scenario, op).empty() || std::ranges::any_of(op.steps, moves_keys);
   };
   return std::ranges::none_of(scenario.operators, recovers) &&
@@ -38,7 +36,7 @@ bool has_one_migration(const scenario::Scenario& scenario) {
 }
 
 // A counterexample has a target of its own, with its epochs, its node IDs and any added client.
-frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisContext& context) {
+timed::Recoveries recover_runs(const CheckResult& result, const AnalysisContext& context) {
   const SearchOptions& options = result.question.search;
   const Finding* const told = result.answer.told();
   std::optional<std::size_t> shown = told ? told->property : std::nullopt;
@@ -49,10 +47,9 @@ frequency::Recoveries recover_runs(const CheckResult& result, const AnalysisCont
     shown = found;
   }
   if (!shown)
-    return frequency::try_recoveries(result.target(), *result.estimate, nullptr, options, context);
-  return frequency::try_recoveries(find_run_target(result.target(), *result.search, *shown), {},
-                                   &*result.search->search.properties[*shown].run, options,
-                                   context);
+    return timed::try_recoveries(result.target(), *result.estimate, nullptr, options, context);
+  return timed::try_recoveries(find_run_target(result.target(), *result.search, *shown), {},
+                               &*result.search->search.properties[*shown].run, options, context);
 }
 
 }  // namespace
@@ -67,7 +64,7 @@ CheckResult answer_question(Question given, const AnalysisContext& plain_context
   const WantedEvidence& wants = question.wants;
   if (wants.comparison && result.search)
     result.comparison = compare_with_documented(result.target(), *result.search, question.search);
-  const std::optional<frequency::OrdinaryRun>& run = result.timed_run;
+  const std::optional<timed::OrdinaryRun>& run = result.timed_run;
   if (run && (wants.any_example || (wants.example && result.tells_timed_run())))
     result.example = record_timed_run(result, *run);
   if (result.example && result.tells_timed_run()) {
@@ -84,7 +81,7 @@ CheckResult answer_question(Question given, const AnalysisContext& plain_context
   return result;
 }
 
-sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
+sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun& run,
                             const std::string& server, std::optional<sim::Severity> fail_on) {
   sim::Trace trace = make_trace(target, sim::kTimedRunDriver);
   trace.settings.resize(1);  // The dialect remains. A timed run has all keys.

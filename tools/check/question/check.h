@@ -19,9 +19,9 @@ struct CheckResult : CheckVerdict {
   std::vector<JobResult> jobs;
 
   // The record of `timed_run`. It has no events if the budget ended before it.
-  std::optional<frequency::RecordedRun> example = {};
+  std::optional<timed::RecordedRun> example = {};
   ProcedureComparison comparison = {};
-  frequency::Recoveries recoveries = {};
+  timed::Recoveries recoveries = {};
   std::vector<Alternative> alternatives = {};
 };
 
@@ -31,7 +31,7 @@ CheckResult answer_question(Question question, const AnalysisContext& context = 
 
 // Returns the trace of a timed run of `target`, with the settings "backend", "answer", "outcome",
 // "cause" and "unchecked". It names a property if the run is a failure.
-sim::Trace make_timed_trace(const CheckTarget& target, const frequency::RecordedRun& run,
+sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun& run,
                             const std::string& server, std::optional<sim::Severity> fail_on);
 
 }  // namespace slotlab

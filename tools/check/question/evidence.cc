@@ -14,11 +14,11 @@ bool is_complete_level(const JobResult& result) {
 // REQUIRES: `result` is an element of `results`, and has `found` for the property.
 KeptRun make_kept_run(JobResults results, const JobResult& result, std::size_t property,
                       const FoundRun& found) {
-  const Job& job = result.job;
+  const SearchJob& job = result.job;
   KeptRun kept{&result, &found, property};
   // A run that a complete level has not found needs more delays than that allows.
   for (const JobResult& earlier : std::span(results.data(), &result)) {
-    const Job& level = earlier.job;
+    const SearchJob& level = earlier.job;
     const bool would_find =
         !level.is_sparse && !level.has_brief_delays &&
         level.max_faults >= count_faults(kept.run()) &&
@@ -75,15 +75,15 @@ bool PropertyEvidence::is_proved() const {
   return !kept && exhaustive_verdict && exhaustive_verdict->verdict != sim::Verdict::inconclusive;
 }
 
-const JobResult* Evidence::find_latest(Engine engine) const {
+const JobResult* SearchEvidence::find_latest(Engine engine) const {
   const auto* const found = find_last_if(results, [&](const JobResult* each) {
     return each->job.engine == engine && !each->job.is_restricted();
   });
   return found ? *found : nullptr;
 }
 
-Evidence gather_evidence(JobResults results, const Variant& variant) {
-  Evidence evidence;
+SearchEvidence gather_evidence(JobResults results, const Variant& variant) {
+  SearchEvidence evidence;
   for (const JobResult& result : results) {
     if (!result.job.is_search() || result.job.variant != variant) continue;
     const SearchRecord& record = result.search;
@@ -160,15 +160,14 @@ std::optional<KeptRun> find_worst_known_risk(const Question& question, JobResult
   return worst;
 }
 
-std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results,
-                                                         bool has_more_masters) {
+std::shared_ptr<const timed::Estimate> find_estimate(JobResults results, bool has_more_masters) {
   const JobResult* const found = find_first_if(results, [&](const JobResult& each) {
     return each.estimate && each.job.variant.has_more_masters == has_more_masters;
   });
   return found ? found->estimate : nullptr;
 }
 
-OutcomeCounts count_failures(const frequency::Estimate* estimate) {
+OutcomeCounts count_failures(const timed::Estimate* estimate) {
   OutcomeCounts counts;
   for (std::size_t i = 0; estimate && i < estimate->runs.size(); ++i)
     ++counts[estimate->runs[i].failure];

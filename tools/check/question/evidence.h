@@ -15,11 +15,11 @@
 namespace slotlab {
 
 struct JobResult {
-  Job job;
+  SearchJob job;
   std::shared_ptr<const CheckTarget> target;  // of the job's variant; null for Question::file
   // Only the member for the job's engine is set.
   SearchRecord search = {};
-  std::shared_ptr<const frequency::Estimate> estimate = {};
+  std::shared_ptr<const timed::Estimate> estimate = {};
   std::optional<ServerResult> server = {};
   std::optional<SearchResult> replayed = {};  // the runs of the model that `server` refers to
 };
@@ -56,7 +56,7 @@ struct PropertyEvidence {
 };
 
 // What the searches of one variant have found.
-struct Evidence {
+struct SearchEvidence {
   std::vector<const JobResult*> results;
   std::vector<PropertyEvidence> properties;  // The target's own. Empty without results.
   std::vector<PropertyEvidence> goals;       // Those of ProcedureGoals, if it has any.
@@ -69,7 +69,7 @@ struct Evidence {
   const JobResult* find_latest(Engine engine) const;
 };
 
-Evidence gather_evidence(JobResults results, const Variant& variant);
+SearchEvidence gather_evidence(JobResults results, const Variant& variant);
 
 // Returns the interrupt, or the limit on time or memory, that has ended a search.
 std::optional<sim::StopCause> find_cancellation(JobResults results);
@@ -84,9 +84,9 @@ std::optional<KeptRun> find_unowned_slot(const Question& question, JobResults re
 std::optional<KeptRun> find_worst_known_risk(const Question& question, JobResults results);
 
 // Returns the timed runs of the cluster with this size, or null.
-std::shared_ptr<const frequency::Estimate> find_estimate(JobResults results, bool has_more_masters);
+std::shared_ptr<const timed::Estimate> find_estimate(JobResults results, bool has_more_masters);
 // Counts the failing timed runs by the outcome of their failure. `estimate` may be null.
-OutcomeCounts count_failures(const frequency::Estimate* estimate);
+OutcomeCounts count_failures(const timed::Estimate* estimate);
 
 // If a timed run fails, omits the last searches, which add masters or a refusal to the question.
 JobResults select_relevant_results(JobResults results);

@@ -25,7 +25,7 @@ bool has_deep_races(const CheckTarget& target) {
   const scenario::Scenario& scenario = *target.scenario;
   if (!has_default_checks(target) || scenario.faults.size() > 1) return true;
   const auto is_independent = [](const scenario::OperatorSpec& op) { return !op.wait_for; };
-  const auto is_failover = [](const oper::Command& command) {
+  const auto is_failover = [](const oper::PlanCommand& command) {
     return scenario::find_command_action(command) == "FAILOVER";
   };
   const std::set<std::string> involved = scenario::list_involved_shards(scenario);
@@ -49,7 +49,7 @@ bool has_deep_failover(const CheckTarget& target) {
 // Whether a step can be repeated or put off without limit, although every node is up.
 bool can_wait_forever(const scenario::Scenario& scenario) {
   return std::ranges::any_of(scenario.operators, [](const scenario::OperatorSpec& op) {
-    return op.wait_for || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+    return op.wait_for || std::ranges::any_of(op.steps, [](const oper::PlanStep& step) {
              return step.wait_for || step.error_policy.max_retries == 0;  // 0 means unlimited
            });
   });
@@ -68,18 +68,18 @@ class Planner {
                   : question.work_share()),
         failures_(list_failures(question, results)) {}
 
-  std::optional<Job> choose() const {
+  std::optional<SearchJob> choose() const {
     if (target_.is_textbook())
       return if_new(
           {.engine = Engine::exhaustive, .max_states = max_states(), .is_required = true});
     if (!target_.obstacle.empty()) return std::nullopt;
-    using Rule = std::optional<Job> (Planner::*)() const;
+    using Rule = std::optional<SearchJob> (Planner::*)() const;
     for (const Rule rule : {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
                             &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,
                             &Planner::complete_level_zero, &Planner::check_termination,
                             &Planner::search_open_cases, &Planner::simplify_runs}) {
       if (find_cancellation(results_)) break;
-      const std::optional<Job> job = (this->*rule)();
+      const std::optional<SearchJob> job = (this->*rule)();
       if (job && is_affordable(*job)) return add_known_facts(limit_work(*job));
     }
     return std::nullopt;
@@ -89,16 +89,16 @@ class Planner {
   // The rules, in their order.
 
   // TCP drops no messages, so a counterexample must not depend on a full link.
-  std::optional<Job> lengthen_links() const {
+  std::optional<SearchJob> lengthen_links() const {
     if (results_.empty() || !results_.back().search.needs_longer_links) return std::nullopt;
-    Job job = results_.back().job;
+    SearchJob job = results_.back().job;
     job.link_capacity = static_cast<std::uint16_t>(std::min<int>(
         8 * results_.back().target->scenario->network.link_capacity(), scenario::kMaxLinkCapacity));
     return job;
   }
 
   // The usual levels go on after a failure, since it need not be the worst or the clearest.
-  std::optional<Job> search_levels() const {
+  std::optional<SearchJob> search_levels() const {
     if (has_final_failure())
       return search_or_sample_levels(make_job_after_failure(), usual_delays());
     if (is_decided({})) return std::nullopt;
@@ -106,12 +106,13 @@ class Planner {
     return search_or_sample_levels({.max_work = unit_}, usual_delays());
   }
 
-  std::optional<Job> search_or_sample_levels(const Job& job, std::uint32_t last) const {
+  std::optional<SearchJob> search_or_sample_levels(const SearchJob& job, std::uint32_t last) const {
     if (auto next = search_levels_that_may_fit(job, last)) return next;
     return sample_incomplete_level(job, last);
   }
 
-  std::optional<Job> search_levels_that_may_fit(const Job& job, std::uint32_t last) const {
+  std::optional<SearchJob> search_levels_that_may_fit(const SearchJob& job,
+                                                      std::uint32_t last) const {
     constexpr std::uint64_t kMinGrowth = 20;
     if (auto next = find_next_level(job, 0)) return next;
     const bool may_fit = kMinGrowth * find_result(make_level(job, 0))->search.work <= job.max_work;
@@ -120,7 +121,7 @@ class Planner {
 
   // The runs of an incomplete level all begin alike, so a sparse level follows it. Most failures
   // need only one of the faults, and a delay just before some node learns something.
-  std::optional<Job> sample_incomplete_level(Job job, std::uint32_t delays) const {
+  std::optional<SearchJob> sample_incomplete_level(SearchJob job, std::uint32_t delays) const {
     const JobResult* const result = find_result(make_level(job, delays));
     if (result && result->search.is_complete) return std::nullopt;
     job.max_faults = 1;
@@ -128,16 +129,16 @@ class Planner {
     return find_next_level(job, delays, /*first=*/delays);
   }
 
-  std::optional<Job> prove() const { return prove_variant({}); }
+  std::optional<SearchJob> prove() const { return prove_variant({}); }
 
   // An exhaustive search is worth trying if the levels were small.
-  std::optional<Job> prove_variant(const Variant& variant) const {
+  std::optional<SearchJob> prove_variant(const Variant& variant) const {
     constexpr std::uint64_t kTrialStates = 200'000;
-    const Evidence evidence = gather(variant);
+    const SearchEvidence evidence = gather(variant);
     if (bound_ || evidence.exhaustive || (expects_damage() && !failures_.empty()) ||
         (is_decided(variant) && target_.search != SearchKind::full))
       return std::nullopt;
-    Job job{.engine = Engine::exhaustive, .variant = variant, .max_states = max_states()};
+    SearchJob job{.engine = Engine::exhaustive, .variant = variant, .max_states = max_states()};
     if (target_.search == SearchKind::full || question_.search.max_states) return if_new(job);
     job.max_work = 3 * unit_;
     job.max_states = unit_ / kWorkPerState;
@@ -152,8 +153,8 @@ class Planner {
   }
 
   // Searches one more level if that is likely to fit, and spends the rest on walks.
-  std::optional<Job> sample_further() const {
-    const Evidence evidence = gather({});
+  std::optional<SearchJob> sample_further() const {
+    const SearchEvidence evidence = gather({});
     if (bound_ || is_decided({}) || evidence.find_latest(Engine::walks)) return std::nullopt;
     const std::uint64_t planned = has_deep_races(target_) ? unit_ : unit_ / 3;
     std::uint64_t left = subtract_work(planned, evidence.work);
@@ -168,10 +169,10 @@ class Planner {
       if (auto job = if_new(make_level({.max_work = left / 2}, kMaxDefaultDelays))) return job;
     }
     // The limit by the work so far lets a small scenario end soon.
-    Job job{.engine = Engine::walks,
-            .max_work = std::min(walk_work, 100 * evidence.work),
-            .orders = find_known_orders(evidence),
-            .seed = unit_};  // A greater budget does not repeat the same walks.
+    SearchJob job{.engine = Engine::walks,
+                  .max_work = std::min(walk_work, 100 * evidence.work),
+                  .orders = find_known_orders(evidence),
+                  .seed = unit_};  // A greater budget does not repeat the same walks.
     if (has_deep_failover(target_)) {
       // Walks build on earlier ones, so a failover needs much work in one order. If work is short,
       // use fewer orders. The first ones vary the epochs, and are always used.
@@ -183,10 +184,10 @@ class Planner {
   }
 
   // If the reduced scenario was small enough for an exhaustive search, the whole one may be too.
-  std::optional<Job> search_whole() const {
+  std::optional<SearchJob> search_whole() const {
     constexpr std::size_t kMaxNodes = 8;
     const Variant whole{.is_whole = true};
-    const Evidence reduced = gather({});
+    const SearchEvidence reduced = gather({});
     const auto lacks_run = [](const PropertyEvidence& each) { return !each.kept; };
     if (target_.is_whole() || !reduced.find_latest(Engine::exhaustive) ||
         target_.has_replaced_properties || target_.whole().nodes.size() > kMaxNodes ||
@@ -201,12 +202,12 @@ class Planner {
 
   // Each job adds a client with one command, the cheapest first. That can turn an outage into a
   // loss.
-  std::optional<Job> add_clients() const {
+  std::optional<SearchJob> add_clients() const {
     constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWork = 400'000;
     if (!has_default_checks(target_) || !question_.search.adds_clients ||
         failures_.contains(OutcomeKind::data_loss) || (question_.property && !failures_.empty()))
       return std::nullopt;
-    const Job model = failures_.empty() ? Job() : make_job_after_failure();
+    const SearchJob model = failures_.empty() ? SearchJob() : make_job_after_failure();
     const scenario::Scenario& scenario = *target_.scenario;
     const bool has_clients = !scenario.clients.sessions.empty();
     // In a large cluster, not even the first jobs end, and each takes long to begin.
@@ -218,7 +219,7 @@ class Planner {
     const bool is_large = !has_clients && scenario.nodes.size() >= 10 &&
                           std::ranges::count_if(results_, is_cut_short) >= kFewCommands;
     const std::vector<client::Args> commands = list_probe_commands(scenario);
-    Job job = model;
+    SearchJob job = model;
     job.max_faults = 0;
     for (std::uint32_t delays = 0; delays <= usual_delays() && !is_large; ++delays) {
       for (const client::Args& command : commands) {
@@ -251,16 +252,16 @@ class Planner {
 
   // There is no all-clear without level 0. If it did not fit, it gets a far greater budget, but
   // only now that the samples have found no failure.
-  std::optional<Job> complete_level_zero() const {
-    const Evidence evidence = gather({});
+  std::optional<SearchJob> complete_level_zero() const {
+    const SearchEvidence evidence = gather({});
     if (is_decided({}) || evidence.has_level(0) || evidence.exhaustive) return std::nullopt;
     return find_next_level({.is_required = true}, 0);
   }
 
   // A procedure that never ends cannot be judged. One that stops is worth a sentence.
-  std::optional<Job> check_termination() const {
+  std::optional<SearchJob> check_termination() const {
     constexpr std::uint64_t kWorkWithoutWaits = 200'000;
-    const Evidence evidence = gather({});
+    const SearchEvidence evidence = gather({});
     if (!failures_.empty() || evidence.goals.empty() || target_.scenario->operators.empty() ||
         !evidence.has_level(0))
       return std::nullopt;
@@ -273,30 +274,31 @@ class Planner {
 
   // These come last, so that a failure needs nothing that the user has not asked about, unless
   // there is no other.
-  std::optional<Job> search_open_cases() const {
+  std::optional<SearchJob> search_open_cases() const {
     const bool may_refuse = !question_.goal && add_refusal(*target_.scenario).has_value();
     const bool may_grow = !question_.goal && question_.has_open_size;
-    const auto search = [&](const Variant& variant) -> std::optional<Job> {
+    const auto search = [&](const Variant& variant) -> std::optional<SearchJob> {
       if (is_decided(variant)) return std::nullopt;
-      const Job job{.variant = variant, .max_work = unit_, .is_required = true};
+      const SearchJob job{.variant = variant, .max_work = unit_, .is_required = true};
       return bound_ ? find_next_level(job, usual_delays())
                     : search_or_sample_levels(job, usual_delays());
     };
-    std::optional<Job> job = may_refuse ? search({.has_refusal = true}) : std::nullopt;
+    std::optional<SearchJob> job = may_refuse ? search({.has_refusal = true}) : std::nullopt;
     if (!job && may_grow) job = search({.has_more_masters = true});
     if (!job || !gather(job->variant).results.empty()) return job;
     const SearchResult known = summarize_search(question_, results_).result;
-    return known.status == Status::passed && known.answer != Answer::fail ? job : std::nullopt;
+    return known.status == AnalysisStatus::passed && known.answer != Answer::fail ? job
+                                                                                  : std::nullopt;
   }
 
-  std::optional<Job> simplify_runs() const {
+  std::optional<SearchJob> simplify_runs() const {
     if (!failures_.empty() && !question_.property) {
       // A complete level has kept the end with the fewest faults.
       const KeptRun& worst = failures_.rbegin()->second;
       return worst.has_exact_delays && worst.result->search.is_complete ? std::nullopt
                                                                         : simplify(worst);
     }
-    const Evidence evidence = gather({});
+    const SearchEvidence evidence = gather({});
     std::optional<sim::Severity> worst;
     for (const PropertyEvidence& each : evidence.properties)
       worst = std::max(worst, each.severity());
@@ -310,22 +312,22 @@ class Planner {
   // The first counterexample may have two crashes where one suffices, and a walk does not show how
   // many delays are needed. So the low levels are searched again, with a limit on faults. The
   // verdict is already known, so this is worth only a small budget.
-  std::optional<Job> simplify(const KeptRun& known) const {
+  std::optional<SearchJob> simplify(const KeptRun& known) const {
     std::uint64_t left = std::max(unit_ / 6, kMinUsefulWork);
     for (const JobResult& each : results_) {
       if (each.job.simplified_property) left = subtract_work(left, each.search.work);
     }
     if (left == 0) return std::nullopt;
-    Job job{.variant = known.result->job.variant,
-            .simplified_property = known.property,
-            .max_work = left,
-            .stop_at = known.severity()};
+    SearchJob job{.variant = known.result->job.variant,
+                  .simplified_property = known.property,
+                  .max_work = left,
+                  .stop_at = known.severity()};
     const std::uint32_t faults = count_faults(known.run());
     for (job.max_faults = 0; known.found->prefers_fewer_faults && job.max_faults < faults;
          ++job.max_faults) {
       if (auto next = find_next_level(job, usual_delays(), known.min_delays)) return next;
     }
-    const Evidence evidence = gather(job.variant);
+    const SearchEvidence evidence = gather(job.variant);
     if (known.has_exact_delays || evidence.levels.empty()) return std::nullopt;
     // In one order, a level is likely to cost at least twice as much as the one before it.
     const SearchRecord& last = evidence.levels.back()->search;
@@ -337,7 +339,7 @@ class Planner {
 
   // What the rules have in common.
 
-  Evidence gather(const Variant& variant) const { return gather_evidence(results_, variant); }
+  SearchEvidence gather(const Variant& variant) const { return gather_evidence(results_, variant); }
   std::uint64_t max_states() const { return choose_max_states(target_, question_.search); }
   std::uint32_t usual_delays() const {
     return std::min(bound_.value_or(question_.is_oversized() ? 0 : kUsualDelays), kUsualDelays);
@@ -348,9 +350,9 @@ class Planner {
   }
 
   // Whether the user has said how far the job goes, so that it is outside the budget.
-  bool is_requested(const Job& job) const { return bound_ || job.max_work == UINT64_MAX; }
+  bool is_requested(const SearchJob& job) const { return bound_ || job.max_work == UINT64_MAX; }
 
-  bool is_affordable(const Job& job) const {
+  bool is_affordable(const SearchJob& job) const {
     return !question_.is_oversized() || is_requested(job) ||
            (job.engine == Engine::level && job.delays == 0 && !job.variant.is_whole);
   }
@@ -358,7 +360,7 @@ class Planner {
   // The searches share what the timed runs leave. That is taken from the prediction, which depends
   // on neither the seed nor the number of runs. A job without which there is no verdict may exceed
   // that, and so little is spent on samples until level 0 has ended.
-  Job limit_work(Job job) const {
+  SearchJob limit_work(SearchJob job) const {
     if (is_requested(job) || job.is_required) return job;
     std::uint64_t left =
         kWorkShares * unit_ - std::clamp(4 * question_.work_per_run, unit_, 4 * unit_);
@@ -372,9 +374,9 @@ class Planner {
   std::uint64_t max_work_after_failure() const { return bound_ ? 4 * unit_ : unit_ / 3; }
 
   // Returns a job on the cluster that has failed. REQUIRES: there is a failure.
-  Job make_job_after_failure() const {
-    Job job{.variant = failures_.begin()->second.result->job.variant,
-            .max_work = max_work_after_failure()};
+  SearchJob make_job_after_failure() const {
+    SearchJob job{.variant = failures_.begin()->second.result->job.variant,
+                  .max_work = max_work_after_failure()};
     job.variant.added_command.clear();
     return job;
   }
@@ -393,21 +395,21 @@ class Planner {
   }
 
   // Returns the latest result of the job, whatever its budget of work and its links were, or null.
-  const JobResult* find_result(const Job& job) const {
-    const auto identify = [&](const Job& each) {  // After a failure, no job is required.
+  const JobResult* find_result(const SearchJob& job) const {
+    const auto identify = [&](const SearchJob& each) {  // After a failure, no job is required.
       return std::tuple(std::tie(each.engine, each.variant, each.delays, each.max_faults,
                                  each.is_sparse, each.simplified_property, each.max_states),
                         each.is_required && failures_.empty());
     };
     return find_last_if(results_, [&](auto& each) { return identify(each.job) == identify(job); });
   }
-  std::optional<Job> if_new(const Job& job) const {
+  std::optional<SearchJob> if_new(const SearchJob& job) const {
     return find_result(job) ? std::nullopt : std::optional(job);
   }
 
   // Of the levels of a required `job`, only those up to the user's bound stay required, or level 0
   // if there is none. They may exceed the budget, since there is no verdict without them.
-  Job make_level(Job job, std::uint32_t delays) const {
+  SearchJob make_level(SearchJob job, std::uint32_t delays) const {
     job.delays = delays;
     job.is_required = job.is_required && delays <= bound_.value_or(0);
     if (delays == 0) job.max_work = std::min(job.max_work, unit_ / 3);
@@ -419,10 +421,10 @@ class Planner {
 
   // Returns the lowest level from `first` to `last` that is new, unless one before it is
   // incomplete.
-  std::optional<Job> find_next_level(const Job& job, std::uint32_t last,
-                                     std::uint32_t first = 0) const {
+  std::optional<SearchJob> find_next_level(const SearchJob& job, std::uint32_t last,
+                                           std::uint32_t first = 0) const {
     for (std::uint32_t delays = first; delays <= last; ++delays) {
-      const Job level = make_level(job, delays);
+      const SearchJob level = make_level(job, delays);
       const JobResult* const result = find_result(level);
       if (!result) return level;
       if (!result->search.is_complete) break;
@@ -431,7 +433,7 @@ class Planner {
   }
 
   // Returns the most orders that any level has found, so that a job can divide its budget.
-  static std::optional<InitialOrders> find_known_orders(const Evidence& evidence) {
+  static std::optional<InitialOrders> find_known_orders(const SearchEvidence& evidence) {
     std::optional<InitialOrders> known;
     for (const JobResult* each : evidence.results) {
       if (each->job.engine == Engine::level && !each->job.simplified_property &&
@@ -442,12 +444,12 @@ class Planner {
   }
 
   // Saves a search from repeating what earlier ones have settled.
-  Job add_known_facts(Job job) const {
+  SearchJob add_known_facts(SearchJob job) const {
     if (!job.is_search()) return job;
     for (const JobResult& each : results_)
       job.link_capacity = std::max(job.link_capacity, each.job.link_capacity);
     if (job.engine == Engine::exhaustive) return job;
-    Evidence evidence = gather(job.variant);
+    SearchEvidence evidence = gather(job.variant);
     if (!job.orders) job.orders = find_known_orders(evidence);
     // The default properties ask a single question, which the first failure answers. Only the usual
     // levels and the walks then go on for a while, to find the other outcomes.
@@ -478,9 +480,9 @@ class Planner {
 
 // The first run of an outcome can hold a message back for as long as a failover takes, although a
 // race would do. If the report rests on such a run, a level without long delays looks for another.
-std::optional<Job> search_brief_delays(const Question& question, JobResults results) {
+std::optional<SearchJob> search_brief_delays(const Question& question, JobResults results) {
   for (const auto& [kind, failure] : list_failures(question, results)) {
-    const Job& found = failure.result->job;
+    const SearchJob& found = failure.result->job;
     const auto is_repetition = [&](const JobResult& each) {
       return each.job.has_brief_delays && each.job.variant == found.variant;
     };
@@ -493,24 +495,25 @@ std::optional<Job> search_brief_delays(const Question& question, JobResults resu
     Continuation replay(target);
     if (list_times(target, replay, failure.run().actions).back() < kMaxRaceTime) continue;
     const std::uint64_t work = question.work_share() / 8;
-    return Job{.engine = Engine::level,
-               .variant = found.variant,
-               .link_capacity = found.link_capacity,
-               .delays = kUsualDelays,
-               .max_faults = count_faults(failure.run()),
-               .has_brief_delays = true,
-               .max_work = work,
-               .min_work = work,
-               .stop_at = sim::Severity::permanent,
-               .orders = failure.result->search.orders};
+    return SearchJob{.engine = Engine::level,
+                     .variant = found.variant,
+                     .link_capacity = found.link_capacity,
+                     .delays = kUsualDelays,
+                     .max_faults = count_faults(failure.run()),
+                     .has_brief_delays = true,
+                     .max_work = work,
+                     .min_work = work,
+                     .stop_at = sim::Severity::permanent,
+                     .orders = failure.result->search.orders};
   }
   return std::nullopt;
 }
 
 // The timed runs come first, so that a slow search cannot hide them. If the report is about a
 // larger cluster, that gets its own after the searches.
-std::optional<Job> choose_job_on_model(const Question& question, JobResults results) {
-  Job timed{.engine = Engine::timed_runs, .max_work = question.work_share(), .is_required = true};
+std::optional<SearchJob> choose_job_on_model(const Question& question, JobResults results) {
+  SearchJob timed{
+      .engine = Engine::timed_runs, .max_work = question.work_share(), .is_required = true};
   const bool is_timed = needs_timed_runs(question);
   if (is_timed && results.empty()) return timed;
   if (find_estimate(results, /*has_more_masters=*/true)) return std::nullopt;
@@ -525,14 +528,14 @@ std::optional<Job> choose_job_on_model(const Question& question, JobResults resu
 
 }  // namespace
 
-std::optional<Job> choose_next_job(const Question& question, JobResults results) {
+std::optional<SearchJob> choose_next_job(const Question& question, JobResults results) {
   if (!results.empty() && results.back().job.engine == Engine::binaries) return std::nullopt;
   const bool has_searched = !results.empty() && results.back().job.has_brief_delays;
-  std::optional<Job> job =
+  std::optional<SearchJob> job =
       question.target && !has_searched ? choose_job_on_model(question, results) : std::nullopt;
   if (!job && question.target && !question.is_oversized() && !find_cancellation(results))
     job = search_brief_delays(question, results);
-  if (!job && question.servers) job = Job{.engine = Engine::binaries, .is_required = true};
+  if (!job && question.servers) job = SearchJob{.engine = Engine::binaries, .is_required = true};
   return job;
 }
 

@@ -9,6 +9,6 @@ namespace slotlab {
 // else, so all MPI ranks choose the same.
 // REQUIRES: `question` is a result of prepare_question(), and `results` are those of the jobs that
 // this function has chosen for it so far.
-std::optional<Job> choose_next_job(const Question& question, JobResults results);
+std::optional<SearchJob> choose_next_job(const Question& question, JobResults results);
 
 }  // namespace slotlab

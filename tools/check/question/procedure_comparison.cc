@@ -75,7 +75,8 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
                                                         const SearchOptions& options) {
   const SearchResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
   const SearchResult other = check_variant(make_fault_free(documented), target, 0, options);
-  if (other.status != Status::passed) return {};  // All violations of a pass are in `tolerated`.
+  if (other.status != AnalysisStatus::passed)
+    return {};  // All violations of a pass are in `tolerated`.
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -108,7 +109,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, const PlanChange& ch
   spec.steps = change.plan;
   // A fault's window is bounded by the labels of two steps, which may be reordered now.
   const auto find = [&](const std::optional<Sourced<std::string>>& label) {
-    return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();
+    return label ? std::ranges::find(spec.steps, *label, &oper::PlanStep::label) : spec.steps.end();
   };
   for (scenario::FaultSpec& fault : scenario.faults) {
     if (!fault.window || fault.window->operator_name != spec.name.value) continue;
@@ -155,7 +156,7 @@ std::optional<bool> has_same_failure(scenario::Scenario documented, const CheckT
   const auto* const same =
       find_by(found.search.properties, &sim::PropertyResult::name, violated.name);
   if (same != nullptr && same->severity == sim::Severity::permanent) return true;
-  return found.status == Status::passed ? std::optional(false) : std::nullopt;
+  return found.status == AnalysisStatus::passed ? std::optional(false) : std::nullopt;
 }
 
 // ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError

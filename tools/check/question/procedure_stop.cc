@@ -20,7 +20,7 @@ namespace {
 // shows that: its new role, and the loss of the record.
 std::vector<protocol::Reason> explain_missing_migration(const CheckTarget& target,
                                                         const sim::Run& run,
-                                                        const oper::Step& step) {
+                                                        const oper::PlanStep& step) {
   using protocol::Effect;
   if (!step.until || step.until->test != oper::Condition::Test::migration) return {};
   std::vector<protocol::Reason> role, causes;
@@ -82,7 +82,7 @@ std::optional<ProcedureStop> describe_stop(const std::optional<KeptRun>& kept,
 }
 
 // Returns a run without faults in which an operator never terminates, not even with an error.
-std::optional<ProcedureStop> find_endless_wait(const Evidence& termination) {
+std::optional<ProcedureStop> find_endless_wait(const SearchEvidence& termination) {
   // An operator that finishes in no run without a fault is meant to wait for one.
   if (!termination.properties[kSometimesDone].kept) return std::nullopt;
   std::optional<ProcedureStop> stop = describe_stop(termination.properties[kAlwaysTerminates].kept);
@@ -92,7 +92,8 @@ std::optional<ProcedureStop> find_endless_wait(const Evidence& termination) {
 }
 
 // An endless wait comes first, since it changes the answer. The others go by how likely they are.
-std::optional<ProcedureStop> select_stop(const Evidence& main, const Evidence& termination,
+std::optional<ProcedureStop> select_stop(const SearchEvidence& main,
+                                         const SearchEvidence& termination,
                                          const sim::SearchCoverage& coverage) {
   const auto refusal = describe_stop(main.goals[kRefusedGoal].kept);
   if (termination.properties.empty()) return refusal;
@@ -108,7 +109,8 @@ std::optional<ProcedureStop> select_stop(const Evidence& main, const Evidence& t
 
 }  // namespace
 
-std::optional<ProcedureStop> find_procedure_stop(const Evidence& main, const Evidence& termination,
+std::optional<ProcedureStop> find_procedure_stop(const SearchEvidence& main,
+                                                 const SearchEvidence& termination,
                                                  const sim::SearchCoverage& coverage) {
   if (main.goals.empty()) return std::nullopt;  // no operator or client, or other properties
   std::optional<ProcedureStop> stop = select_stop(main, termination, coverage);
@@ -116,7 +118,7 @@ std::optional<ProcedureStop> find_procedure_stop(const Evidence& main, const Evi
   return stop;
 }
 
-std::string describe_client_error(const Evidence& main) {
+std::string describe_client_error(const SearchEvidence& main) {
   if (main.goals.empty() || !main.goals[kClientErrorGoal].kept) return {};
   const KeptRun& kept = *main.goals[kClientErrorGoal].kept;
   const CheckTarget& target = *kept.found->target;
@@ -129,12 +131,13 @@ std::string describe_client_error(const Evidence& main) {
                      printable(error));
 }
 
-bool is_never_done(const Evidence& main) {
+bool is_never_done(const SearchEvidence& main) {
   return !main.goals.empty() && !main.results.front()->target->scenario->operators.empty() &&
          main.has_level(0) && !main.goals[kDoneGoal].kept;
 }
 
-std::string describe_procedure_gap(const Evidence& main, const std::optional<ProcedureStop>& stop) {
+std::string describe_procedure_gap(const SearchEvidence& main,
+                                   const std::optional<ProcedureStop>& stop) {
   if (main.goals.empty()) return {};
   // If that needs a late message, it is only one more way in which the procedure can stop.
   if (stop && stop->is_endless && !stop->needs_delay)

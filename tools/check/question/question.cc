@@ -51,7 +51,7 @@ Question prepare_question(Question question) {
         question.property ? "--property" : "--fail-on"));
   }
   if (needs_timed_runs(question)) {
-    const frequency::TimedScenario timed(target);
+    const timed::TimedScenario timed(target);
     require_memory(question.search, timed);
     question.work_per_run = predict_work(timed);
   }

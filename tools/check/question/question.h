@@ -33,7 +33,7 @@ class Servers {
   // Replays the counterexamples of the search, and makes runs with random timing.
   virtual ServerResult confirm(const Question& question, const std::optional<SearchResult>& search,
                                const AnalysisContext& context) const = 0;
-  virtual frequency::Backend make_backend() const = 0;  // for the timed runs
+  virtual timed::Backend make_backend() const = 0;  // for the timed runs
 };
 
 enum class TimedRuns : std::uint8_t {
@@ -79,7 +79,7 @@ struct Question {
   // is searched too, and the result has that target if it is worse. See add_shards().
   bool has_open_size = false;
   TimedRuns timed_runs = TimedRuns::usual;
-  // The number of timed and of random runs, 1..frequency::kMaxRuns, and their first seed.
+  // The number of timed and of random runs, 1..timed::kMaxRuns, and their first seed.
   std::optional<std::uint64_t> runs = {}, seed = {};
   const Servers* servers = nullptr;  // null: only the model
   WantedEvidence wants = {};

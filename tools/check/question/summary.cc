@@ -126,7 +126,7 @@ class ClusterSummarizer {
     variant.is_whole = false;
     main_ = gather_evidence(results, variant);
     variant.is_whole = true;
-    Evidence whole = gather_evidence(results, variant);
+    SearchEvidence whole = gather_evidence(results, variant);
     variant_.is_whole = has_gone_further(whole);
     if (variant_.is_whole) std::swap(main_, whole);
     for (std::size_t p = 0; p < whole.properties.size(); ++p) {
@@ -159,7 +159,7 @@ class ClusterSummarizer {
 
  private:
   // Whether the report is about the whole scenario, and not about the reduced one.
-  bool has_gone_further(const Evidence& whole) const {
+  bool has_gone_further(const SearchEvidence& whole) const {
     if (failure_) return variant_.is_whole;
     for (std::size_t p = 0; p < whole.properties.size(); ++p) {
       if (whole.properties[p].kept && !main_.properties[p].kept) return true;
@@ -179,7 +179,7 @@ class ClusterSummarizer {
     main_.properties[failure_->property].kept = *failure_;
   }
 
-  Evidence gather_termination() const {
+  SearchEvidence gather_termination() const {
     Variant variant = variant_;
     variant.check = Variant::Check::termination;
     variant.is_whole = false;
@@ -422,7 +422,7 @@ class ClusterSummarizer {
   const JobResults results_;
   Variant variant_;  // of `main_`
   const KeptRun* const failure_;
-  Evidence main_;
+  SearchEvidence main_;
   std::shared_ptr<const CheckTarget> target_;
 };
 
@@ -480,7 +480,7 @@ SearchSummary add_open_case(const Question& question, JobResults results, Search
     if (variant.has_more_masters) other.result.scope.other_masters = scope.masters;
     return other;
   }
-  if (other.result.status != Status::passed) {
+  if (other.result.status != AnalysisStatus::passed) {
     const std::string reason = describe_inconclusive(other.result);
     mark_inconclusive(
         variant.has_refusal

@@ -23,13 +23,13 @@ SearchResult describe_runs(const Question& question, JobResults results,
   const bool is_counted = !failures.empty() && !question.property && !question.servers &&
                           has_counted_outcome(results, select_failure(failures, results));
   return replay_runs(summary, select_replay_budget(question.search, context),
-                     is_counted                                ? wants.counted_causes
-                     : summary.result.status == Status::passed ? wants.expected_causes
-                                                               : wants.causes);
+                     is_counted                                        ? wants.counted_causes
+                     : summary.result.status == AnalysisStatus::passed ? wants.expected_causes
+                                                                       : wants.causes);
 }
 
 // The binaries get the cluster and the runs that the earlier jobs would report.
-JobResult run_on_binaries(const Question& question, const Job& job, JobResults earlier,
+JobResult run_on_binaries(const Question& question, const SearchJob& job, JobResults earlier,
                           const AnalysisContext& context) {
   JobResult result{job, nullptr};
   Question reported = question;
@@ -43,7 +43,7 @@ JobResult run_on_binaries(const Question& question, const Job& job, JobResults e
   return result;
 }
 
-JobResult run_job(const Question& question, const Job& job, JobResults earlier,
+JobResult run_job(const Question& question, const SearchJob& job, JobResults earlier,
                   const AnalysisContext& context) {
   if (job.engine == Engine::binaries) return run_on_binaries(question, job, earlier, context);
   JobResult result{job,
@@ -53,7 +53,7 @@ JobResult run_job(const Question& question, const Job& job, JobResults earlier,
     result.search = run_search_job(*result.target, job, question.search, context);
     return result;
   }
-  result.estimate = std::make_shared<const frequency::Estimate>(frequency::estimate_frequency(
+  result.estimate = std::make_shared<const timed::Estimate>(timed::estimate_frequency(
       *result.target,
       {question.runs, question.seed.value_or(1), select_backend(question), job.max_work},
       question.search, context));
@@ -80,7 +80,7 @@ std::string describe_unsearched(const Question& question, JobResults results,
   const bool has_loss = found.counterexamples.contains(OutcomeKind::data_loss);
   Variant variant = list_failures(question, results).begin()->second.result->job.variant;
   variant.added_command.clear();
-  const Evidence evidence = gather_evidence(results, variant);
+  const SearchEvidence evidence = gather_evidence(results, variant);
   const std::optional<sim::StopCause> cause = find_cancellation(results);
   const std::uint32_t delays = count_delays_after_failure(question);
   if ((has_loss && found.unowned_slot) || (!cause && evidence.has_level(delays))) return {};
@@ -124,7 +124,7 @@ std::map<OutcomeKind, Finding> list_counterexamples(const Question& question, Jo
 }
 
 bool has_counted_unowned_slot(const CheckVerdict& found) {
-  return found.estimate && found.estimate->max(frequency::Measure::unowned_slots) > 0;
+  return found.estimate && found.estimate->max(timed::Measure::unowned_slots) > 0;
 }
 
 std::optional<Finding> select_unowned_slot(const Question& question, JobResults results,
@@ -144,9 +144,9 @@ std::optional<Finding> select_unowned_slot(const Question& question, JobResults 
 
 // A pass does not count if some work has no result. Documented damage that was found stands.
 CheckAnswer add_unchecked(CheckAnswer answer, const std::string& reason) {
-  if (reason.empty() || answer.status != Status::passed) return answer;
+  if (reason.empty() || answer.status != AnalysisStatus::passed) return answer;
   if (!is_documented(answer.answer)) answer.answer = Answer::inconclusive;
-  answer.status = Status::inconclusive;
+  answer.status = AnalysisStatus::inconclusive;
   answer.unchecked = reason;
   answer.doubts.push_back(reason);
   answer.is_expected = false;
@@ -155,7 +155,7 @@ CheckAnswer add_unchecked(CheckAnswer answer, const std::string& reason) {
 
 // Whether the search has a counterexample for the property that a timed run violates, and the
 // scenario expects none that is milder than that run.
-bool has_counterexample(const CheckVerdict& result, const frequency::OrdinaryRun& run) {
+bool has_counterexample(const CheckVerdict& result, const timed::OrdinaryRun& run) {
   const std::vector<sim::PropertyResult>& properties = result.search->search.properties;
   const auto index = find_index(properties, run.violation->property, &sim::PropertyResult::name);
   if (!index || !result.search->violations[*index]) return false;
@@ -170,7 +170,7 @@ bool is_proof(const sim::PropertyResult& property) {
 
 // Returns the violation of a failing run that the search has ruled out, or null. The default
 // properties ask a single question, so one of them alone is no such claim.
-const properties::Violation* find_refutation(const frequency::OrdinaryRun& run,
+const properties::Violation* find_refutation(const timed::OrdinaryRun& run,
                                              const CheckVerdict& result) {
   if (run.failure == OutcomeKind::done) return nullptr;
   const SearchResult& search = *result.search;
@@ -183,10 +183,10 @@ const properties::Violation* find_refutation(const frequency::OrdinaryRun& run,
 
 // Returns the timed run that contradicts a proof with the least departure from its assumptions.
 // Its `violation` is the one that does so. REQUIRES: there are timed runs.
-std::optional<frequency::OrdinaryRun> find_contradiction(const CheckVerdict& result) {
-  std::optional<frequency::OrdinaryRun> least;
+std::optional<timed::OrdinaryRun> find_contradiction(const CheckVerdict& result) {
+  std::optional<timed::OrdinaryRun> least;
   for (const auto* runs : {&result.estimate->runs, &result.estimate->other_runs}) {
-    for (const frequency::OrdinaryRun& run : *runs) {
+    for (const timed::OrdinaryRun& run : *runs) {
       const properties::Violation* const refutation = find_refutation(run, result);
       if (refutation && (!least || run.departure < least->departure))
         least.emplace(run).violation = *refutation;
@@ -196,12 +196,12 @@ std::optional<frequency::OrdinaryRun> find_contradiction(const CheckVerdict& res
 }
 
 // The timed runs that end alike, as far as a report tells them apart.
-using RunGroup = std::vector<const frequency::OrdinaryRun*>;
+using RunGroup = std::vector<const timed::OrdinaryRun*>;
 
 // Returns the groups of the counted runs that have a violation, the largest first.
-std::vector<RunGroup> group_damaged_runs(const frequency::Estimate& estimate) {
+std::vector<RunGroup> group_damaged_runs(const timed::Estimate& estimate) {
   std::map<std::tuple<OutcomeKind, OutcomeKind, bool>, RunGroup, std::greater<>> groups;
-  for (const frequency::OrdinaryRun& run : estimate.runs) {
+  for (const timed::OrdinaryRun& run : estimate.runs) {
     if (run.violation &&
         (run.failure != OutcomeKind::done || run.outcome.kind() >= OutcomeKind::outage))
       groups[{run.failure, run.outcome.kind(), !run.outcome.unowned_slots.empty()}].push_back(&run);
@@ -212,37 +212,37 @@ std::vector<RunGroup> group_damaged_runs(const frequency::Estimate& estimate) {
 }
 
 // Returns the worst of those runs that have the group's most frequent kind of violation.
-const frequency::OrdinaryRun& select_example(const RunGroup& group) {
-  const auto identify = [](const frequency::OrdinaryRun* run) {
-    return std::pair(run->violation->detected_by(), run->get(frequency::Measure::failovers));
+const timed::OrdinaryRun& select_example(const RunGroup& group) {
+  const auto identify = [](const timed::OrdinaryRun* run) {
+    return std::pair(run->violation->detected_by(), run->get(timed::Measure::failovers));
   };
   std::map<decltype(identify(nullptr)), std::size_t> counts;
-  for (const frequency::OrdinaryRun* run : group) ++counts[identify(run)];
-  return **std::ranges::max_element(group, {}, [&](const frequency::OrdinaryRun* run) {
+  for (const timed::OrdinaryRun* run : group) ++counts[identify(run)];
+  return **std::ranges::max_element(group, {}, [&](const timed::OrdinaryRun* run) {
     return std::pair(counts[identify(run)], run->outcome.rank());
   });
 }
 
 // REQUIRES: there are timed runs.
-const frequency::OrdinaryRun* select_timed_run(const CheckVerdict& result) {
-  const frequency::Estimate& estimate = *result.estimate;
+const timed::OrdinaryRun* select_timed_run(const CheckVerdict& result) {
+  const timed::Estimate& estimate = *result.estimate;
   const SearchResult& search = *result.search;
   // An expected violation must not hide the failure of another property.
-  const auto is_unexpected = [&](const frequency::OrdinaryRun& run) {
+  const auto is_unexpected = [&](const timed::OrdinaryRun& run) {
     return run.failure != OutcomeKind::done && !has_counterexample(result, run);
   };
   for (const auto* runs : {&estimate.runs, &estimate.other_runs}) {
-    if (search.verdict != sim::Verdict::violated || search.status == Status::failed) break;
+    if (search.verdict != sim::Verdict::violated || search.status == AnalysisStatus::failed) break;
     if (const auto* run = find_first_if(*runs, is_unexpected)) return run;
   }
   const OutcomeKind failure = find_most_frequent(count_failures(&estimate));
-  const frequency::OrdinaryRun* const worst = estimate.find_worst(failure);
+  const timed::OrdinaryRun* const worst = estimate.find_worst(failure);
   for (const RunGroup& group : group_damaged_runs(estimate)) {
     if (group.front()->failure == failure && failure != OutcomeKind::done)
       return &select_example(group);
   }
   // A run that is not counted can fail too.
-  const frequency::OrdinaryRun* const failing = estimate.find_worst();
+  const timed::OrdinaryRun* const failing = estimate.find_worst();
   if (failing && failing->failure != OutcomeKind::done) return failing;
   for (const RunGroup& group : group_damaged_runs(estimate)) {
     if (group.front()->outcome.kind() == worst->outcome.kind()) return &select_example(group);
@@ -252,7 +252,7 @@ const frequency::OrdinaryRun* select_timed_run(const CheckVerdict& result) {
 
 // Whether the report tells `run`, and not the finding of `untimed`, the answer of the other jobs.
 bool tells_timed_run(const CheckVerdict& result, const CheckAnswer& untimed,
-                     const frequency::OrdinaryRun& run, bool is_asked_run) {
+                     const timed::OrdinaryRun& run, bool is_asked_run) {
   if (!run.violation) return false;
   const Finding* const other = untimed.told();
   if (run.failure == OutcomeKind::done) {
@@ -266,9 +266,10 @@ bool tells_timed_run(const CheckVerdict& result, const CheckAnswer& untimed,
   }
   // A violation that the scenario expects is no failure, except on a binary.
   const bool has_failed = (!result.server && has_counterexample(result, run)) ||
-                          (untimed.status == Status::failed && (result.server || other));
+                          (untimed.status == AnalysisStatus::failed && (result.server || other));
   if (!has_failed || (!result.server && result.contradiction)) return true;
-  if (!untimed.names_outcome || untimed.status != Status::failed || is_asked_run) return false;
+  if (!untimed.names_outcome || untimed.status != AnalysisStatus::failed || is_asked_run)
+    return false;
   return !result.server || !result.server->shows_runs;  // A failing random run has been shrunk.
 }
 
@@ -324,7 +325,7 @@ std::vector<Finding> omit_counted_failures(std::vector<Finding> findings, const 
 // Returns the answer of all jobs. `untimed` is that of all but the timed runs.
 CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
                           CheckAnswer answer) {
-  const std::optional<frequency::OrdinaryRun>& run = result.timed_run;
+  const std::optional<timed::OrdinaryRun>& run = result.timed_run;
   const bool is_timed = run && tells_timed_run(result, answer, *run, question.property.has_value());
   std::vector<Finding> findings = std::exchange(answer.findings, {});
   const auto is_covered = [&](const Finding& each) {
@@ -339,7 +340,7 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
     findings.insert(findings.begin(), make_timed_finding(*run, is_failure));
     if (is_failure) {
       answer.answer = Answer::fail;
-      answer.status = Status::failed;
+      answer.status = AnalysisStatus::failed;
       answer.unchecked.clear();
       answer.doubts = {result.server ? "" : result.search->ignored_input};
       std::erase(answer.doubts, "");
@@ -352,7 +353,7 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
   std::vector<RunGroup> groups;
   if (result.estimate && lists_outcomes) groups = group_damaged_runs(*result.estimate);
   for (const RunGroup& group : groups) {
-    const frequency::OrdinaryRun& example = select_example(group);
+    const timed::OrdinaryRun& example = select_example(group);
     const auto is_told = [&](auto* each) { return is_timed && each->seed == run->seed; };
     if (std::ranges::none_of(group, is_told))
       findings.push_back(make_timed_finding(example, example.failure != OutcomeKind::done));
@@ -376,9 +377,9 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
   }
   answer.findings = arrange_findings(std::move(findings));
   if (!result.estimate) return answer;
-  const frequency::Estimate& estimate = *result.estimate;
+  const timed::Estimate& estimate = *result.estimate;
   answer.runs = estimate.count_outcomes();
-  answer.dropped_writes = estimate.max(frequency::Measure::unreplicated_writes);
+  answer.dropped_writes = estimate.max(timed::Measure::unreplicated_writes);
   answer.failed_runs = count_failures(&estimate);
   const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;
   answer.is_measurable =
@@ -415,7 +416,7 @@ std::string describe_gap(const Question& question, const CheckVerdict& result,
   if (!result.search->ignored_input.empty()) return result.search->ignored_input;
   if (result.answer.find_worst_outcome() == OutcomeKind::data_loss) return {};
   if (!untimed.unsearched.empty()) return untimed.unsearched + "; state 'max-delays' to bound it";
-  if (untimed.status == Status::inconclusive) return untimed.unchecked;
+  if (untimed.status == AnalysisStatus::inconclusive) return untimed.unchecked;
   if (!result.search->describe_unmodelled().empty()) return result.search->describe_unmodelled();
   const scenario::Scenario& scenario = question.target->whole();
   if (result.answer.find_failure() && add_refusal(scenario))
@@ -441,19 +442,19 @@ CheckAnswer compare_with_outcome(CheckAnswer answer, OutcomeKind expected, const
   if (std::max(worst, expected) <= OutcomeKind::unfinished && answer.runs.empty())
     return add_unchecked(std::move(answer), "only timed runs tell 'done' from 'unfinished'");
   if (worst > expected ||
-      (worst < expected && gap.empty() && answer.status != Status::inconclusive)) {
+      (worst < expected && gap.empty() && answer.status != AnalysisStatus::inconclusive)) {
     answer.unmet = {fmt::format("the scenario expects the outcome '{}', but the worst is '{}'",
                                 outcome_name(expected), outcome_name(worst))};
     answer.answer = Answer::fail;
-    answer.status = Status::failed;
+    answer.status = AnalysisStatus::failed;
     answer.unchecked.clear();
     return answer;
   }
-  if (answer.status == Status::inconclusive) return answer;
+  if (answer.status == AnalysisStatus::inconclusive) return answer;
   answer.is_expected = worst == expected;
   if (is_on_binary && answer.find_failure()) return answer;  // That has exit status 1 in any case.
   const Answer found = answer.answer;
-  answer.status = Status::passed;
+  answer.status = AnalysisStatus::passed;
   answer.doubts.clear();
   answer = add_unchecked(std::move(answer), gap);
   if (found == Answer::fail) answer.answer = found;
@@ -478,7 +479,7 @@ std::vector<JobResult> run_jobs(const Question& question, const AnalysisContext&
         find_requested_delays(question) ? "" : ", and no search with a late message"));
   }
   std::vector<JobResult> results;
-  while (const std::optional<Job> job = choose_next_job(question, results)) {
+  while (const std::optional<SearchJob> job = choose_next_job(question, results)) {
     results.push_back(run_job(question, *job, results,
                               has_failure(question, results) ? context.after_failure() : context));
   }
@@ -556,7 +557,7 @@ SearchResult search_target(CheckTarget target, const SearchOptions& options,
   return *make_verdict(question, run_jobs(question, context), context).search;
 }
 
-Finding make_timed_finding(const frequency::OrdinaryRun& run, bool is_failure) {
+Finding make_timed_finding(const timed::OrdinaryRun& run, bool is_failure) {
   return {.source = Finding::Source::timed_run,
           .is_failure = is_failure,
           .violation = run.violation.value(),
@@ -567,8 +568,8 @@ Finding make_timed_finding(const frequency::OrdinaryRun& run, bool is_failure) {
           .seed = run.seed};
 }
 
-frequency::Backend select_backend(const Question& question) {
-  return question.servers ? question.servers->make_backend() : frequency::make_model_backend();
+timed::Backend select_backend(const Question& question) {
+  return question.servers ? question.servers->make_backend() : timed::make_model_backend();
 }
 
 }  // namespace slotlab

@@ -20,9 +20,9 @@ struct CheckVerdict {
   // that run leaves the assumptions of the proof. If it does not, Slotlab has a bug.
   std::optional<run::Departure> contradiction = {};
   std::optional<ServerResult> server = {};
-  std::shared_ptr<const frequency::Estimate> estimate = {};  // may be null
+  std::shared_ptr<const timed::Estimate> estimate = {};  // may be null
   // One that contradicts a proof, or else a typical one with the most frequent failure or damage.
-  std::optional<frequency::OrdinaryRun> timed_run = {};
+  std::optional<timed::OrdinaryRun> timed_run = {};
 
   const CheckTarget& target() const {
     SIM_ASSERT(searched != nullptr);
@@ -47,7 +47,7 @@ SearchResult search_target(CheckTarget target, const SearchOptions& options,
                            const AnalysisContext& context = {}, bool is_unreduced = false);
 
 // REQUIRES: the run has a violation.
-Finding make_timed_finding(const frequency::OrdinaryRun& run, bool is_failure);
-frequency::Backend select_backend(const Question& question);
+Finding make_timed_finding(const timed::OrdinaryRun& run, bool is_failure);
+timed::Backend select_backend(const Question& question);
 
 }  // namespace slotlab

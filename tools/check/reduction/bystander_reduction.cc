@@ -46,7 +46,7 @@ bool can_start_election(const Scenario& scenario) {
 
 // Default IDs, ports and epochs follow from the positions of the nodes, and the text of a reply can
 // count or name them.
-bool depends_on_all_nodes(const Scenario& scenario, const oper::Step& step) {
+bool depends_on_all_nodes(const Scenario& scenario, const oper::PlanStep& step) {
   if (!step.send) return false;
   constexpr std::size_t kIdLength = 40;
   const std::vector<oper::CommandArg>& args = step.send->args;
@@ -83,7 +83,7 @@ bool can_prune(const Scenario& scenario) {
   const auto has_open_epoch = [](const NodeSpec& node) { return !node.replica_of && !node.epoch; };
   if (scenario.current_epoch && std::ranges::any_of(scenario.nodes, has_open_epoch)) return false;
   for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (depends_on_all_nodes(scenario, step) ||
           find_counted_state(op.steps, step) == CountedState::slots)
         return false;
@@ -94,10 +94,10 @@ bool can_prune(const Scenario& scenario) {
 }
 
 // A fault window that is bounded by an erased step extends to the nearest remaining one.
-void erase_steps(Scenario& scenario, const std::function<bool(const oper::Step&)>& is_erased) {
+void erase_steps(Scenario& scenario, const std::function<bool(const oper::PlanStep&)>& is_erased) {
   const auto widen = [&](std::optional<Sourced<std::string>>& label, auto first, auto last) {
     if (!label) return;
-    const auto bound = std::ranges::find(first, last, *label, &oper::Step::label);
+    const auto bound = std::ranges::find(first, last, *label, &oper::PlanStep::label);
     const auto nearest = std::find_if_not(bound, last, is_erased);
     label = nearest == last ? std::nullopt : std::optional(nearest->label);
   };
@@ -235,14 +235,14 @@ std::set<std::string> reduce_tool_sources(Scenario& scenario, OperatorSpec& op) 
 // So have the owners of a range for whose slots the only operator repeats its steps.
 std::set<std::string> reduce_step_sources(Scenario& scenario) {
   const oper::Plan steps = scenario.operators.front().steps;
-  const auto find_source = [&](const oper::Step& step) {
+  const auto find_source = [&](const oper::PlanStep& step) {
     const auto slots = list_step_slots({step});
     const NodeSpec* owner = slots.size() == 1 ? scenario.find_owner(slots.begin()->first) : nullptr;
     return owner ? owner->name.value : "";
   };
   std::vector<protocol::Slot> moved;
   std::set<std::string> needed;
-  for (const oper::Step& step : steps) {
+  for (const oper::PlanStep& step : steps) {
     const std::string source = find_source(step);
     if (step.only_if) return {};
     if (source.empty()) continue;
@@ -250,9 +250,11 @@ std::set<std::string> reduce_step_sources(Scenario& scenario) {
     if (!step.repeats) needed.insert(source);
   }
   const std::set<std::string> spare = list_spare_sources(scenario, moved, needed);
-  const auto is_spare = [&](const oper::Step& step) { return spare.contains(find_source(step)); };
+  const auto is_spare = [&](const oper::PlanStep& step) {
+    return spare.contains(find_source(step));
+  };
   const auto is_of_spare_slot = [&](const WindowSpec& window) {
-    return window.after && is_spare(*find_by(steps, &oper::Step::label, *window.after));
+    return window.after && is_spare(*find_by(steps, &oper::PlanStep::label, *window.after));
   };
   for (FaultSpec& fault : scenario.faults) {
     if (fault.window) std::erase_if(fault.window->others, is_of_spare_slot);
@@ -269,7 +271,7 @@ struct NodeRole {
   struct ReceivedStep {
     // The operator's index, and the number of its earlier steps that go to involved nodes.
     std::size_t op = 0, after = 0;
-    oper::Step step;
+    oper::PlanStep step;
     bool operator==(const ReceivedStep&) const = default;
   };
   std::vector<ReceivedStep> steps = {};
@@ -364,7 +366,7 @@ class BystanderReducer {
     }
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
-      for (oper::Step step : full_.operators[i].steps) {
+      for (oper::PlanStep step : full_.operators[i].steps) {
         const std::string subject = find_step_subject(full_, step);
         if (subject == name) {
           (step.to.value == name ? step.to.value : step.until->nodes.front()).clear();
@@ -523,8 +525,9 @@ class BystanderReducer {
     for (OperatorSpec& op : reduced.operators) {
       if (op.tool) std::erase_if(op.tool->weights, [&](auto& each) { return is_gone(each.first); });
     }
-    erase_steps(reduced,
-                [&](const oper::Step& step) { return is_pruned(find_step_subject(full_, step)); });
+    erase_steps(reduced, [&](const oper::PlanStep& step) {
+      return is_pruned(find_step_subject(full_, step));
+    });
     return reduced;
   }
 

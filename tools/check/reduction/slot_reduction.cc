@@ -111,7 +111,7 @@ struct References {
     slots.set(protocol::key_slot(key));
     keys[protocol::key_slot(key)].insert(key);
   }
-  void add_step(oper::Step step) {
+  void add_step(oper::PlanStep step) {
     for (std::size_t i = 0; step.send && i < step.send->args.size(); ++i) {
       const oper::CommandArg& arg = step.send->args[i];
       if (arg.kind == oper::CommandArg::Kind::key) add_key(arg.text);
@@ -130,7 +130,7 @@ References find_references(const Scenario& scenario, const properties::GoalOpera
   for (const OperatorSpec& op : scenario.operators) {
     if (op.names_slot()) found.slots.set(op.tool->slot.value);
     if (op.slots) append_if_absent(found.step_ranges, op.slots->value);
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (!op.slots) found.add_step(step);
     }
   }
@@ -314,7 +314,7 @@ class SlotSelector {
 };
 
 // Returns what the conditions on the reply to `step` need.
-Requirement find_requirement(const OperatorSpec& op, const oper::Step& step,
+Requirement find_requirement(const OperatorSpec& op, const oper::PlanStep& step,
                              const SlotMask& slots_with_keys) {
   const CountedState counted = find_counted_state(op.steps, step);
   const std::string subject = "a condition on step " + step.label.value;
@@ -337,7 +337,7 @@ std::vector<Requirement> list_requirements(const Scenario& whole, const Referenc
   }
   if (goal.counts_slots) list.push_back({"the goal counts all slots", ~SlotMask()});
   for (const OperatorSpec& op : whole.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       Requirement required = find_requirement(op, step, slots_with_keys);
       if (!required.reason.empty()) list.push_back(std::move(required));
     }

@@ -55,7 +55,7 @@ class DefaultEndJudge final : public sim::EndJudge {
   explicit DefaultEndJudge(const CheckTarget& target) : target_(target) {}
 
   std::optional<sim::EndClass> judge_state(const sim::SystemView& end,
-                                           const sim::History& history) override {
+                                           const sim::HistoryVariable& history) override {
     const cluster::Judgement found = static_cast<const cluster::ModelRun&>(history).judge(
         end, list_lasting_violations(target_.properties, *target_.roles, end));
     if (found.damage.empty()) return std::nullopt;

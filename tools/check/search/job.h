@@ -12,13 +12,13 @@ namespace slotlab {
 
 enum class Engine : std::uint8_t {
   timed_runs,  // whole runs with ordinary timing, for the frequency of each outcome
-  level,       // all runs with up to Job::delays deviations from the default schedule
+  level,       // all runs with up to SearchJob::delays deviations from the default schedule
   exhaustive,  // all runs
   walks,       // guided random runs
   binaries,    // replays and random runs on server binaries
 };
 
-struct Job {
+struct SearchJob {
   Engine engine = Engine::level;
 
   Variant variant = {};

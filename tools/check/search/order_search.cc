@@ -35,7 +35,7 @@ std::uint64_t weigh_transitions(const CheckTarget& target, Engine engine) {
   return std::max<std::uint64_t>({100, items * 5, nodes * nodes * 5 / 2});
 }
 
-sim::ExploreOptions make_exhaustive_options(const Job& job, const SearchOptions& options,
+sim::ExploreOptions make_exhaustive_options(const SearchJob& job, const SearchOptions& options,
                                             const AnalysisContext& context) {
   return {.threads = context.communicator == nullptr ? options.threads : 1,
           .budget = options.budget,
@@ -61,7 +61,7 @@ sim::ExploreResult add_counts(sim::ExploreResult total, sim::ExploreResult part)
 
 class OrderSearch {
  public:
-  OrderSearch(const CheckTarget& target, const Job& job, const SearchOptions& options,
+  OrderSearch(const CheckTarget& target, const SearchJob& job, const SearchOptions& options,
               const AnalysisContext& context)
       : target_(target),
         job_(job),
@@ -363,7 +363,7 @@ class OrderSearch {
   }
 
   const CheckTarget& target_;
-  const Job& job_;
+  const SearchJob& job_;
   const SearchOptions& options_;
   const AnalysisContext& context_;
   const std::uint64_t weight_;
@@ -371,7 +371,7 @@ class OrderSearch {
   sim::KnownEnds known_ends_;
   std::optional<ProcedureGoals> goals_;
   bool has_overflow_ = false;
-  std::vector<InitialOrder> waiting_orders_;  // see Job::max_work_for_orders
+  std::vector<InitialOrder> waiting_orders_;  // see SearchJob::max_work_for_orders
   SearchRecord record_;
 };
 
@@ -390,8 +390,8 @@ std::optional<sim::StopCause> SearchRecord::find_cancellation() const {
   return cause == interrupt || cause == time || cause == memory ? cause : std::nullopt;
 }
 
-SearchRecord run_search_job(const CheckTarget& target, const Job& job, const SearchOptions& options,
-                            const AnalysisContext& context) {
+SearchRecord run_search_job(const CheckTarget& target, const SearchJob& job,
+                            const SearchOptions& options, const AnalysisContext& context) {
   SIM_ASSERT(job.is_search() && (target.scenario || job.engine == Engine::exhaustive));
   if (target.is_textbook()) {
     const sim::ExploreResult found =

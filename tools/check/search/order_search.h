@@ -45,7 +45,7 @@ struct SearchRecord {
   sim::ExploreResult counts = {};
   std::uint64_t work = 0, walks = 0;
   InitialOrders orders = {};
-  bool has_omitted_orders = false;  // see Job::max_work_for_orders
+  bool has_omitted_orders = false;  // see SearchJob::max_work_for_orders
 
   // The target's own properties. With the default ones, those of ProcedureGoals follow.
   std::vector<PropertyFinding> properties = {};
@@ -61,8 +61,8 @@ struct SearchRecord {
 
 // `target` is the job's variant. Takes the threads and the limits on depth, time and memory from
 // `options`. REQUIRES: job.is_search(). For a textbook model, the job is exhaustive.
-SearchRecord run_search_job(const CheckTarget& target, const Job& job, const SearchOptions& options,
-                            const AnalysisContext& context);
+SearchRecord run_search_job(const CheckTarget& target, const SearchJob& job,
+                            const SearchOptions& options, const AnalysisContext& context);
 
 // Returns the limits of the work around a search. Under MPI it has none, because the ranks would
 // reach them at different points, and then report different runs.

@@ -75,7 +75,7 @@ sim::Verdict judge_absence_of_violation(const CheckResult& check) {
   } else if (check.answer.answer == Answer::fail) {
     return violated;
   }
-  if (check.answer.status == Status::inconclusive) return inconclusive;
+  if (check.answer.status == AnalysisStatus::inconclusive) return inconclusive;
   return check.answer.answer <= Answer::pass ? holds : bounded;
 }
 

@@ -22,7 +22,7 @@ client::Args make_new_key_write(protocol::Slot slot) {
 
 // Such a key gets no probe: the check of the replies would not know of, say, an operator's EXPIRE.
 bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
-  return find_command_step(scenario, [&](const oper::Command& command) {
+  return find_command_step(scenario, [&](const oper::PlanCommand& command) {
     if (equals_ignore_case(command.args[0].text, "MIGRATE")) return false;
     return contains(command.args, key, &oper::CommandArg::text);
   });
@@ -34,7 +34,7 @@ bool is_actor_name(const scenario::Scenario& scenario, const Sourced<std::string
          contains(scenario.operators, name, &scenario::OperatorSpec::name);
 }
 
-bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
+bool can_affect_every_slot(const oper::PlanCommand& command) {  // such as FLUSHALL
   return command.slots.empty() && !scenario::is_query(command);
 }
 

@@ -90,7 +90,7 @@ std::pair<NodeIndices, NodeIndices> select_permuted(const scenario::Scenario& sc
 }
 
 bool sends_action(const scenario::Scenario& scenario, std::string_view action) {
-  return find_command_step(scenario, [&](const oper::Command& command) {
+  return find_command_step(scenario, [&](const oper::PlanCommand& command) {
     return scenario::find_command_action(command) == action;
   });
 }
@@ -107,7 +107,7 @@ bool tests_epochs(const scenario::Scenario& scenario) {
            (lists_epochs && std::ranges::any_of(split_whitespace(input), is_number));
   };
   return std::ranges::any_of(scenario.operators, [&](const scenario::OperatorSpec& op) {
-    return std::ranges::any_of(op.steps, [&](const oper::Step& step) {
+    return std::ranges::any_of(op.steps, [&](const oper::PlanStep& step) {
       return std::ranges::any_of(oper::list_conditions(step), may_test);
     });
   });
@@ -171,7 +171,7 @@ bool depends_on_current_epoch(const CheckTarget& target) {
 // A takeover is the only bump that starts from the epoch of a replica.
 bool depends_on_replica_epochs(const scenario::Scenario& scenario) {
   const auto is_open = [](const auto& node) { return node.replica_of && !node.epoch; };
-  const auto takes_over = [](const oper::Command& command) {
+  const auto takes_over = [](const oper::PlanCommand& command) {
     return equals_ignore_case(command.args.back().text, "TAKEOVER");
   };
   return std::ranges::any_of(scenario.nodes, is_open) && find_command_step(scenario, takes_over);
@@ -263,7 +263,7 @@ bool depends_on_epoch_values(const CheckTarget& target) {
 }
 
 bool takes_new_id(const scenario::Scenario& scenario) {
-  return find_command_step(scenario, [](const oper::Command& command) {
+  return find_command_step(scenario, [](const oper::PlanCommand& command) {
     return scenario::find_command_action(command) == "RESET" &&
            equals_ignore_case(command.args.back().text, "HARD");
   });

@@ -4,7 +4,7 @@ namespace slotlab {
 namespace {
 
 bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id) {
-  return find_command_step(scenario, [&](const oper::Command& command) {
+  return find_command_step(scenario, [&](const oper::PlanCommand& command) {
     return contains(command.args, id, &oper::CommandArg::text);
   });
 }

@@ -61,10 +61,10 @@ inline constexpr auto is_goal = [](const auto& property) {
 };
 
 // Returns the first step of any operator that sends a command which `matches`, or null.
-const oper::Step* find_command_step(const scenario::Scenario& scenario, const auto& matches) {
-  const auto sends = [&](const oper::Step& step) { return step.send && matches(*step.send); };
+const oper::PlanStep* find_command_step(const scenario::Scenario& scenario, const auto& matches) {
+  const auto sends = [&](const oper::PlanStep& step) { return step.send && matches(*step.send); };
   for (const scenario::OperatorSpec& op : scenario.operators) {
-    if (const oper::Step* step = find_first_if(op.steps, sends)) return step;
+    if (const oper::PlanStep* step = find_first_if(op.steps, sends)) return step;
   }
   return nullptr;
 }

@@ -84,7 +84,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
   const protocol::Dialect dialect = *protocol::find_dialect(name);
   const bool is_redis = require_atomic_migration(name);
   const protocol::SlotRanges moved = scenario::list_moved_slots(scenario);
-  const auto has_move = [](const oper::Step& step) { return step.move.has_value(); };
+  const auto has_move = [](const oper::PlanStep& step) { return step.move.has_value(); };
   scenario::OperatorSpec& op = *std::ranges::find_if(
       scenario.operators, [&](auto& each) { return std::ranges::any_of(each.steps, has_move); });
   const std::string to = find_first_if(op.steps, has_move)->move->to.value;
@@ -95,7 +95,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
         map_to_vector(source.slots, &Sourced<protocol::SlotRange>::value), moved);
     if (slots.empty()) continue;
     steps.push_back(oper::make_atomic_start(is_redis, slots, source.name.value, to));
-    oper::Step& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
+    oper::PlanStep& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
     poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
     poll.error_policy.max_retries = 0;  // unlimited
     if (!dialect.has(protocol::Rule::slot_records)) continue;
@@ -259,7 +259,7 @@ void repeat_steps_for_slots(const std::string& slots, scenario::Scenario& scenar
 void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   oper::Plan& steps = require_steps("--order", scenario).steps;
   std::vector<std::string> labels;
-  for (const oper::Step& step : steps) append_if_absent(labels, step.base_label());
+  for (const oper::PlanStep& step : steps) append_if_absent(labels, step.base_label());
   const oper::Plan original = std::exchange(steps, {});
   for (const std::string& label : split_option("--order", list, labels, "step")) {
     const auto has_label = [&](const auto& step) { return step.base_label() == label; };
@@ -278,7 +278,7 @@ void set_keys_per_slot(std::uint32_t count, scenario::Scenario& scenario) {
   const std::uint16_t batch = scenario.timing.batch.value_or(oper::kDefaultBatch);
   for (scenario::OperatorSpec& op : scenario.operators) {
     if (op.tool && count <= batch) op.tool->batch = batch;
-    for (oper::Step& step : op.steps) {
+    for (oper::PlanStep& step : op.steps) {
       if (step.move && count <= batch) step.move->batch = batch;
     }
   }
@@ -361,14 +361,14 @@ std::pair<std::size_t, std::size_t> find_window_ends(const std::string& list,
 void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   const scenario::OperatorSpec& op = require_steps("--between", scenario);
   std::vector<std::string> labels = {"start"};
-  for (const oper::Step& step : op.steps) labels.push_back(step.label.value);
+  for (const oper::PlanStep& step : op.steps) labels.push_back(step.label.value);
   labels.emplace_back("end");
   const auto [first, last] = find_window_ends(list, labels);
   if (scenario.faults.empty()) reject_option("--between", "add a fault, such as --crash B");
   scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
   if (first > 0) window.after = Sourced<std::string>{labels[first], {}};
   if (last + 1 < labels.size()) window.before = Sourced<std::string>{labels[last], {}};
-  for (const oper::Step& step : op.steps) {  // Step 6 has not ended before "6 (D)" has.
+  for (const oper::PlanStep& step : op.steps) {  // Step 6 has not ended before "6 (D)" has.
     if (window.before && step.base_label() == labels[last]) window.before = step.label;
   }
   for (scenario::FaultSpec& fault : scenario.faults)
@@ -382,8 +382,8 @@ void validate_windows(const scenario::Scenario& scenario) {
     if (!fault.window || fault.window->operator_name != scenario.operators.front().name.value)
       continue;
     const auto &after = fault.window->after, &before = fault.window->before;
-    const auto first = after ? find_index(steps, *after, &oper::Step::label) : std::size_t{0};
-    const auto last = before ? find_index(steps, *before, &oper::Step::label) : steps.size();
+    const auto first = after ? find_index(steps, *after, &oper::PlanStep::label) : std::size_t{0};
+    const auto last = before ? find_index(steps, *before, &oper::PlanStep::label) : steps.size();
     if (!first || !last || *first > *last)
       reject_option("--order", "a fault of the scenario needs the old order; add --between");
   }
@@ -403,7 +403,7 @@ std::string suggest_atomic_procedure(const scenario::Scenario& scenario) {
 // Returns the last master whose shard the steps only notify, or "".
 std::string find_notified_master(const scenario::Scenario& scenario, const oper::Plan& steps) {
   std::vector<std::string> masters = scenario.master_names();
-  for (const oper::Step& step : steps) {
+  for (const oper::PlanStep& step : steps) {
     std::vector<std::string> named = scenario::list_named_nodes(step);
     if (!scenario::is_notification(step)) named.push_back(step.to.value);
     for (const std::string& name : named) std::erase(masters, find_initial_shard(scenario, name));
@@ -416,7 +416,7 @@ std::string find_notified_master(const scenario::Scenario& scenario, const oper:
 }
 
 // Returns the destination of a MIGRATE whose refusal does not end the procedure, or "".
-std::string find_unchecked_destination(const oper::Step& step) {
+std::string find_unchecked_destination(const oper::PlanStep& step) {
   constexpr std::string_view kRefusal =
       "ERR Target instance replied with error: "
       "OOM command not allowed when used memory > 'maxmemory'.";
@@ -441,7 +441,7 @@ scenario::Scenario add_shards(scenario::Scenario scenario, std::uint32_t masters
   add_masters(masters, scenario);
   add_replicas(replicas, scenario);
   const auto added = std::span(scenario.nodes).subspan(old_nodes);
-  for (const oper::Step& step : std::exchange(steps, {})) {
+  for (const oper::PlanStep& step : std::exchange(steps, {})) {
     steps.push_back(step);
     if (find_initial_shard(scenario, step.to.value) != notified) continue;
     for (const scenario::NodeSpec& node : added) {
@@ -466,7 +466,7 @@ std::optional<scenario::Scenario> add_refusal(scenario::Scenario scenario) {
   scenario::FaultSpec refusal;
   refusal.kind = sim::FaultKind::out_of_memory;
   for (const scenario::OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       const Sourced<std::string> node{find_unchecked_destination(step)};
       const bool is_listed = std::ranges::any_of(scenario.faults, [&](const auto& fault) {
         return fault.kind == refusal.kind && !fault.window &&
@@ -490,8 +490,8 @@ scenario::Scenario make_default_scenario(const Variation& variation, const std::
 
 namespace {
 
-bool has_same_command(const oper::Step& step, const oper::Step& other) {
-  const auto list_words = [](const oper::Step& each) {
+bool has_same_command(const oper::PlanStep& step, const oper::PlanStep& other) {
+  const auto list_words = [](const oper::PlanStep& each) {
     if (each.move) return std::vector{std::to_string(each.move->slot.value), each.move->to.value};
     return map_to_vector(each.send->args, [](auto& arg) { return to_upper(arg.text); });
   };
@@ -501,7 +501,7 @@ bool has_same_command(const oper::Step& step, const oper::Step& other) {
 // Returns the documented step that corresponds to the first of `own` that has one.
 std::optional<Sourced<std::string>> find_documented_label(const auto& own,
                                                           const oper::Plan& documented) {
-  for (const oper::Step& step : own) {
+  for (const oper::PlanStep& step : own) {
     if (const auto* same = find_first_if(documented, std::bind_front(has_same_command, step)))
       return same->label;
   }
@@ -510,7 +510,7 @@ std::optional<Sourced<std::string>> find_documented_label(const auto& own,
 
 void map_window(const oper::Plan& own, const oper::Plan& documented, scenario::WindowSpec& window) {
   const auto find = [](const oper::Plan& plan, const auto& label) {
-    return label ? std::ranges::find(plan, *label, &oper::Step::label) : plan.end();
+    return label ? std::ranges::find(plan, *label, &oper::PlanStep::label) : plan.end();
   };
   if (const auto after = find(own, window.after); after != own.end()) {
     window.after = find_documented_label(
@@ -525,7 +525,7 @@ void map_window(const oper::Plan& own, const oper::Plan& documented, scenario::W
 }  // namespace
 
 bool has_same_steps(const oper::Plan& plan, const oper::Plan& other) {
-  return std::ranges::equal(plan, other, [](const oper::Step& a, const oper::Step& b) {
+  return std::ranges::equal(plan, other, [](const oper::PlanStep& a, const oper::PlanStep& b) {
     return has_same_command(a, b) && a.error_policy == b.error_policy && a.until == b.until &&
            a.only_if == b.only_if && a.range == b.range &&
            (!a.move || a.move->replace == b.move->replace);
@@ -550,11 +550,11 @@ std::optional<scenario::Scenario> use_documented_steps(scenario::Scenario scenar
       (op.slots || std::ranges::any_of(own, [](auto& step) { return step.range.has_value(); }));
   op.slots = is_range ? std::optional(Sourced<protocol::SlotRange>{all}) : std::nullopt;
   if (is_range) moves.resize(1);
-  const oper::Step* const own_move =
+  const oper::PlanStep* const own_move =
       find_first_if(own, [](auto& step) { return step.move.has_value(); });
   for (const auto& [slot, from, to] : moves) {
-    for (oper::Step step : make_documented_steps(scenario, slot, scenario.nodes[from].name.value,
-                                                 scenario.nodes[to].name.value)) {
+    for (oper::PlanStep step : make_documented_steps(
+             scenario, slot, scenario.nodes[from].name.value, scenario.nodes[to].name.value)) {
       if (moves.size() > 1) scenario::qualify_label(step, fmt::format("slot {}", slot));
       if (step.move && own_move) step.move->batch = own_move->move->batch;
       op.steps.push_back(std::move(step));

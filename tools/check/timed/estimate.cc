@@ -16,7 +16,7 @@
 #include "sim/parallel/budget.h"
 #include "tools/cluster/run/run_request.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 // The result of a task on a thread or a rank. Errors are values, so that all ranks stop together.
@@ -325,4 +325,4 @@ Interval compute_interval(std::uint64_t count, std::uint64_t runs) {
           Binomial::find_upper_bound_on_p(trials, successes, kTail)};
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -12,7 +12,7 @@
 #include "tools/check/answer/verdict_text.h"
 #include "tools/check/timed/ordinary_run.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 
 inline constexpr std::uint64_t kMaxRuns = 1'000'000;
 inline constexpr std::uint64_t kMaxDefaultRuns = 200;  // on the model
@@ -108,4 +108,4 @@ struct Interval {
 // REQUIRES: count <= runs, and runs > 0.
 Interval compute_interval(std::uint64_t count, std::uint64_t runs);
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -20,7 +20,7 @@
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 using run::PlannedFault;
@@ -488,7 +488,7 @@ std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backe
     const SeedSetup setup(timed, backend, /*seed=*/runs.size());
     StartedRun run(setup);
     run.execution.finish_work();
-    const auto polls = [](const oper::Step& step) { return step.until.has_value(); };
+    const auto polls = [](const oper::PlanStep& step) { return step.until.has_value(); };
     if (!describe_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
       return {};
     runs.push_back(run.execution.summarize());
@@ -501,7 +501,7 @@ std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backe
 
 // Adds the chain of reasons, and the story. `history` has all reasons of the run.
 RecordedRun explain_timed_run(const TimedScenario& timed, RecordedRun run,
-                              const cause::History& history) {
+                              const cause::ReasonLog& history) {
   if (std::optional<properties::Violation> explained = run.violation) {
     // If a whole shard is gone, the path of one of its keys does not matter.
     if (explained->is_documented_damage() &&
@@ -657,7 +657,7 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   }
   // These belong to the last start of the nodes, which is the run with the faults.
   std::unique_ptr<cluster::SimulatedCluster> nodes;
-  cause::History history, changes;
+  cause::ReasonLog history, changes;
   std::size_t events = 0, other_keys = 0;
   const auto record = [&](const sim::World& world, const sim::RunStep& step) {
     for (const cause::RecordedReason& each :
@@ -710,4 +710,4 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   return explain_timed_run(timed, std::move(run), history);
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -18,7 +18,7 @@
 #include "tools/cluster/cause/finding.h"
 #include "tools/cluster/run/traffic.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 
 // Each call returns the cluster in the same state, and invalidates the result of the previous one.
 using ClusterSource = std::function<cluster::Cluster&()>;
@@ -123,8 +123,8 @@ struct RecordedRun : OrdinaryRun {
   std::vector<std::pair<sim::Duration, sim::Fault>> injections = {};  // of nodes, and recoveries
   std::vector<RunPlot::Mark> failovers = {};
   std::vector<sim::Duration> step_times = {};  // when the first operator has begun each step
-  cause::History reasons = {};  // of its ReasonObserver, if it has one and a violation
-  cause::Chain chain = {};      // empty if no reason is known
+  cause::ReasonLog reasons = {};  // of its ReasonObserver, if it has one and a violation
+  cause::Chain chain = {};        // empty if no reason is known
   std::vector<StoryLine> story = {};
   RunPlot plot = {};
 };
@@ -132,4 +132,4 @@ struct RecordedRun : OrdinaryRun {
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
                             const OrdinaryRun& known, bool has_plot = false);
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

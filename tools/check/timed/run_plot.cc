@@ -4,7 +4,7 @@
 
 #include "models/scenario/involvement.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 // Appends bins up to `end`, each wide enough for several commands at this interval.
@@ -134,4 +134,4 @@ RunPlot PlotContext::make_plot(const run::Traffic& traffic, sim::Duration durati
   return plot;
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -10,7 +10,7 @@
 #include "tools/cluster/cause/history.h"
 #include "tools/cluster/run/traffic.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 
 struct RunPlot {
   struct Bin {  // It starts where the previous one ends.
@@ -43,7 +43,7 @@ class ReasonObserver {
   virtual void record_write(const std::string& node, const std::string& key,
                             const std::string& element) = 0;
   virtual void record_fault(const sim::Fault& fault) = 0;
-  virtual cause::History make_history(const properties::Violation& violation) = 0;
+  virtual cause::ReasonLog make_history(const properties::Violation& violation) = 0;
 };
 
 // Samples the moved slots if the request has a plot. That is costly on binaries, so there it
@@ -96,4 +96,4 @@ class PlotContext final : public run::RunContext {
   sim::Duration next_sample_ = {};
 };
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

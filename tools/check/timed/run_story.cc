@@ -8,15 +8,15 @@
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/cluster/run/random_faults.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 using protocol::Effect;
 using protocol::Trigger;
 
 // Returns the step that the only operator is taking at `time`, or null. A tool has none to name.
-const oper::Step* find_step_at(const scenario::Scenario& scenario, const RecordedRun& run,
-                               sim::Duration time) {
+const oper::PlanStep* find_step_at(const scenario::Scenario& scenario, const RecordedRun& run,
+                                   sim::Duration time) {
   if (scenario.operators.size() != 1 || run.step_times.empty()) return nullptr;
   const oper::Plan& steps = scenario.operators.front().steps;
   const auto next = std::ranges::lower_bound(run.step_times, time);
@@ -25,15 +25,15 @@ const oper::Step* find_step_at(const scenario::Scenario& scenario, const Recorde
   return phase < steps.size() ? &steps[phase] : nullptr;
 }
 
-std::string name_step(const oper::Step& step) {
+std::string name_step(const oper::PlanStep& step) {
   return "step " + oper::quote_label(step.base_label());
 }
 
 // Returns "After step 4, " or "During step 3, ", if the procedure is still running. `executed` is
 // the last step whose effect the story has told, or null.
 std::string locate_fault(const scenario::Scenario& scenario, const RecordedRun& run,
-                         sim::Duration time, const oper::Step* executed) {
-  const oper::Step* const step = find_step_at(scenario, run, time);
+                         sim::Duration time, const oper::PlanStep* executed) {
+  const oper::PlanStep* const step = find_step_at(scenario, run, time);
   if (step == nullptr || time.us > run.get(Measure::duration) + sim::seconds(1).us) return {};
   if (step->move || step == executed) return "During " + name_step(*step) + ", ";
   const bool is_first = step == &scenario.operators.front().steps.front();
@@ -83,7 +83,7 @@ class StoryWriter {
   StoryWriter(const scenario::Scenario& scenario, const RecordedRun& run)
       : scenario_(scenario), run_(run) {}
 
-  void add_reasons(const cause::Chain::Sentence& sentence, const cause::History& history) {
+  void add_reasons(const cause::Chain::Sentence& sentence, const cause::ReasonLog& history) {
     const sim::Instant at = find_by(history, &cause::RecordedReason::event, sentence.event)->time;
     sim::Duration time = std::max(at, run_.start) - run_.start;
     std::vector<protocol::Reason> reasons = sentence.reasons;
@@ -115,7 +115,7 @@ class StoryWriter {
           each.trigger = Trigger::permanent;
       }
       if (!is_restart) prefix = locate(time);
-    } else if (const oper::Step* step = find_step_at(scenario_, run_, time);
+    } else if (const oper::PlanStep* step = find_step_at(scenario_, run_, time);
                step && first.trigger == Trigger::setslot && step->to.value == first.node) {
       prefix = "In " + name_step(*step) + ", ";
     }
@@ -189,7 +189,7 @@ class StoryWriter {
                         executed_.first <= time ? executed_.second : nullptr);
   }
 
-  std::pair<sim::Duration, const oper::Step*> executed_ = {};
+  std::pair<sim::Duration, const oper::PlanStep*> executed_ = {};
   const scenario::Scenario& scenario_;
   const RecordedRun& run_;
   std::set<std::tuple<std::string, bool, sim::Duration>> told_;  // crashes and restarts
@@ -199,7 +199,7 @@ class StoryWriter {
 }  // namespace
 
 std::vector<StoryLine> tell_timed_run(const scenario::Scenario& scenario, const RecordedRun& run,
-                                      const cause::History& history) {
+                                      const cause::ReasonLog& history) {
   StoryWriter writer(scenario, run);
   for (const auto* sentences : {&run.chain.context, &run.chain.sentences}) {
     for (const cause::Chain::Sentence& each : *sentences) writer.add_reasons(each, history);
@@ -212,4 +212,4 @@ std::vector<StoryLine> tell_timed_run(const scenario::Scenario& scenario, const 
   return std::move(writer).finish();
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -4,7 +4,7 @@
 #include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 using properties::NodeSnapshot;
@@ -148,4 +148,4 @@ ClusterChange ShardCensus::finish() {
   return change;
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

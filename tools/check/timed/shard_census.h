@@ -10,7 +10,7 @@
 
 #include "tools/cluster/run/run_context.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 
 // The keys are those of the scenario, without the traffic's.
 struct ShardState {
@@ -57,4 +57,4 @@ class ShardCensus {
   std::map<std::string, std::uint64_t> most_keys_;  // by the initial master of the node
 };
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -7,7 +7,7 @@
 #include "tools/cluster/run/random_faults.h"
 #include "tools/cluster/run/traffic.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 namespace {
 
 scenario::Scenario apply_keys_and_batch(scenario::Scenario scenario) {
@@ -15,7 +15,7 @@ scenario::Scenario apply_keys_and_batch(scenario::Scenario scenario) {
   if (scenario.timing.keys && !batch) batch = oper::kDefaultBatch;
   for (scenario::OperatorSpec& op : scenario.operators) {
     if (op.tool && batch) op.tool->batch = *batch;
-    for (oper::Step& step : op.steps) {
+    for (oper::PlanStep& step : op.steps) {
       if (step.move && batch) step.move->batch = *batch;
     }
   }
@@ -54,7 +54,7 @@ TimedScenario::TimedScenario(const CheckTarget& target)
       assumptions_(target.assumptions),
       id_chooser_(make_target(target.whole(), target.dialect)),  // with all nodes
       varies_epochs_(has_open_epochs(target.whole())),
-      changes_topology_(frequency::changes_topology(target.whole())) {
+      changes_topology_(timed::changes_topology(target.whole())) {
   with_ranges_.dialects = {{target.dialect, {}}};
   scenario_ = scenario::expand_step_ranges(with_ranges_);
   const protocol::SlotRanges moved =
@@ -143,4 +143,4 @@ std::vector<sim::Duration> TimedScenario::sum_step_lengths(
   return lengths;
 }
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

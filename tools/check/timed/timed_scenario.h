@@ -11,7 +11,7 @@
 #include "tools/check/target/node_id_chooser.h"
 #include "tools/cluster/run/run_request.h"
 
-namespace slotlab::frequency {
+namespace slotlab::timed {
 
 struct OperationSize {
   std::uint64_t slots = 0;           // that the operators move
@@ -56,4 +56,4 @@ class TimedScenario {
 // Returns the names of the operators that never wait for another.
 std::vector<std::string> list_independent_operators(const scenario::Scenario& scenario);
 
-}  // namespace slotlab::frequency
+}  // namespace slotlab::timed

@@ -168,7 +168,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
 
 }  // namespace
 
-void add_compare(Program& program) {
+void add_compare(CommandRegistry& program) {
   program.add(
       {.name = "compare",
        .group = kRegressionGroup,

@@ -102,7 +102,7 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
 crash_points::CellOptions make_cell_options(const CrashPointsOptions& options,
                                             std::optional<std::uint32_t> delays,
                                             std::vector<std::string>& pages) {
-  crash_points::CellOptions cells{options.search, options.runs.value_or(frequency::kUsualRuns)};
+  crash_points::CellOptions cells{options.search, options.runs.value_or(timed::kUsualRuns)};
   cells.search.max_delays = delays.value_or(kUsualDelays);
   if (!options.open) return cells;
   cells.wants = {.causes = true,
@@ -156,7 +156,7 @@ ExitStatus run_grid(const CrashPointsOptions& options, const CheckTarget& loaded
     layout.headline += "\nThe table has a part of the tool's plan, with " + loaded.kept_slots + ".";
   if (const std::string warning = describe_managed_service(loaded.whole()); !warning.empty())
     layout.headline += "\n" + warning;
-  Report report = make_grid_report(target, grid, cells, layout, options.verbose);
+  CommandReport report = make_grid_report(target, grid, cells, layout, options.verbose);
   report.details["max_delays"] = *each.search.max_delays;
   const ExitStatus status = write_report(report, {.json = options.json});
   if (options.open) open_map(layout, cells, pages);
@@ -208,7 +208,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
             "Check only the runs in which a link, timer or node is held back at most K times "
             "(default for a cell: 1)")
       ->type_name("K");
-  add_count(command, "--runs", options.runs, {.min = 1, .max = frequency::kMaxRuns},
+  add_count(command, "--runs", options.runs, {.min = 1, .max = timed::kMaxRuns},
             "Number of timed runs (default for a cell: 100)");
   command
       .add_flag_callback(
@@ -240,7 +240,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
 
 }  // namespace
 
-void add_crash_points(Program& program) {
+void add_crash_points(CommandRegistry& program) {
   program.add(
       {.name = "crash-points",
        .group = kExploreGroup,

@@ -80,7 +80,7 @@ void create_output_directory(const std::string& directory) {
 }
 
 fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options, const AnalysisContext& context) {
-  fuzz::RunOptions run{.threads = options.threads, .budget = options.budget};
+  fuzz::FuzzRequest run{.threads = options.threads, .budget = options.budget};
   run.seed = options.seed.value_or(run.seed);
   run.runs = options.runs.value_or(run.runs);
   run.max_events = options.events.value_or(run.max_events);
@@ -123,8 +123,8 @@ struct FoundFailure {
 };
 
 // `extent` is like "generated scenarios on Redis 8".
-std::string summarize_failures(const std::vector<FoundFailure>& failures, const Report& report,
-                               const std::string& extent,
+std::string summarize_failures(const std::vector<FoundFailure>& failures,
+                               const CommandReport& report, const std::string& extent,
                                const std::function<std::string(std::uint64_t)>& make_command) {
   std::map<std::tuple<sim::Severity, OutcomeKind, std::string>, FoundFailure, std::greater<>>
       groups;
@@ -150,9 +150,10 @@ std::string summarize_failures(const std::vector<FoundFailure>& failures, const 
 }
 
 // Saves the finding if --out is given, and returns the report of `check` on it.
-ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::FailureGroup& finding) {
+ReportedFinding report_fuzz_finding(const FuzzOptions& options,
+                                    const fuzz::ViolationGroup& finding) {
   const std::size_t property = *finding.result.selected_property;
-  Report check = summarize_check(finding.target, finding.result);
+  CommandReport check = summarize_check(finding.target, finding.result);
   ReportedFinding reported = check.findings.front();
   reported.seed = finding.seed;
   reported.commands.reproduce = format_fuzz_command(options, finding.seed);
@@ -219,16 +220,16 @@ Json fuzz_result_to_json(const fuzz::FuzzResult& result) {
           {"tolerated", map_to_vector(result.tolerated, tolerated_to_json)}};
 }
 
-Report run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
+CommandReport run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
   const fuzz::FuzzResult result = compute_fuzz_result(options, context);
-  Report report{.format = "slotlab-fuzz/5",
-                .status = result.status,
-                .assumptions = result.assumptions,
-                .details = fuzz_result_to_json(result)};
+  CommandReport report{.format = "slotlab-fuzz/5",
+                       .status = result.status,
+                       .assumptions = result.assumptions,
+                       .details = fuzz_result_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<FoundFailure> failures;
   std::vector<std::string> checks;  // the JUnit cases
-  for (const fuzz::FailureGroup& finding : result.findings) {
+  for (const fuzz::ViolationGroup& finding : result.findings) {
     const ReportedFinding reported = report_fuzz_finding(options, finding);
     report.findings.push_back(reported);
     report.text += reported.text + "\n";
@@ -289,7 +290,7 @@ run::CampaignOptions make_campaign(const FuzzOptions& options, cluster::ServerBi
   return campaign;
 }
 
-Report run_compared_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
+CommandReport run_compared_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
   const run::DamageOptions builds = load_compared_servers(options.servers, *options.against);
   const run::DamageComparison result =
       compare_campaign(make_campaign(options, builds.new_binaries), builds.old_binaries, context);
@@ -301,11 +302,11 @@ Report run_compared_fuzz(const FuzzOptions& options, const AnalysisContext& cont
       result, describe_compared_servers(options.servers, *options.against, options.fail_on));
 }
 
-Report run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
+CommandReport run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
   if (options.against) return run_compared_fuzz(options, context);
   const run::CampaignOptions campaign = make_campaign(options, load_servers(options.servers));
   const run::CampaignResult result = run::fuzz_servers(campaign, context);
-  Report report = make_campaign_report(
+  CommandReport report = make_campaign_report(
       result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
   if (result.findings.size() < 2 || campaign.runs == 1) return report;
   const auto failures = map_to_vector(result.findings, [](const run::ShrunkFailure& each) {
@@ -326,7 +327,7 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   const Interrupt interrupt;
   ProgressLine progress;
   const auto run = options.servers.empty() ? run_model_fuzz : run_server_fuzz;
-  Report report = run(options, progress.make_context());
+  CommandReport report = run(options, progress.make_context());
   progress.clear();
   // A limit can end the shrinking of a run of --against before it has a scenario.
   const auto has_scenario = [](const ReportedFinding& each) {
@@ -372,7 +373,7 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
 
 }  // namespace
 
-void add_fuzz(Program& program) {
+void add_fuzz(CommandRegistry& program) {
   program.add(
       {.name = "fuzz",
        .group = kExploreGroup,

@@ -69,7 +69,7 @@ void declare(CLI::App& command, LearnOptions& options) {
 
 }  // namespace
 
-void add_learn(Program& program) {
+void add_learn(CommandRegistry& program) {
   program.add({.name = "learn",
                .group = kLearnGroup,
                .description = "Learn in a browser how a slot moves, and how that can fail",

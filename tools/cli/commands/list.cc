@@ -186,7 +186,7 @@ void declare(CLI::App& command, ListOptions& options) {
 
 }  // namespace
 
-void add_list(Program& program) {
+void add_list(CommandRegistry& program) {
   program.add({.name = "list",
                .group = kLearnGroup,
                .description = "List scenarios, properties, faults and server versions",

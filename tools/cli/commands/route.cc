@@ -88,7 +88,7 @@ void declare(CLI::App& command, RouteOptions& options) {
 
 }  // namespace
 
-void add_route(Program& program) {
+void add_route(CommandRegistry& program) {
   program.add({.name = "route",
                .group = kLearnGroup,
                .description = "Show which node serves a key and how the other nodes reply",

@@ -158,7 +158,7 @@ void declare(CLI::App& command, ServeOptions& options) {
 
 }  // namespace
 
-void add_serve(Program& program) {
+void add_serve(CommandRegistry& program) {
   program.add({.name = "serve",
                .group = kRegressionGroup,
                .description = "Serve a simulated cluster to real clients and tools",

@@ -121,12 +121,12 @@ CaseReport compare_case(const Question& question, const ServerCheckOptions& opti
                         const AnalysisContext& context) {
   const run::DamageComparison result =
       compare_question(question, load_compared_servers(options.servers, *options.against), context);
-  const Report report = make_damage_report(
+  const CommandReport report = make_damage_report(
       result,
       describe_compared_servers(options.servers, *options.against, question.search.fail_on));
   CaseReport answer{{.status = to_exit_status(report.status),
                      .summary = report.details.at("headline").get<std::string>(),
-                     .text = report.status == Status::passed ? "" : report.text,
+                     .text = report.status == AnalysisStatus::passed ? "" : report.text,
                      .note = strip_colours(report.text)},
                     format_count(result.count_runs(), "run") + " of each build",
                     report};

@@ -189,7 +189,7 @@ ExitStatus show_timed_run(const sim::Trace& trace, const ShowOptions& options) {
                     trace.seed.value_or(0)));
   }
   if (options.trace) sim::write_trace(trace, *options.trace);
-  const Report report = make_timed_run_report(trace);
+  const CommandReport report = make_timed_run_report(trace);
   write_result(options, options.json ? format_json(report_to_json(report)) : report.text);
   return to_exit_status(report.status);
 }
@@ -198,12 +198,11 @@ ExitStatus show_seed(const ShowOptions& options) {
   const auto servers = options.servers.empty() ? nullptr : load_checked_servers({options.servers});
   const auto dialect = servers && !options.dialect ? servers->measure_dialect({}) : options.dialect;
   const CheckTarget target = load_target(options.file, dialect, SearchKind::exact);
-  const frequency::Backend backend =
-      servers ? servers->make_backend() : frequency::make_model_backend();
-  const frequency::TimedScenario timed(target);
-  const frequency::Pilot pilot = make_pilot(timed, backend);
-  const frequency::OrdinaryRun known = servers ? frequency::OrdinaryRun{.seed = *options.seed}
-                                               : run_ordinary(timed, backend, pilot, *options.seed);
+  const timed::Backend backend = servers ? servers->make_backend() : timed::make_model_backend();
+  const timed::TimedScenario timed(target);
+  const timed::Pilot pilot = make_pilot(timed, backend);
+  const timed::OrdinaryRun known = servers ? timed::OrdinaryRun{.seed = *options.seed}
+                                           : run_ordinary(timed, backend, pilot, *options.seed);
   const auto run = record_ordinary(timed, backend, pilot, known);
   return show_timed_run(make_timed_trace(target, run, backend.server, /*fail_on=*/{}), options);
 }
@@ -302,7 +301,7 @@ void declare(CLI::App& command, ShowOptions& options) {
 
 }  // namespace
 
-void add_show(Program& program) {
+void add_show(CommandRegistry& program) {
   program.add({.name = "show",
                .group = kExploreGroup,
                .description = "Show a trace as text, an interactive HTML page or a diagram",

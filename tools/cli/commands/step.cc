@@ -147,7 +147,7 @@ void declare(CLI::App& command, StepOptions& options) {
 
 }  // namespace
 
-void add_step(Program& program) {
+void add_step(CommandRegistry& program) {
   program.add({.name = "step",
                .group = kLearnGroup,
                .description = "Type commands and inject faults into a simulated cluster",

@@ -65,7 +65,7 @@ ExitStatus test(const TestOptions& options) {
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const test::TestAnswer result = run_with_progress(campaign);
-  const Report report = make_test_report(campaign, result);
+  const CommandReport report = make_test_report(campaign, result);
   try {
     if (options.record) save_recording(*options.record, campaign, result);
   } catch (const InputError&) {
@@ -150,7 +150,7 @@ void declare(CLI::App& command, TestOptions& options) {
 
 }  // namespace
 
-void add_test(Program& program) {
+void add_test(CommandRegistry& program) {
   program.add(
       {.name = "test",
        .group = kRegressionGroup,

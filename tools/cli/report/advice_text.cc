@@ -15,7 +15,7 @@
 namespace slotlab::cli {
 namespace {
 
-using frequency::Recoveries;
+using timed::Recoveries;
 
 struct RecoveryCounts {
   OutcomeCounts outcomes;
@@ -152,7 +152,7 @@ std::string describe_repair(const CheckResult& check) {
     parts.push_back(fmt::format("The repairs were not all tried ({}).",
                                 format_stop_cause(*recoveries.stopped_by)));
   if (!told && recoveries.runs.empty() && answer.stop && answer.stop->open_slot &&
-      answer.status == Status::passed)
+      answer.status == AnalysisStatus::passed)
     parts.push_back(fmt::format("If it stops with a slot open, see {}.", kResumeGuide));
   std::erase(parts, "");
   if (parts.empty() && told && answer.names_outcome && told->outcome.needs_recovery())
@@ -170,8 +170,8 @@ std::string describe_repair(const CheckResult& check) {
 }
 
 // Returns "damage in 0 of 26 runs, against 29 of 100 runs".
-std::string compare_counts(const Alternative& other, const frequency::Estimate& own) {
-  const auto count = [&](const frequency::Estimate& each) {
+std::string compare_counts(const Alternative& other, const timed::Estimate& own) {
+  const auto count = [&](const timed::Estimate& each) {
     return fmt::format("{} of {}", format_number(count_damage(each, other.measure)),
                        format_number(each.runs.size()));
   };
@@ -205,7 +205,7 @@ std::string describe_differences(const CheckResult& check) {
 }
 
 std::string describe_safer_choice(const CheckResult& check, const Alternative& best) {
-  using frequency::Measure;
+  using timed::Measure;
   const std::string counts = compare_counts(best, *check.estimate);
   if (best.is_documented) {
     return fmt::format("Use the documented steps, which have {} here.{}", counts,

@@ -13,7 +13,7 @@ std::vector<LabelledLine> list_advice(const CheckResult& check);
 std::string describe_alternative(const Alternative& alternative);  // with all its outcomes
 
 // Returns the commands of both recoveries after the first run, for --verbose.
-std::string format_recovery_commands(const frequency::Recoveries& recoveries);
-Json recoveries_to_json(const frequency::Recoveries& recoveries);
+std::string format_recovery_commands(const timed::Recoveries& recoveries);
+Json recoveries_to_json(const timed::Recoveries& recoveries);
 
 }  // namespace slotlab::cli

@@ -267,7 +267,7 @@ AnswerText word_result(const CheckTarget& target, const CheckAnswer& answer,
   AnswerText text;
   const Finding* const told = answer.told();
   const std::string open = join(map_to_vector(doubts, make_sentence), "\n");
-  const bool is_open = answer.status == Status::inconclusive;
+  const bool is_open = answer.status == AnalysisStatus::inconclusive;
   const bool is_found = answer.answer != Answer::inconclusive;
   if (is_open && !is_found) text.banners.push_back({"INCONCLUSIVE", open});
   if (!answer.unmet.empty())
@@ -342,7 +342,7 @@ std::vector<std::string> list_warnings(const CheckResult& check, const ServerTex
       warnings.push_back(make_sentence(format_procedure_stop(*answer.stop)));
   } else if (answer.answer != Answer::inconclusive) {
     if (answer.stop && !answer.stop->needs_fault && !answer.stop->awaits_fault &&
-        answer.status != Status::inconclusive)
+        answer.status != AnalysisStatus::inconclusive)
       warnings.push_back(make_sentence(format_procedure_stop(*answer.stop)));
     if (std::ranges::any_of(check.jobs, [](auto& job) { return job.search.has_omitted_orders; })) {
       warnings.emplace_back(
@@ -358,7 +358,7 @@ std::vector<std::string> list_warnings(const CheckResult& check, const ServerTex
 // Says where the operator can get stuck or leave slots unmoved, unless timed runs show that.
 LabelledLine describe_possible_stop(const CheckResult& check) {
   const CheckAnswer& answer = check.answer;
-  if (answer.answer == Answer::fail || answer.status == Status::inconclusive ||
+  if (answer.answer == Answer::fail || answer.status == AnalysisStatus::inconclusive ||
       answer.runs.contains(OutcomeKind::unfinished))
     return {};
   std::vector<std::string> clauses;
@@ -386,8 +386,9 @@ LabelledLine describe_possible_stop(const CheckResult& check) {
 // changes if it is expected, since the exit status then says that nothing worse was found.
 LabelledLine describe_coverage(const CheckResult& check, const ServerText& servers) {
   const CheckAnswer& answer = check.answer;
-  if (answer.status == Status::inconclusive) return {"Searched", describe_extent(answer.scope)};
-  const bool denies_worse = answer.status == Status::passed &&
+  if (answer.status == AnalysisStatus::inconclusive)
+    return {"Searched", describe_extent(answer.scope)};
+  const bool denies_worse = answer.status == AnalysisStatus::passed &&
                             find_expected_outcome(check.question) &&
                             find_expected_outcome(check.question) < OutcomeKind::data_loss;
   if ((answer.find_failure() && !denies_worse) || answer.answer == Answer::found) return {};
@@ -445,7 +446,7 @@ AnswerText word_check(const CheckResult& check, const ServerText& servers) {
   lines.push_back({"Modified", describe_modified_rules(target)});
   lines.push_back({"Unchecked", describe_unchecked(check)});
   lines.push_back(describe_coverage(check, servers));
-  if (!answer.find_failure() || answer.status == Status::inconclusive)
+  if (!answer.find_failure() || answer.status == AnalysisStatus::inconclusive)
     lines.push_back({"Assumes", join_unusual_assumptions(check.search->assumptions)});
   if (target.scenario) lines.push_back({"Nodes", describe_real_nodes(target.whole())});
   lines.push_back({"Expected", describe_expected_result(check)});
@@ -477,10 +478,11 @@ std::string describe_expected_result(const CheckResult& check) {
   const bool expects_outcome = find_expected_outcome(check.question).has_value();
   if (!answer.is_expected || (!answer.find_failure() && !expects_outcome)) return {};
   if (expects_outcome && answer.find_worst_outcome() > find_expected_outcome(check.question) &&
-      answer.status == Status::passed)
+      answer.status == AnalysisStatus::passed)
     return "this result, so the exit status is 0; a known risk counts only in a timed run";
-  return answer.status == Status::passed ? "this result, so the exit status is 0"
-                                         : "this result, but damage on a binary has exit status 1";
+  return answer.status == AnalysisStatus::passed
+             ? "this result, so the exit status is 0"
+             : "this result, but damage on a binary has exit status 1";
 }
 
 std::string describe_contradiction(const CheckResult& check) {

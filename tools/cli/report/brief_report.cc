@@ -17,11 +17,11 @@ namespace slotlab::cli {
 
 std::string colour_answer(const CheckAnswer& brief, std::string_view text) {
   if (brief.answer == Answer::fail) return red(text);
-  if (brief.told() || brief.status == Status::inconclusive) return yellow(text);
+  if (brief.told() || brief.status == AnalysisStatus::inconclusive) return yellow(text);
   return brief.answer == Answer::pass ? green(text) : std::string(text);
 }
 
-Json add_brief_answer(const CheckAnswer& brief, Json question, Report& report) {
+Json add_brief_answer(const CheckAnswer& brief, Json question, CommandReport& report) {
   if (const Finding* const told = brief.told()) {
     report.findings.push_back({.property = told->violation.property,
                                .severity = told->violation.severity,
@@ -38,10 +38,10 @@ Json add_brief_answer(const CheckAnswer& brief, Json question, Report& report) {
 }
 
 void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
-                      const std::string& subject, Report& report) {
+                      const std::string& subject, CommandReport& report) {
   CheckAnswer worst = answers[find_worst_answer(answers)];
   // Without a failure, anything unchecked gives the default answer, which is INCONCLUSIVE.
-  if (worst.status != Status::failed && !report.unchecked.empty()) worst = CheckAnswer();
+  if (worst.status != AnalysisStatus::failed && !report.unchecked.empty()) worst = CheckAnswer();
   std::string scope = format_count(answers.size(), noun);
   if (worst.answer == Answer::fail || is_documented(worst.answer)) {
     const auto count = std::ranges::count(answers, worst.answer, &CheckAnswer::answer);
@@ -53,7 +53,8 @@ void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
         fmt::format("On {}, in {} {}.", describe_sizes(worst.scope, worst.bound), scope, subject);
   worst.scope = {};  // It has been said.
   if (worst.answer == Answer::no_failure_found) text += " " + make_sentence(describe_answer(worst));
-  const auto unknown = std::ranges::count(answers, Status::inconclusive, &CheckAnswer::status);
+  const auto unknown =
+      std::ranges::count(answers, AnalysisStatus::inconclusive, &CheckAnswer::status);
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
   for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
   const std::string word = answer_name(worst.answer);
@@ -62,8 +63,8 @@ void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
   report.text = format_banner(colour_answer(worst, word), text);
 }
 
-Report make_dialects_report(std::span<const CaseReport> cases) {
-  Report report{.format = "slotlab-dialects/2"};
+CommandReport make_dialects_report(std::span<const CaseReport> cases) {
+  CommandReport report{.format = "slotlab-dialects/2"};
   std::vector<CheckAnswer> answers;
   std::vector<TableRow> lines;
   for (const CaseReport& each : cases) {
@@ -78,7 +79,8 @@ Report make_dialects_report(std::span<const CaseReport> cases) {
     std::string text = describe_answer(brief);
     if (brief.answer == Answer::fail && brief.told() && !brief.names_outcome)
       text = fmt::format("{}: {}", severity_name(brief.told()->violation.severity), text);
-    if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
+    if (brief.answer == Answer::fail && brief.status == AnalysisStatus::passed)
+      text += ", as expected";
     if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;
     if (!each.frequency.empty()) text += "\n" + each.frequency;
     lines.push_back({colour_answer(brief, answer_name(brief.answer)),

@@ -15,15 +15,15 @@ std::string colour_answer(const CheckAnswer& brief, std::string_view text);
 
 // Records one answer in `report`: a violation as a finding, or an inconclusive one as unchecked.
 // `question` says what was checked, such as {"dialect": "redis-8"}. Returns it with the answer.
-Json add_brief_answer(const CheckAnswer& brief, Json question, Report& report);
+Json add_brief_answer(const CheckAnswer& brief, Json question, CommandReport& report);
 
 // Sets the status and the first line from the worst answer. With the noun "order" and the subject
 // "of the steps", it is "FAIL  In 3 of 14 orders of the steps." REQUIRES: `answers` is not empty.
 void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
-                      const std::string& subject, Report& report);
+                      const std::string& subject, CommandReport& report);
 
 // Returns a report with one line for each dialect, and the worst answer first.
 // REQUIRES: `cases` is not empty, and each has a result.
-Report make_dialects_report(std::span<const CaseReport> cases);
+CommandReport make_dialects_report(std::span<const CaseReport> cases);
 
 }  // namespace slotlab::cli

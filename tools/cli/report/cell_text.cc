@@ -10,13 +10,13 @@
 namespace slotlab::cli {
 namespace {
 
-using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
+using crash_points::Cell, crash_points::CellOutcome, crash_points::CellOutcomeCount;
 
-std::string describe_end_state(const Cell& cell, const EndStateCount& end) {
+std::string describe_end_state(const Cell& cell, const CellOutcomeCount& end) {
   const std::string name = end_state_name(end.state);
   if (end.runs == 0) return (can_show_rarity(cell) ? "rarely " : "possibly ") + name;
   const std::uint64_t runs = cell.estimate.runs.size();
-  if (end.state < EndState::outage && end.state == cell.ends.front().state) return name;
+  if (end.state < CellOutcome::outage && end.state == cell.ends.front().state) return name;
   constexpr std::uint64_t kFewRuns = 5;
   if (runs < kMinRunsForPercentage || end.runs < kFewRuns)
     return fmt::format("{} {} of {}", name, end.runs, runs);
@@ -36,13 +36,13 @@ std::string describe_hidden_failure(const Cell& cell) {
   const CheckAnswer& answer = cell.answer;
   if (answer.answer != Answer::fail || !answer.find_failure()) return {};
   if (!answer.names_outcome) return "violates " + answer.find_failure()->violation.detected_by();
-  const bool looks_harmless = cell.ends.size() == 1 && cell.ends[0].state < EndState::outage;
+  const bool looks_harmless = cell.ends.size() == 1 && cell.ends[0].state < CellOutcome::outage;
   return looks_harmless ? "can fail" : "";
 }
 
 }  // namespace
 
-const char* end_state_name(EndState state) {
+const char* end_state_name(CellOutcome state) {
   constexpr std::array kNames = {"done", "unfinished", "outage", "no owner", "data loss"};
   return kNames.at(static_cast<std::size_t>(state));
 }
@@ -53,7 +53,7 @@ bool can_show_rarity(const Cell& cell) {
 
 std::vector<CellLine> list_cell_lines(const Cell& cell) {
   std::vector<CellLine> lines;
-  for (const EndStateCount& end : cell.ends)
+  for (const CellOutcomeCount& end : cell.ends)
     lines.push_back({describe_end_state(cell, end), end, end.needs ? label_needs(*end.needs) : ""});
   if (const std::string failure = describe_hidden_failure(cell); !failure.empty())
     lines.push_back({failure});

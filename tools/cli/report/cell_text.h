@@ -10,11 +10,11 @@
 
 namespace slotlab::cli {
 
-const char* end_state_name(crash_points::EndState state);  // "no owner"
+const char* end_state_name(crash_points::CellOutcome state);  // "no owner"
 
 struct CellLine {
   std::string text;  // "done", "outage 32 %" or "rarely no owner"
-  std::optional<crash_points::EndStateCount> end = {};  // unset for a remark
+  std::optional<crash_points::CellOutcomeCount> end = {};  // unset for a remark
   std::string needs = {};  // of an end that only the search has found: "race" or "15 s late"
 };
 

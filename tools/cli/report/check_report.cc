@@ -44,9 +44,9 @@ const char* case_label(const CaseReport& report) {
   return report.status == ExitStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
 }
 
-Status to_status(ExitStatus status) {
-  if (status == ExitStatus::success) return Status::passed;
-  return status == ExitStatus::inconclusive ? Status::inconclusive : Status::failed;
+AnalysisStatus to_status(ExitStatus status) {
+  if (status == ExitStatus::success) return AnalysisStatus::passed;
+  return status == ExitStatus::inconclusive ? AnalysisStatus::inconclusive : AnalysisStatus::failed;
 }
 
 std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
@@ -65,7 +65,7 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
 }
 
 // Adds the JUnit case, and the findings of a failure. An inconclusive or invalid case is unchecked.
-void add_case_result(const CaseReport& report, Report& summary) {
+void add_case_result(const CaseReport& report, CommandReport& summary) {
   summary.cases.push_back(report);
   summary.cases.back().text = strip_colours(report.text);
   if (report.status == ExitStatus::success) return;
@@ -108,7 +108,7 @@ void summarize_case(const CheckResult& check, CaseReport& report) {
   report.summary = !answer.unmet.empty()   ? answer.unmet.front()
                    : answer.doubts.empty() ? answer.unchecked
                                            : answer.doubts.front();
-  if (answer.status != Status::failed || failure == nullptr) return;
+  if (answer.status != AnalysisStatus::failed || failure == nullptr) return;
   // A violation that the scenario expects does not explain why it fails.
   if (failure->property && check.target().has_expectations &&
       !is_unexpected_verdict(check.target(), *check.search, *failure->property))
@@ -182,13 +182,14 @@ CaseReport make_case_report(const CheckResult& check, const TextOptions& options
   CaseReport report = check.server ? make_server_report(check, options) : make_search_report(check);
   const CheckAnswer& answer = check.answer;
   if (check.tells_timed_run()) add_timed_run(check, report);
-  if (!answer.unchecked.empty() && report.result->status != Status::inconclusive)
+  if (!answer.unchecked.empty() && report.result->status != AnalysisStatus::inconclusive)
     append_if_absent(report.result->unchecked, answer.unchecked);
   if (check.search) {
     report.result->text.insert(0, format_check(check, options, report));
-    report.text = answer.status == Status::passed ? format_assumptions(check.search->assumptions)
-                                                  : report.result->text;
-    if (answer.status != Status::passed && (!check.server || check.tells_timed_run()))
+    report.text = answer.status == AnalysisStatus::passed
+                      ? format_assumptions(check.search->assumptions)
+                      : report.result->text;
+    if (answer.status != AnalysisStatus::passed && (!check.server || check.tells_timed_run()))
       summarize_case(check, report);
     if (check.target().scenario) {
       report.result->details["question"] = describe_question(check.target(), answer.scope);
@@ -245,11 +246,11 @@ ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
   return count_cases(reports, inconclusive) > 0 ? inconclusive : success;
 }
 
-Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
-  Report summary{.format = "slotlab-suite/3",
-                 .status = to_status(combine_case_statuses(reports)),
-                 .assumptions = {{"cases", "those of each case"}},
-                 .text = format_suite_totals(suite, reports)};
+CommandReport summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
+  CommandReport summary{.format = "slotlab-suite/3",
+                        .status = to_status(combine_case_statuses(reports)),
+                        .assumptions = {{"cases", "those of each case"}},
+                        .text = format_suite_totals(suite, reports)};
   for (const CaseReport& report : reports) add_case_result(report, summary);
   for (const std::string& file : suite.omitted) summary.unchecked.push_back(file + ": too large");
   Json& json = summary.details;

@@ -19,7 +19,7 @@ namespace slotlab::cli {
 // the extent of a delay-bounded search, and expected violations.
 struct CaseReport : TestReportCase {
   std::string statistics = {};                   // State count and time; empty if no search ran.
-  std::optional<Report> result = {};             // Unset if the case has no answer.
+  std::optional<CommandReport> result = {};      // Unset if the case has no answer.
   CheckAnswer brief = {};                        // For a list of dialects.
   std::string frequency = {};                    // Likewise: the outcomes of the timed runs.
   std::optional<sim::Trace> trace = {};          // Of the run that is shown.
@@ -47,6 +47,6 @@ CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);
 ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports);
 // The text lists the files that were skipped as too large, and counts the cases of each status.
-Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
+CommandReport summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
 
 }  // namespace slotlab::cli

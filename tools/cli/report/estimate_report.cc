@@ -26,7 +26,7 @@
 namespace slotlab::cli {
 namespace {
 
-using frequency::Estimate, frequency::Measure, frequency::OrdinaryRun;
+using timed::Estimate, timed::Measure, timed::OrdinaryRun;
 
 // Returns "up to 3 keys lost, 1 slot down" for the runs with an outcome.
 std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind) {
@@ -149,7 +149,7 @@ constexpr std::uint64_t kFewCommands = 20;  // Fewer are given as a number, and 
 // With `has_recovery`, it may be the scenario's operator that ends the errors.
 std::string describe_errors(const OrdinaryRun& run, bool has_recovery, const char* scope) {
   const std::uint64_t time = run.get(Measure::error_time), wait = run.get(Measure::longest_wait);
-  const bool is_lasting = time == frequency::kForever;
+  const bool is_lasting = time == timed::kForever;
   const std::uint64_t failed =
       is_lasting ? run.get(Measure::final_errors) : count_failed_commands(run);
   const std::uint64_t total =
@@ -161,8 +161,8 @@ std::string describe_errors(const OrdinaryRun& run, bool has_recovery, const cha
                          ? "all commands"
                          : format_percentage(failed, total) + " of the commands";
   some += scope;
-  if (wait == frequency::kForever) return some + " fail until someone acts";
-  if (time == frequency::kForever) return some + " fail, and the lost keys stay missing";
+  if (wait == timed::kForever) return some + " fail until someone acts";
+  if (time == timed::kForever) return some + " fail, and the lost keys stay missing";
   std::string text = fmt::format("{} fail for {}{}", some, format_time({time}),
                                  has_recovery ? "" : ", which ends by itself");
   if (failed < kFewCommands)
@@ -199,7 +199,7 @@ std::string describe_other_dialects(const CheckResult& check) {
 struct MeasureText {
   const char *json_name, *label;
 };
-constexpr std::array<MeasureText, frequency::kMeasureCount> kMeasureTexts = {{
+constexpr std::array<MeasureText, timed::kMeasureCount> kMeasureTexts = {{
     {"duration_us", "duration of the procedure"},
     {"slots_moved", "slots moved"},
     {"longest_command_us", "longest command"},
@@ -235,7 +235,7 @@ std::string format_extent(const Estimate& estimate) {
     const auto format = [&](std::uint64_t value) {
       if (!std::string_view(kMeasureTexts[i].json_name).ends_with("_us"))
         return format_number(value);
-      return value == frequency::kForever ? "forever" : format_time({value});
+      return value == timed::kForever ? "forever" : format_time({value});
     };
     if (const std::uint64_t runs = estimate.count([&](auto& run) { return run.extent[i] > 0; }))
       rows.push_back({kMeasureTexts[i].label, format(estimate.median(measure)),
@@ -287,8 +287,7 @@ std::string describe_timed_runs(const CheckResult& check) {
   if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
     notes.push_back(fmt::format(
         "they are too few to rule out an outcome with a share of up to {}; use --runs for more",
-        format_percentage(frequency::compute_interval(0, estimate.runs.size()).high,
-                          Rounding::up)));
+        format_percentage(timed::compute_interval(0, estimate.runs.size()).high, Rounding::up)));
   if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
     notes.push_back(describe_slow_command(estimate));
   if (!verdict.names_outcome && !estimate.runs.empty())
@@ -324,7 +323,7 @@ std::string describe_clients(const CheckResult& check) {
     return run->get(Measure::down_slots) + run->get(Measure::lost_keys) > 0;
   };
   std::ranges::stable_sort(runs, {}, [&](auto* run) {
-    return std::tuple(is_lasting(run), run->get(Measure::error_time) == frequency::kForever,
+    return std::tuple(is_lasting(run), run->get(Measure::error_time) == timed::kForever,
                       count_failed_commands(*run));
   });
   const auto recovers = [](const auto& op) { return op.tool && op.tool->is_recovery(); };
@@ -352,7 +351,7 @@ std::string describe_clients(const CheckResult& check) {
 
 std::string describe_unchecked(const CheckResult& check) {
   std::vector<std::string> sentences;
-  if (!check.answer.unsearched.empty() && check.answer.status != Status::inconclusive)
+  if (!check.answer.unsearched.empty() && check.answer.status != AnalysisStatus::inconclusive)
     sentences.push_back(make_sentence(check.answer.unsearched));
   if (const auto cause = check.comparison.cancelled_by) {
     sentences.push_back(fmt::format("The steps were not compared with the documented ones ({}).",
@@ -390,7 +389,7 @@ LabelledLine describe_remaining_runs(const Estimate& estimate, const CheckAnswer
   const std::uint64_t unfinished = estimate.count(is_unfinished),
                       done = find_or_default(answer.runs, OutcomeKind::done);
   const std::string stops = unfinished == 0 ? "" : describe_stops(estimate, is_unfinished);
-  if (!answer.told() && answer.status != Status::inconclusive && answer.names_outcome)
+  if (!answer.told() && answer.status != AnalysisStatus::inconclusive && answer.names_outcome)
     return {"Unfinished", stops.empty() ? "" : make_sentence("all keys are served; " + stops)};
   if (!answer.told() || !answer.names_outcome)
     return {"Outcomes", estimate.runs.empty() ? "" : make_sentence(describe_outcomes(estimate))};
@@ -409,7 +408,7 @@ LabelledLine describe_remaining_runs(const Estimate& estimate, const CheckAnswer
   return {"Otherwise", join_with_spaces(sentences)};
 }
 
-std::string describe_size(const frequency::OperationSize& size) {
+std::string describe_size(const timed::OperationSize& size) {
   return fmt::format(
       "{}{} and {}", size.slots == 0 ? "" : format_count(size.slots, "moving slot") + ", ",
       format_count(size.keys, "key"),
@@ -421,7 +420,7 @@ std::string describe_conditions(const Estimate& estimate) {
   std::vector<std::string> parts = {format_count(estimate.size.keys_per_slot, "key") + " per slot"};
   for (const scenario::OperatorSpec& op : scenario.operators) {
     if (op.tool) append_if_absent(parts, fmt::format("{} per MIGRATE", op.tool->batch));
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.move) append_if_absent(parts, fmt::format("{} per MIGRATE", step.move->batch));
     }
   }
@@ -447,7 +446,7 @@ std::string describe_conditions(const Estimate& estimate) {
     if (!fault.window || !fault.window->before)
       add("after the last step", scenario::Delay::after_last_step);
   }
-  if (frequency::list_independent_operators(scenario).size() > 1)
+  if (timed::list_independent_operators(scenario).size() > 1)
     parts.emplace_back("the shorter procedures start at random instants of the longest");
   if (estimate.size.traffic == 0) return join(parts, ", ");
   return join(parts, ", ") +
@@ -516,7 +515,7 @@ Json estimate_to_json(const Estimate& estimate) {
   if (estimate.runs.empty()) return json;
   const auto count_runs = [&](const auto& matches) {
     const std::uint64_t count = estimate.count(matches);
-    const auto [low, high] = frequency::compute_interval(count, estimate.runs.size());
+    const auto [low, high] = timed::compute_interval(count, estimate.runs.size());
     const auto round = [](double probability) { return std::round(probability * 1e4) / 1e4; };
     return Json{{"runs", count}, {"low", round(low)}, {"high", round(high)}};
   };
@@ -528,7 +527,7 @@ Json estimate_to_json(const Estimate& estimate) {
         estimate.count([&](auto& run) { return run.failure == kind && kind != OutcomeKind::done; });
   }
   const auto to_json = [](std::uint64_t n) {
-    return n == frequency::kForever ? Json("forever") : Json(n);
+    return n == timed::kForever ? Json("forever") : Json(n);
   };
   std::map<std::string, std::uint64_t> violations;
   for (const OrdinaryRun& run : estimate.runs) {
@@ -555,7 +554,7 @@ Json outcomes_to_json(const CheckResult& check) {
   const Finding* const told = answer.told();
   const bool has_extent = told && told->source != Finding::Source::random_run &&
                           told->outcome.kind() != OutcomeKind::done;
-  const bool is_clear = answer.status == Status::passed && !told && !answer.runs.empty();
+  const bool is_clear = answer.status == AnalysisStatus::passed && !told && !answer.runs.empty();
   Json json = {
       {"outcome", has_extent || is_clear ? Json(outcome_name(answer.kind())) : Json()},
       {"extent", has_extent ? extent_to_json(told->outcome) : Json()},

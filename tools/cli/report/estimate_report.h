@@ -15,10 +15,9 @@ namespace slotlab::cli {
 // REQUIRES, for those about the runs: the check has an estimate.
 
 // Returns the clause "the work gets done in all 200 runs". REQUIRES: no run has damage.
-std::string describe_clear_runs(const frequency::Estimate& estimate);
+std::string describe_clear_runs(const timed::Estimate& estimate);
 // Says how the runs end that have no damage, unless the first paragraph does.
-LabelledLine describe_remaining_runs(const frequency::Estimate& estimate,
-                                     const CheckAnswer& answer);
+LabelledLine describe_remaining_runs(const timed::Estimate& estimate, const CheckAnswer& answer);
 // Describes the median run, and the worst if that differs much.
 std::string describe_clients(const CheckResult& check);
 std::string describe_timed_runs(const CheckResult& check);  // what their counts do not show
@@ -28,15 +27,14 @@ std::string describe_unchecked(const CheckResult& check);
 // Without timed runs, there are no rows.
 std::vector<TableRow> list_outcome_rows(const CheckResult& check);
 
-std::string describe_outcomes(
-    const frequency::Estimate& estimate);  // "of 9 runs: 2 outage, 7 done"
+std::string describe_outcomes(const timed::Estimate& estimate);  // "of 9 runs: 2 outage, 7 done"
 // Returns what --verbose adds: the lines "Outcomes", "Extent", "Example", "Window" and "Timing".
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command);
 
-std::string describe_conditions(const frequency::Estimate& estimate);  // as one list
+std::string describe_conditions(const timed::Estimate& estimate);  // as one list
 // Returns "100 slots, 300 keys and 1,000 commands per second".
-std::string describe_size(const frequency::OperationSize& size);
-Json estimate_to_json(const frequency::Estimate& estimate);
+std::string describe_size(const timed::OperationSize& size);
+Json estimate_to_json(const timed::Estimate& estimate);
 
 Json outcomes_to_json(const CheckResult& check);  // the keys that its report has about them
 

@@ -15,13 +15,13 @@ namespace {
 
 constexpr std::array kEngineNames = {"timed runs", "level", "exhaustive", "walks", "binaries"};
 
-std::string name_engine(const Job& job) {
+std::string name_engine(const SearchJob& job) {
   return kEngineNames.at(static_cast<std::size_t>(job.engine));
 }
 
 // Says how the job's scenario and runs differ from the question's: "10 nodes, no fault".
 std::string describe_job_scope(const JobResult& result) {
-  const Job& job = result.job;
+  const SearchJob& job = result.job;
   if (!result.target || !result.target->scenario) return "as given";
   const CheckTarget& target = *result.target;
   const std::size_t all = target.whole().nodes.size();
@@ -56,7 +56,7 @@ std::optional<sim::Severity> find_worst_severity(const JobResult& result) {
 
 bool is_complete(const JobResult& result) {
   if (result.estimate) return result.estimate->unchecked.empty();
-  if (result.server) return result.server->answer.status != Status::inconclusive;
+  if (result.server) return result.server->answer.status != AnalysisStatus::inconclusive;
   return result.search.is_complete;
 }
 
@@ -78,7 +78,7 @@ Json limit_to_json(auto limit) {
 }
 
 Json job_to_json(const JobResult& result) {
-  const Job& job = result.job;
+  const SearchJob& job = result.job;
   const SearchRecord& record = result.search;
   Json json = {{"engine", name_engine(job)},
                {"scenario", describe_job_scope(result)},

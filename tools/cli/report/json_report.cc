@@ -22,9 +22,9 @@ Json timeline_to_json(const Timeline& timeline) {
   return events;
 }
 
-const char* result_status_name(Status status) {
-  if (status == Status::passed) return "passed";
-  return status == Status::failed ? "failed" : "inconclusive";
+const char* result_status_name(AnalysisStatus status) {
+  if (status == AnalysisStatus::passed) return "passed";
+  return status == AnalysisStatus::failed ? "failed" : "inconclusive";
 }
 
 Json make_json_header(const CheckTarget& target, const char* format) {

@@ -19,7 +19,7 @@ Json value_or_null(const std::optional<Value>& value) {
 }
 
 // Returns "passed", "failed" or "inconclusive": the `status` of every result.
-const char* result_status_name(Status status);
+const char* result_status_name(AnalysisStatus status);
 // Returns an object with the common keys: format, target, title and dialect.
 Json make_json_header(const CheckTarget& target, const char* format);
 // Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,

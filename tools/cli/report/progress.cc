@@ -14,7 +14,7 @@ namespace slotlab::cli {
 namespace {
 
 // For example "1,234,567 states, 2,000,000/s, depth 17, frontier 30,000, 1.2 GB, 0.6 s".
-std::string format_search_progress(const sim::Progress& progress) {
+std::string format_search_progress(const sim::ExplorationProgress& progress) {
   const double rate =
       progress.seconds > 0 ? static_cast<double>(progress.states) / progress.seconds : 0;
   std::string text =

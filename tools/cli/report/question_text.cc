@@ -42,7 +42,7 @@ std::string describe_unusual_order(const scenario::Scenario& scenario) {
   if (!documented || has_same_steps(scenario.operators[0].steps, documented->operators[0].steps))
     return {};
   std::vector<std::string> labels;
-  for (const oper::Step& step : scenario.operators.front().steps)
+  for (const oper::PlanStep& step : scenario.operators.front().steps)
     append_if_absent(labels, step.base_label());
   const auto is_digit = [](const std::string& label) {
     return label.size() == 1 && read_digits<unsigned>(label);
@@ -214,7 +214,7 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
   return fmt::format("{} ({})", text, join(details, ", "));
 }
 
-std::string describe_setting(const CheckTarget& target, const frequency::Estimate* estimate) {
+std::string describe_setting(const CheckTarget& target, const timed::Estimate* estimate) {
   if (target.is_textbook()) return target.title;
   const scenario::Scenario& whole = target.whole();
   std::vector<std::string> parts;

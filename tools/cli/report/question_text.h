@@ -14,8 +14,7 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
 
 // Describes the moves, nodes and keys of the scenario, its traffic if it has had timed runs, and
 // the part that the search keeps.
-std::string describe_setting(const CheckTarget& target,
-                             const frequency::Estimate* estimate = nullptr);
+std::string describe_setting(const CheckTarget& target, const timed::Estimate* estimate = nullptr);
 
 // Says which name each address of --nodes has, with a line for each shard. Otherwise returns "".
 std::string describe_real_nodes(const scenario::Scenario& scenario);

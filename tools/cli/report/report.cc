@@ -28,7 +28,8 @@ void ReportOptions::check_files() const {
   if (sarif) require_writable("--sarif", *sarif, kSarifFile);
 }
 
-Report make_target_report(const CheckTarget& target, const char* format, Status status) {
+CommandReport make_target_report(const CheckTarget& target, const char* format,
+                                 AnalysisStatus status) {
   return {.format = format, .status = status, .details = make_json_header(target, format)};
 }
 
@@ -50,7 +51,8 @@ Json tolerated_to_json(const properties::Violation& violation) {
   return {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}};
 }
 
-std::string format_sample_banner(Status status, const std::optional<properties::Violation>& damage,
+std::string format_sample_banner(AnalysisStatus status,
+                                 const std::optional<properties::Violation>& damage,
                                  std::vector<std::string> clauses, const std::string& wording) {
   const std::string unknown = format_banner(yellow("INCONCLUSIVE"), join(clauses, "\n"));
   std::string word = green("NO FAILURE FOUND");
@@ -60,9 +62,9 @@ std::string format_sample_banner(Status status, const std::optional<properties::
                                         "{}: {}", outcome_name(damage->outcome()),
                                         wording.empty() ? format_with_excuse(*damage) : wording)));
   }
-  if (status == Status::inconclusive)  // The damage stands, as in `check`.
+  if (status == AnalysisStatus::inconclusive)  // The damage stands, as in `check`.
     return (damage ? format_banner(word, clauses.front()) : "") + unknown;
-  return format_banner(status == Status::failed ? red("FAIL") : word, join(clauses, "\n"));
+  return format_banner(status == AnalysisStatus::failed ? red("FAIL") : word, join(clauses, "\n"));
 }
 
 std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases) {
@@ -95,7 +97,7 @@ void save_run(const std::string& path, const sim::Trace& trace,
   }
 }
 
-std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases) {
+std::string add_unchecked_keys(CommandReport& report, const std::set<std::string>& phrases) {
   const std::vector<std::string> all(phrases.begin(), phrases.end());
   if (!all.empty()) report.unchecked.push_back("keys: " + join(all, ", "));
   return all.empty() ? "" : describe_unchecked_keys(phrases) + "\n";
@@ -117,13 +119,13 @@ std::string format_early_stop(std::optional<sim::StopCause> cause) {
   return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
 }
 
-void add_check_cases(Report& report, const std::vector<std::string>& checks,
+void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
                      const TestReportCase& common) {
   for (const std::string& check : checks) {
     TestReportCase& test_case = report.cases.emplace_back(common);
     test_case.file = check;  // JUnit shows this as the name of the case.
-    if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
-    if (report.status != Status::failed) continue;
+    if (report.status == AnalysisStatus::inconclusive) test_case.status = ExitStatus::inconclusive;
+    if (report.status != AnalysisStatus::failed) continue;
     for (const ReportedFinding& finding : report.findings) {
       if (finding.property != check) continue;
       if (test_case.text.empty()) test_case.summary = finding.outcome;
@@ -133,7 +135,7 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
   }
 }
 
-Json report_to_json(const Report& report) {
+Json report_to_json(const CommandReport& report) {
   Json json = {{"format", report.format},
                {"status", result_status_name(report.status)},
                {"findings", Json::array()},
@@ -153,7 +155,7 @@ Json report_to_json(const Report& report) {
   return json;
 }
 
-ExitStatus write_report(const Report& report, const ReportOptions& options) {
+ExitStatus write_report(const CommandReport& report, const ReportOptions& options) {
   if (options.junit)
     write_file("--junit", *options.junit, kJunitFile, format_junit_xml(report.cases));
   if (options.sarif) {

@@ -28,12 +28,12 @@ struct ReportedFinding {
   std::optional<std::uint64_t> seed = {};
   FindingCommands commands = {};
   Json details = Json::object();  // Further keys of the finding's JSON object.
-  std::string text = {};          // The part of Report::text about this finding.
+  std::string text = {};          // The part of CommandReport::text about this finding.
 };
 
-struct Report {
+struct CommandReport {
   const char* format = "";  // The name and version of the JSON object.
-  Status status = Status::inconclusive;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
   std::vector<ReportedFinding> findings = {};
   std::vector<std::string> unchecked = {};  // Reasons for an inconclusive status come first.
   std::vector<scenario::Assumption> assumptions = {};
@@ -51,7 +51,8 @@ struct ReportOptions {
 };
 
 // Returns a report whose details are the keys format, target, title and dialect.
-Report make_target_report(const CheckTarget& target, const char* format, Status status);
+CommandReport make_target_report(const CheckTarget& target, const char* format,
+                                 AnalysisStatus status);
 
 std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions);  // with "; "
 // Returns a wrapped, newline-terminated paragraph labelled "Assumes:"; empty for an empty list.
@@ -66,7 +67,8 @@ Json tolerated_to_json(const properties::Violation& violation);
 //   FAIL  Outage: slot 7 has no owner.   <- the failure, or else documented damage, if any
 //         Tested 20 runs.                <- one line for each of `clauses`
 // `wording` replaces the usual text of the violation.
-std::string format_sample_banner(Status status, const std::optional<properties::Violation>& damage,
+std::string format_sample_banner(AnalysisStatus status,
+                                 const std::optional<properties::Violation>& damage,
                                  std::vector<std::string> clauses, const std::string& wording = {});
 
 // A line of the summary of `fuzz` and `test`.
@@ -81,7 +83,7 @@ std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const ch
 
 // Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
 // Returns the line that names them below the verdict, or "" if there are none.
-std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases);
+std::string add_unchecked_keys(CommandReport& report, const std::set<std::string>& phrases);
 // Returns only that line, without its newline. REQUIRES: there are some.
 std::string describe_unchecked_keys(const std::set<std::string>& phrases);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
@@ -89,7 +91,7 @@ std::string format_early_stop(std::optional<sim::StopCause> cause);
 
 // Adds a JUnit case for each property in `checks`, which fails if a finding names the property.
 // Each case starts as a copy of `common`.
-void add_check_cases(Report& report, const std::vector<std::string>& checks,
+void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
 
 // Like require_writable(), for the logs of these nodes. An empty `trace` means that none is saved.
@@ -101,8 +103,8 @@ void save_run(const std::string& path, const sim::Trace& trace,
 
 // Returns an object with the keys format, status, findings, unchecked and assumptions, followed by
 // the details.
-Json report_to_json(const Report& report);
+Json report_to_json(const CommandReport& report);
 // Writes the requested files, and prints the text or the JSON object.
-ExitStatus write_report(const Report& report, const ReportOptions& options);
+ExitStatus write_report(const CommandReport& report, const ReportOptions& options);
 
 }  // namespace slotlab::cli

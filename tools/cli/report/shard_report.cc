@@ -11,7 +11,7 @@
 namespace slotlab::cli {
 namespace {
 
-using frequency::ClusterChange, frequency::OrdinaryRun, frequency::ShardState;
+using timed::ClusterChange, timed::OrdinaryRun, timed::ShardState;
 
 const OrdinaryRun* select_tabulated_run(const CheckResult& check) {
   if (!check.estimate || check.estimate->runs.empty()) return nullptr;
@@ -49,7 +49,7 @@ std::string describe_unplanned_nodes(const ClusterChange& change) {
 }
 
 // Without this, a shard that keeps most of its slots seems to have lost all its keys.
-std::string describe_keys_of(const frequency::Estimate& estimate) {
+std::string describe_keys_of(const timed::Estimate& estimate) {
   const protocol::SlotRanges moved = protocol::intersect_ranges(
       protocol::kEverySlot, scenario::list_moved_slots(estimate.scenario));
   const auto moves = [&](const auto& each) { return protocol::contains_slot(moved, each.first); };
@@ -88,7 +88,7 @@ ShardTable make_shard_table(const CheckResult& check) {
 Json shards_to_json(const CheckResult& check) {
   const OrdinaryRun* const run = select_tabulated_run(check);
   if (run == nullptr) return {};
-  const auto to_json = [](const frequency::ShardChange& each) {
+  const auto to_json = [](const timed::ShardChange& each) {
     return Json{{"name", each.name},
                 {"before", shard_state_to_json(each.before)},
                 {"after", shard_state_to_json(each.after)},

@@ -44,7 +44,8 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   return verdict == sim::Verdict::violated ? red(text) : yellow(text);
 }
 
-// Converts the result of a check to a Report. docs/reference/formats.md defines the JSON keys.
+// Converts the result of a check to a CommandReport. docs/reference/formats.md defines the JSON
+// keys.
 
 const char* search_stage_name(sim::SearchStage stage) {
   if (stage == sim::SearchStage::exhaustive) return "exhaustive";
@@ -119,7 +120,7 @@ double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) 
 
 // Adds a finding if the property is violated, or if it holds although a violation is expected.
 void add_property_finding(const CheckTarget& target, const SearchResult& result, std::size_t index,
-                          Report& report) {
+                          CommandReport& report) {
   const sim::PropertyResult& property = result.search.properties[index];
   // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
   const bool is_violated =
@@ -137,10 +138,10 @@ void add_property_finding(const CheckTarget& target, const SearchResult& result,
 // Lists the property as unchecked if it has no verdict, or if the search ended before it could
 // confirm the expected one, such as a violation that needs more delays.
 void add_if_undecided(const CheckTarget& target, const SearchResult& result, std::size_t index,
-                      Report& report) {
+                      CommandReport& report) {
   const sim::PropertyResult& property = result.search.properties[index];
   const bool is_unconfirmed =
-      result.status == Status::inconclusive && !meets_expectation(target, result, index);
+      result.status == AnalysisStatus::inconclusive && !meets_expectation(target, result, index);
   if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
   // What the model omits leaves every property without a run open. summarize_check() lists it once.
   if (!result.describe_unmodelled().empty() && !property.run) return;
@@ -241,9 +242,9 @@ Json sizes_to_json(const AnswerScope& scope) {
   return sizes;
 }
 
-Report summarize_check(const CheckTarget& target, const SearchResult& result) {
+CommandReport summarize_check(const CheckTarget& target, const SearchResult& result) {
   const sim::ExploreResult& search = result.search;
-  Report report = make_target_report(target, kCheckFormat, result.status);
+  CommandReport report = make_target_report(target, kCheckFormat, result.status);
   report.assumptions = result.assumptions;
   const std::string& omission = result.describe_unmodelled();
   if (!omission.empty()) report.unchecked.push_back(omission);
@@ -252,7 +253,8 @@ Report summarize_check(const CheckTarget& target, const SearchResult& result) {
   json["verdict"] = verdict_name(result.verdict);
   json["procedure_stop"] =  // where an operator can get stuck
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
-  json["as_expected"] = target.has_expectations ? Json(result.status == Status::passed) : Json();
+  json["as_expected"] =
+      target.has_expectations ? Json(result.status == AnalysisStatus::passed) : Json();
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
     add_property_finding(target, result, i, report);

@@ -28,7 +28,7 @@ inline constexpr const char* kCheckFormat = "slotlab-check/6";
 
 // Returns a report without text. It has a finding for each property that is
 // violated or contradicts its expectation.
-Report summarize_check(const CheckTarget& target, const SearchResult& result);
+CommandReport summarize_check(const CheckTarget& target, const SearchResult& result);
 
 // Returns the numbers of masters that were searched. That of the reported runs comes first.
 Json sizes_to_json(const AnswerScope& scope);

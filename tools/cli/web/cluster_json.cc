@@ -269,7 +269,7 @@ Json session_event_to_json(const steps::EventRecord& record, const properties::A
     json["scenario_replies"].push_back(message ? reply_to_page_json(message->reply, directory)
                                                : Json{{"text", each.text}});
   }
-  for (const steps::Answer& answer : record.answers) {
+  for (const steps::TypedReply& answer : record.answers) {
     json["console_answers"].push_back(
         {{"line", answer.line}, {"reply", reply_to_page_json(answer.value, directory)}});
   }

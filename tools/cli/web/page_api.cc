@@ -63,7 +63,7 @@ Json level_to_page_json(const learn::Level& level) {
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
-  json["goals"] = map_to_vector(level.goals, &learn::Condition::text);
+  json["goals"] = map_to_vector(level.goals, &learn::LevelCondition::text);
   json["steps"] = map_to_vector(
       level.steps, [](const auto& step) { return Json::array({step.text, step.line}); });
   return json;
@@ -123,13 +123,13 @@ Json answer_crashes(const Json& request) {
       make_target(scenario, read_page_dialect(request)), request.value("process", ""));
   const std::size_t cell = request.value("cell", std::size_t{0});
   const auto is_on_map = [&](std::size_t i) {  // The row of a manual failover is the last.
-    return i < grid.points.size() && grid.points[i].kind != crash_points::CrashKind::failover;
+    return i < grid.points.size() && grid.points[i].kind != crash_points::CrashPointKind::failover;
   };
   if (!is_on_map(cell)) throw InputError("the crash map has no such cell");
 
-  const crash_points::CrashKind kind = grid.points[cell].kind;
+  const crash_points::CrashPointKind kind = grid.points[cell].kind;
   SearchOptions options;  // A low bound keeps the page responsive.
-  options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
+  options.max_delays = kind == crash_points::CrashPointKind::restart ? 0 : 1;
   options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
   CheckTarget target = make_varied_target(grid.scenario, make_point_variation(grid.points[cell]));
   const CheckResult result =
@@ -143,9 +143,9 @@ Json answer_crashes(const Json& request) {
           {"last", !is_on_map(cell + 1)},
           {"answer", answer_name(brief.answer)},
           {"label", list_cell_lines(crash_points::make_cell(result)).back().text},
-          {"meaning", brief.told()                     ? describe_headline(brief)
-                      : brief.status == Status::passed ? "no outage or data loss was found"
-                                                       : describe_answer(brief)},
+          {"meaning", brief.told()                             ? describe_headline(brief)
+                      : brief.status == AnalysisStatus::passed ? "no outage or data loss was found"
+                                                               : describe_answer(brief)},
           {"delays", value_or_null(brief.count_delays())},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};
@@ -174,9 +174,10 @@ class PageApi::Attempt {
     append_range(all, setup);
     session_.prepare(all);  // rebuilds the model once, rather than for each new kind of command
     for (const std::string& text : setup) {
-      const std::vector<steps::Answer> answers = execute_and_track_keys(session_.parse(text), {});
+      const std::vector<steps::TypedReply> answers =
+          execute_and_track_keys(session_.parse(text), {});
       make_referee().update_steps(session_.executor(), answers, progress_);
-      for (const steps::Answer& each : answers) setup_commands_.push_back(each.line);
+      for (const steps::TypedReply& each : answers) setup_commands_.push_back(each.line);
     }
   }
 
@@ -298,8 +299,8 @@ class PageApi::Attempt {
   }
 
   // As in the session, a line that fails changes nothing.
-  std::vector<steps::Answer> execute_and_track_keys(const scenario::Step& line,
-                                                    const EventHandler& on_event) {
+  std::vector<steps::TypedReply> execute_and_track_keys(const scenario::Step& line,
+                                                        const EventHandler& on_event) {
     const std::set<std::string> before = keys_;
     const auto observe = [&](steps::EventExecutor& executor, const steps::EventRecord& record) {
       track_keys(executor, record.event);
@@ -315,7 +316,7 @@ class PageApi::Attempt {
 
   void execute(const scenario::Step& line, const EventHandler& on_event) {
     if (level_) make_referee().require_allowed(line, progress_);
-    const std::vector<steps::Answer> answers = execute_and_track_keys(line, on_event);
+    const std::vector<steps::TypedReply> answers = execute_and_track_keys(line, on_event);
     slot_ = choose_slot(line);
     lines_.push_back(line.text);
     if (level_) make_referee().update(session_.executor(), answers, progress_);
@@ -342,7 +343,7 @@ class PageApi::Attempt {
   std::vector<std::string> key_;  // see identify_page_session()
   std::optional<learn::Level> level_;
   learn::Session session_;
-  learn::Progress progress_;
+  learn::LevelProgress progress_;
   PageLines lines_;                     // without the level's setup
   std::optional<protocol::Slot> slot_;  // see choose_slot()
   PageLines setup_commands_;

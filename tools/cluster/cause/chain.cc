@@ -33,7 +33,7 @@ Entry keep_if_change(Entry entry) { return has_trigger(entry, {Trigger::start}) 
 
 class ChainSearch {
  public:
-  ChainSearch(const History& history, protocol::Slot slot, const std::string& key)
+  ChainSearch(const ReasonLog& history, protocol::Slot slot, const std::string& key)
       : history_(history), index_(history, slot, key), slot_(slot), key_(key) {}
 
   // Each of these adds the reasons that state one kind of damage.
@@ -848,7 +848,7 @@ class ChainSearch {
     }
   }
 
-  const History& history_;
+  const ReasonLog& history_;
   const HistoryIndex index_;
   const protocol::Slot slot_;
   const std::string key_;
@@ -919,7 +919,7 @@ std::vector<std::string> describe_chain(const Chain& chain) {
   return sentences;
 }
 
-std::vector<Chain::Sentence> explain_slot_damage(const History& history,
+std::vector<Chain::Sentence> explain_slot_damage(const ReasonLog& history,
                                                  const properties::Outcome& outcome,
                                                  const properties::Violation& explained,
                                                  protocol::SlotRange slots) {
@@ -934,14 +934,14 @@ std::vector<Chain::Sentence> explain_slot_damage(const History& history,
   return chain.kinds.empty() ? std::vector<Chain::Sentence>() : chain.sentences;
 }
 
-std::vector<Chain::Sentence> explain_missing_failovers(const History& history,
+std::vector<Chain::Sentence> explain_missing_failovers(const ReasonLog& history,
                                                        protocol::Slot slot) {
   chain_search::ChainSearch search(history, slot, /*key=*/{});
   search.explain_missing_failovers();
   return search.make_chain().sentences;
 }
 
-std::vector<Chain::Sentence> explain_promotions(const History& history, const Chain& chain) {
+std::vector<Chain::Sentence> explain_promotions(const ReasonLog& history, const Chain& chain) {
   std::vector<Chain::Sentence> sentences;
   for (const Chain::Sentence& each : chain.sentences) {
     const protocol::Reason* const promotion =
@@ -974,7 +974,7 @@ std::vector<std::string> list_minority_replicas(const Chain& chain) {
   return replicas;
 }
 
-Chain find_chain(const History& history, const properties::Violation& violation,
+Chain find_chain(const ReasonLog& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read) {
   const bool has_slot = violation.slots || !violation.key.empty();
   const protocol::Slot slot = select_slot(violation);

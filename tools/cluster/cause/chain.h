@@ -36,22 +36,23 @@ struct Chain {
 };
 
 // `history` ends where the damage shows. `wrong_read` is the event that has served a wrong value.
-Chain find_chain(const History& history, const properties::Violation& violation,
+Chain find_chain(const ReasonLog& history, const properties::Violation& violation,
                  std::optional<std::size_t> wrong_read = {});
 
 // Returns why these slots have no owner or are refused, if `outcome` has that besides the damage
 // that is `explained`. `history` is that of a whole run.
-std::vector<Chain::Sentence> explain_slot_damage(const History& history,
+std::vector<Chain::Sentence> explain_slot_damage(const ReasonLog& history,
                                                  const properties::Outcome& outcome,
                                                  const properties::Violation& explained,
                                                  protocol::SlotRange slots);
 
 // Returns why no replica has replaced each master that stays down, whether or not that master has
 // the damaged slot. `history` is that of a whole run.
-std::vector<Chain::Sentence> explain_missing_failovers(const History& history, protocol::Slot slot);
+std::vector<Chain::Sentence> explain_missing_failovers(const ReasonLog& history,
+                                                       protocol::Slot slot);
 
 // Returns why each master that the chain replaces by an election has been marked as failed.
-std::vector<Chain::Sentence> explain_promotions(const History& history, const Chain& chain);
+std::vector<Chain::Sentence> explain_promotions(const ReasonLog& history, const Chain& chain);
 
 // Returns the replicas that, according to the chain, are not elected for lack of a majority.
 std::vector<std::string> list_minority_replicas(const Chain& chain);

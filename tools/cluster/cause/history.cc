@@ -19,8 +19,8 @@ Entry keep_if_effect(Entry entry, Effect effect) {
 
 }  // namespace
 
-History list_initial_reasons(const InitialNode& node, protocol::SlotRange slots) {
-  History history;
+ReasonLog list_initial_reasons(const InitialSlotView& node, protocol::SlotRange slots) {
+  ReasonLog history;
   const auto add = [&](Effect effect, const std::string& peer) -> RecordedReason& {
     return history.emplace_back(RecordedReason{{.effect = effect,
                                                 .trigger = Trigger::start,
@@ -40,7 +40,7 @@ History list_initial_reasons(const InitialNode& node, protocol::SlotRange slots)
   return history;
 }
 
-HistoryIndex::HistoryIndex(const History& history, protocol::Slot slot, std::string key)
+HistoryIndex::HistoryIndex(const ReasonLog& history, protocol::Slot slot, std::string key)
     : history_(history), slot_(slot), key_(std::move(key)) {
   for (const RecordedReason& reason : history) append_if_absent(nodes_, reason.node);
 }

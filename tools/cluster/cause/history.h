@@ -26,17 +26,17 @@ struct RecordedReason : protocol::Reason {
     return effect == Effect::take_slot && protocol::contains_slot(slots, slot);
   }
 };
-using History = std::vector<RecordedReason>;  // oldest first
+using ReasonLog = std::vector<RecordedReason>;  // oldest first
 
 // For example "B takes slot 7 on SETSLOT NODE". Empty if a trace has another event that shows it.
 std::string describe_change(const RecordedReason& change);
 
 // What one node knows about one slot at the start. The members are names, or empty.
-struct InitialNode {
+struct InitialSlotView {
   std::string name, master = {}, owner = {}, importing_from = {}, migrating_to = {};
   std::map<std::string, std::string> keys = {};  // with their values, if those are known
 };
-History list_initial_reasons(const InitialNode& node, protocol::SlotRange slots);
+ReasonLog list_initial_reasons(const InitialSlotView& node, protocol::SlotRange slots);
 
 // Looks up reasons. It skips those that concern only other slots or keys than its own.
 class HistoryIndex {
@@ -45,7 +45,7 @@ class HistoryIndex {
   using Effects = std::initializer_list<Effect>;
 
   // `history` must outlive the index. An empty `key` stands for any key of the slot.
-  HistoryIndex(const History& history, protocol::Slot slot, std::string key);
+  HistoryIndex(const ReasonLog& history, protocol::Slot slot, std::string key);
 
   const std::vector<std::string>& nodes() const { return nodes_; }
   std::size_t end() const { return history_.empty() ? 0 : history_.back().event; }
@@ -65,7 +65,7 @@ class HistoryIndex {
   Entry find_beside(Entry entry, Effects effects) const;
 
  private:
-  const History& history_;
+  const ReasonLog& history_;
   protocol::Slot slot_;
   std::string key_;
   std::vector<std::string> nodes_;

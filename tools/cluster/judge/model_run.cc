@@ -24,7 +24,7 @@ bool is_partitioned_in(const ActorRoles& roles, const sim::SystemView& view, sim
 SlotRanges list_pending_repairs(const sim::Actor& actor) {
   const auto* const op = dynamic_cast<const oper::Operator*>(&actor);
   if (op == nullptr || !op->is_running() || op->is_blocked_on_dependency()) return {};
-  const std::optional<oper::Command>& next = op->plan()[op->phase()].send;
+  const std::optional<oper::PlanCommand>& next = op->plan()[op->phase()].send;
   return next ? list_added_slots(map_to_vector(next->args, &oper::CommandArg::text)) : SlotRanges();
 }
 
@@ -263,8 +263,8 @@ Judgement ModelRun::judge(const sim::SystemView& view, std::vector<Violation> vi
   return cluster::judge(end, recorder_);
 }
 
-std::unique_ptr<sim::History> ModelRun::advance(const sim::SystemView& before,
-                                                const sim::SystemView& after) const {
+std::unique_ptr<sim::HistoryVariable> ModelRun::advance(const sim::SystemView& before,
+                                                        const sim::SystemView& after) const {
   auto next = std::make_unique<ModelRun>(*this);
   next->observe(before, after);
   return next;

@@ -11,7 +11,7 @@
 namespace slotlab::cluster {
 
 // Copies share their tables, and so must stay on one thread.
-class ModelRun final : public sim::History {
+class ModelRun final : public sim::HistoryVariable {
  public:
   // `roles` must outlive the run and its copies.
   ModelRun(const properties::ActorRoles& roles, const sim::SystemView& initial);
@@ -25,8 +25,8 @@ class ModelRun final : public sim::History {
   Judgement judge(const sim::SystemView& end, std::vector<Violation> violations = {}) const;
   const Recorder& recorder() const { return recorder_; }
 
-  std::unique_ptr<History> advance(const sim::SystemView& before,
-                                   const sim::SystemView& after) const override;
+  std::unique_ptr<HistoryVariable> advance(const sim::SystemView& before,
+                                           const sim::SystemView& after) const override;
   void encode(sim::Encoder& out) const override;
 
  private:

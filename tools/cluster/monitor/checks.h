@@ -15,7 +15,7 @@ inline bool is_down(const NodeSnapshot& node) { return node.status >= sim::Statu
 
 // Properties, at any instant (property_checks.cc).
 
-// Returns the properties in `checks` for which Task::verdicts must have an entry: those of the
+// Returns the properties in `checks` for which RunTask::verdicts must have an entry: those of the
 // operators and clients, and the reachability goals.
 std::vector<const properties::PropertyInfo*> list_task_properties(
     const History& history, const std::vector<scenario::CheckSpec>& checks);

@@ -28,7 +28,7 @@ struct LeftOpenSlot {
 
 // The operators and clients of a run, and their work, such as a migration. The monitor sees only
 // the servers, so its caller supplies this.
-struct Task {
+struct RunTask {
   SlotRanges slots = {};  // that should have an owner
   Procedure procedure = {};
   std::map<std::string, SnapshotResult> verdicts = {};  // by property; see list_task_properties()
@@ -53,7 +53,7 @@ struct Evidence {
   const History& history;
   ClusterSnapshot members = {};         // the nodes of the checked cluster; no other is judged
   std::set<NodeIndex> lost_nodes = {};  // that are down, and will not return
-  Task task = {};
+  RunTask task = {};
 
   // Set by Monitor::observe_end().
   std::set<std::string> partitioned_nodes = {};

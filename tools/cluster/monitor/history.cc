@@ -199,7 +199,7 @@ void History::record_reply(const Exchange& exchange) {
       if (const auto key = values.keys.find(name)) last_readers_[key->index] = reader;
     }
   } else if (const auto write = scenario::classify_write(args);
-             write.kind == scenario::KeyWrite::plain) {
+             write.kind == scenario::PlannedWrite::plain) {
     for (const auto& [key, value] : write.keys) record_write(node, values.keys.add(key), value);
   } else if (const auto element = parse_element_write(args)) {  // such as SADD k x
     const KnownKey key = values.keys.add(element->read_command[1]);

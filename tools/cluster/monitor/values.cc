@@ -17,12 +17,12 @@ const client::Register& get_unchanged_register() {
 Values::Values(const scenario::Scenario& scenario)
     : keys(scenario), client_keys_(scenario::list_client_keys(scenario)) {}
 
-void Values::record_request(const scenario::KeyWrite& write) {
-  if (write.kind == scenario::KeyWrite::plain) return;
-  if (write.kind == scenario::KeyWrite::any_key && !writer_of_any_key_)
+void Values::record_request(const scenario::PlannedWrite& write) {
+  if (write.kind == scenario::PlannedWrite::plain) return;
+  if (write.kind == scenario::PlannedWrite::any_key && !writer_of_any_key_)
     writer_of_any_key_ = write.command;
   for (const auto& [key, value] : write.keys) {
-    if (write.kind == scenario::KeyWrite::restore && is_scenario_key(key)) {
+    if (write.kind == scenario::PlannedWrite::restore && is_scenario_key(key)) {
       ttl_suspects.insert(key);
     } else {
       stop_checking(key, write.command);

@@ -46,7 +46,7 @@ class Values {
 
   // Call before a script or a program sends a command. Unless that is a plain write, or RESTORE of
   // a key of the scenario, the keys that it may write are unchecked for the rest of the run.
-  void record_request(const scenario::KeyWrite& write);
+  void record_request(const scenario::PlannedWrite& write);
   // Call for every reply to a client. Once a node has denied access, a failed read proves nothing.
   void record_reply(const protocol::Reply& reply);
   void stop_checking(const std::string& key, const std::string& command);

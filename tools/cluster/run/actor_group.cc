@@ -26,7 +26,7 @@ bool waits_for_reply(const ActorGroup::Member& member, std::uint32_t connection)
 }
 
 // Returns the keys of a MIGRATE, and none for any other command.
-std::vector<std::string> list_migrated_keys(const oper::Command& command) {
+std::vector<std::string> list_migrated_keys(const oper::PlanCommand& command) {
   std::vector<std::string> keys;
   if (!equals_ignore_case(command.args[0].text, "MIGRATE")) return keys;
   for (const oper::CommandArg& arg : command.args) {
@@ -80,7 +80,7 @@ CommandTime ActorGroup::sample_command_time(const Member& member) {
   const sim::Duration fixed = sample_uniformly(random_, timing.get(scenario::Delay::command));
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
   if (op == nullptr || !op->is_running()) return {fixed, fixed};
-  const std::optional<oper::Command>& command = op->plan()[op->phase()].send;
+  const std::optional<oper::PlanCommand>& command = op->plan()[op->phase()].send;
   CommandTime time{fixed, fixed};
   for (const std::string& key : command ? list_migrated_keys(*command) : op->state().keys) {
     const scenario::KeyTimes parts = timing.sample_key_times(key, context_.request.seed);
@@ -143,7 +143,7 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
 auto ActorGroup::describe_poll(const Member& member, bool has_reply) const -> std::optional<Poll> {
   const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
   if (!context_.request.ordinary || op == nullptr || !op->is_running()) return std::nullopt;
-  const oper::Step& step = op->plan()[op->phase()];
+  const oper::PlanStep& step = op->plan()[op->phase()];
   if (!step.until) return std::nullopt;
   const auto is_of_view = [](const oper::Condition& each) {
     return each.tests_view() || each.test == oper::Condition::Test::migration;

@@ -31,7 +31,7 @@ class Execution {
   void finish_work(const std::function<bool()>& is_other_work_done = {});
   void record_progress();  // call after each step of that other work
   // Advances time until the cluster is quiescent, and then reads its state and keys. Returns
-  // nullopt if it is not. `interrupted_slots` is as in cluster::Task.
+  // nullopt if it is not. `interrupted_slots` is as in cluster::RunTask.
   // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
   std::optional<cluster::Evidence> observe_end(const cluster::SlotRanges& interrupted_slots = {});
 

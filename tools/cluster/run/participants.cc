@@ -113,12 +113,13 @@ properties::SnapshotResult Participants::evaluate(const properties::PropertyInfo
   return {Verdict::holds};
 }
 
-cluster::Task Participants::describe_task(const ClusterSnapshot& members,
-                                          const std::vector<scenario::CheckSpec>& checks) const {
+cluster::RunTask Participants::describe_task(const ClusterSnapshot& members,
+                                             const std::vector<scenario::CheckSpec>& checks) const {
   // Any lasting fault but a crash can hold up gossip.
   const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
-  cluster::Task task{.slots = list_slots(members),
-                     .delays_messages = !std::ranges::all_of(context_.active_faults(), is_crash)};
+  cluster::RunTask task{
+      .slots = list_slots(members),
+      .delays_messages = !std::ranges::all_of(context_.active_faults(), is_crash)};
   for (const properties::PropertyInfo* property : list_task_properties(history_, checks))
     task.verdicts[std::string(property->name)] = evaluate(*property, members);
   return task;

@@ -19,8 +19,8 @@ class Participants {
   // so that a later crash or failover is not mistaken for its cause.
   void record_wrong_reads();
   // Returns the part of the task that is needed to evaluate `checks` now. Takes no time.
-  cluster::Task describe_task(const properties::ClusterSnapshot& members,
-                              const std::vector<scenario::CheckSpec>& checks) const;
+  cluster::RunTask describe_task(const properties::ClusterSnapshot& members,
+                                 const std::vector<scenario::CheckSpec>& checks) const;
   // Completes `end` for cluster::judge_end_state(). This advances time in order to read the keys.
   cluster::Evidence read_end_state(cluster::Evidence end);
 

@@ -7,7 +7,7 @@ namespace slotlab::run {
 namespace {
 
 // Returns the destination of each slot that a step gives away.
-std::map<protocol::Slot, std::string> list_new_owners(const oper::Step& step) {
+std::map<protocol::Slot, std::string> list_new_owners(const oper::PlanStep& step) {
   const std::string action = step.send ? scenario::find_command_action(*step.send) : "";
   std::map<protocol::Slot, std::string> owners;
   if (action == "MIGRATION" || action == "NODE") {
@@ -32,7 +32,7 @@ class EndState {
   EndState(const RunContext& context, const properties::ClusterSnapshot& members,
            const oper::Plan& plan)
       : context_(context), members_(members) {
-    for (const oper::Step& step : plan) {
+    for (const oper::PlanStep& step : plan) {
       for (auto& [slot, owner] : list_new_owners(step)) destinations_[slot] = std::move(owner);
     }
   }
@@ -46,7 +46,7 @@ class EndState {
     return node && node->view && context_.is_up(master) && node->view->claims(slot);
   }
 
-  bool has_effect_of(const oper::Step& step) const {
+  bool has_effect_of(const oper::PlanStep& step) const {
     if (step.move) return has_arrived(step.move->slot.value);
     if (step.until) {
       const bool is_of_slot =
@@ -98,7 +98,7 @@ bool has_remaining_work(const RunContext& context, const scenario::OperatorSpec&
   }
   if (spec.tool && op.is_refused() && op.phase() == 0) return true;  // It may have no plan.
   return !std::ranges::all_of(std::span(op.plan()).subspan(op.phase()),
-                              [&](const oper::Step& step) { return end.has_effect_of(step); });
+                              [&](const oper::PlanStep& step) { return end.has_effect_of(step); });
 }
 
 }  // namespace slotlab::run

@@ -122,9 +122,9 @@ cluster::CheckResults DirectWrites::check_value(const std::string& node, const s
 }
 
 DirectWrites::Request DirectWrites::record_request(const std::string& node,
-                                                   scenario::KeyWrite write) {
+                                                   scenario::PlannedWrite write) {
   values_.record_request(write);
-  if (write.kind != scenario::KeyWrite::plain) return {};
+  if (write.kind != scenario::PlannedWrite::plain) return {};
   std::erase_if(write.keys, [&](const auto& entry) {
     return client_keys_.contains(entry.first) || values_.is_unchecked(entry.first);
   });
@@ -230,8 +230,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
   }
   const sim::ActorId clients = compiled.roles->clients;  // They keep the history of their own keys.
   const bool is_client = clients != sim::kNoActor && caller == compiled.system->name(clients);
-  const scenario::KeyWrite write = scenario::classify_write(args, connections_[{node, connection}]);
-  NodeBefore state = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
+  const scenario::PlannedWrite write =
+      scenario::classify_write(args, connections_[{node, connection}]);
+  NodeBefore state = before_send(node, args, is_client ? scenario::PlannedWrite{} : write);
   auto on_result = [=, this, sent = args, before = std::move(state),
                     handler = std::move(handler)](const auto& reply) mutable {
     if (request.records) {
@@ -249,7 +250,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
 }
 
 RunContext::NodeBefore RunContext::before_send(const std::string& node, const protocol::Args& args,
-                                               const scenario::KeyWrite& write) {
+                                               const scenario::PlannedWrite& write) {
   NodeBefore before{.was_up = is_up(node)};
   if (write.may_write() && is_member(node)) {
     // The keys that an operator deletes are lost, as in the search, unless it has written them.

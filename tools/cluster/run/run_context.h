@@ -28,7 +28,7 @@ namespace slotlab::run {
 class DirectWrites {
  public:
   struct Request {
-    scenario::KeyWrite write;
+    scenario::PlannedWrite write;
     // A write would hide an earlier loss, so its keys are checked when it is sent.
     std::map<std::string, cluster::CheckResults> early_checks = {};
   };
@@ -37,7 +37,7 @@ class DirectWrites {
   DirectWrites(cluster::Cluster& cluster, cluster::History& history);
 
   // Call before a write is sent to `node`, and later pass the result to record_reply().
-  Request record_request(const std::string& node, scenario::KeyWrite write);
+  Request record_request(const std::string& node, scenario::PlannedWrite write);
   // Returns the keys that now have a new value.
   std::vector<std::string> record_reply(const Request& request,
                                         const std::optional<protocol::Reply>& reply);
@@ -164,7 +164,7 @@ class RunContext {
 
   // What call() records about a command and about its reply, apart from the trace.
   NodeBefore before_send(const std::string& node, const protocol::Args& args,
-                         const scenario::KeyWrite& write);
+                         const scenario::PlannedWrite& write);
   void after_reply(const cluster::Exchange& exchange, const NodeBefore& before);
 
   void update_id(const std::string& node);     // in `binding`

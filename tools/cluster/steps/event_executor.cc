@@ -53,7 +53,7 @@ sim::Action select_event(const sim::World& world, const std::string& query) {
 
 // Returns the number of steps up to and including `label`, or 0 if no such step remains.
 std::size_t count_steps_through(const oper::Operator& runner, const std::string& label) {
-  const auto last = find_index(runner.plan(), Sourced<std::string>{label}, &oper::Step::label);
+  const auto last = find_index(runner.plan(), Sourced<std::string>{label}, &oper::PlanStep::label);
   const std::size_t finished = runner.phase();
   return last && *last >= finished ? *last - finished + 1 : 0;
 }
@@ -91,7 +91,8 @@ std::string EventExecutor::encode_state() const {
   return text;
 }
 
-std::vector<Answer> EventExecutor::execute(const scenario::Step& step, const Observer& observer) {
+std::vector<TypedReply> EventExecutor::execute(const scenario::Step& step,
+                                               const Observer& observer) {
   const bool had_overflow = world_.capacity_hit();  // a full link has dropped a message
   observer_ = &observer;
   answers_.clear();

@@ -23,7 +23,7 @@
 namespace slotlab::steps {
 
 // The reply to a typed command.
-struct Answer {
+struct TypedReply {
   std::string line;   // Step::text of the command
   std::string reply;  // format_reply() of `value`
   protocol::Reply value;
@@ -34,7 +34,7 @@ struct EventRecord {
   // Whether the user is shown the event: a command, a fault, or a change of a node's slots, keys,
   // role, epochs, failure flags, election or atomic migrations. Other events are called routine.
   bool is_visible = false;
-  std::vector<Answer> answers = {};
+  std::vector<TypedReply> answers = {};
 };
 
 // The first message on a link that will visibly change its receiver. It may be a heartbeat that is
@@ -64,7 +64,7 @@ class EventExecutor {
   // including those to earlier commands. REQUIRES: the model was built with the step's Redis
   // command, if any. ERRORS: throws InputError if the step is not possible now. The state is then
   // unspecified.
-  std::vector<Answer> execute(const scenario::Step& step, const Observer& observer);
+  std::vector<TypedReply> execute(const scenario::Step& step, const Observer& observer);
 
   std::vector<PendingMessage> list_messages();
   // Returns the time until the next visible change, or nullopt if the cluster has settled.
@@ -156,7 +156,7 @@ class EventExecutor {
   std::vector<Heartbeat> heartbeats_;              // by link; valid while both versions are current
   std::size_t event_count_ = 0;
   const Observer* observer_ = nullptr;  // set during execute()
-  std::vector<Answer> answers_;         // collected during execute()
+  std::vector<TypedReply> answers_;     // collected during execute()
 };
 
 // Returns "bus", "replication" or "migration" for a stream number of models/protocol/packet.h.

@@ -14,7 +14,7 @@ constexpr std::size_t kConsoles = 4;
 constexpr std::uint8_t kPracticallyUnlimited = 254;  // for counts that are stored in a byte
 
 // Compares as Extensions::add() specifies. The arity matters since it bounds the keys of a MIGRATE.
-bool is_same_kind(const oper::Command& a, const oper::Command& b) {
+bool is_same_kind(const oper::PlanCommand& a, const oper::PlanCommand& b) {
   if (a.slots != b.slots || a.args.size() != b.args.size()) return false;
   const std::size_t words = equals_ignore_case(a.args[0].text, "CLUSTER") ? 3 : 1;
   for (std::size_t i = 0; i < std::min(words, a.args.size()); ++i) {
@@ -77,7 +77,7 @@ void allow_many_elections(scenario::Scenario& scenario) {
 }
 
 void append_console_step(scenario::OperatorSpec& console, const scenario::SendAction& command) {
-  oper::Step& step = console.steps.emplace_back();
+  oper::PlanStep& step = console.steps.emplace_back();
   step.label.value = console.name.value + " " + std::to_string(console.steps.size());
   step.to.value = command.node();
   step.send = command.command;

@@ -120,8 +120,8 @@ bool contains_any(const std::string& text, const std::vector<std::string>& parts
   return std::ranges::any_of(parts, [&](const auto& part) { return text.find(part) != text.npos; });
 }
 
-StepResult fail_assertion(const std::string& step_name, const std::string& assertion,
-                          const std::string& outcome) {
+TimedStepResult fail_assertion(const std::string& step_name, const std::string& assertion,
+                               const std::string& outcome) {
   return {.error = "its assertion failed",
           .violation = {{.property = properties::kScriptAssertion,
                          .kind = properties::Violation::Kind::failed_assertion,
@@ -129,14 +129,14 @@ StepResult fail_assertion(const std::string& step_name, const std::string& asser
 }
 
 ResultHandler join_results(std::size_t count, ResultHandler end) {
-  const auto parts = std::make_shared<std::vector<StepResult>>();
-  return [=](const StepResult& result) {
+  const auto parts = std::make_shared<std::vector<TimedStepResult>>();
+  return [=](const TimedStepResult& result) {
     parts->push_back(result);
     if (parts->size() < count) return;
-    const StepResult* const failed =
+    const TimedStepResult* const failed =
         find_first_if(*parts, [](auto& p) { return !p.error.empty(); });
-    StepResult joined = failed ? *failed : parts->front();
-    for (StepResult& part : *parts) {
+    TimedStepResult joined = failed ? *failed : parts->front();
+    for (TimedStepResult& part : *parts) {
       if (!joined.violation) joined.violation = part.violation;
       joined.achieved.merge(part.achieved);
       joined.replies.merge(part.replies);

@@ -27,8 +27,8 @@ oper::Condition use_node_names(const oper::Binding& binding, oper::Condition con
 std::optional<std::string> find_excerpt(const std::string& text, const oper::Condition& condition);
 bool contains_any(const std::string& text, const std::vector<std::string>& parts);
 
-StepResult fail_assertion(const std::string& step_name, const std::string& assertion,
-                          const std::string& outcome);
+TimedStepResult fail_assertion(const std::string& step_name, const std::string& assertion,
+                               const std::string& outcome);
 
 // Returns a handler for the results of `count` parts of a step, one for each of its nodes. After
 // the last, it calls `end` with the first error, the first violation, and all goals and replies.

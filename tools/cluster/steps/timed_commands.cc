@@ -79,7 +79,7 @@ struct TimedExecutor::CommandPart {
       const ReplyText answer = read_reply_text(binding, reply);
       // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
       oper::record_reported_epoch(answer.result.text, executor.epochs_);
-      std::optional<StepResult> result = judge(answer);
+      std::optional<TimedStepResult> result = judge(answer);
       if (!result)
         return executor.loop_.schedule(kAssertionInterval, [*this]() mutable { send(); });
       if (was_accepted) result->achieved.insert({run::Goal::any_step_completed});
@@ -93,12 +93,13 @@ struct TimedExecutor::CommandPart {
   }
 
   // Returns nullopt if the assertion does not hold yet, but has time left.
-  std::optional<StepResult> judge(const ReplyText& answer) const {
-    const StepResult refusal{describe(answer), answer.raw};
-    if (!action.assertion) return answer.is_missing() || answer.is_error() ? refusal : StepResult{};
+  std::optional<TimedStepResult> judge(const ReplyText& answer) const {
+    const TimedStepResult refusal{describe(answer), answer.raw};
+    if (!action.assertion)
+      return answer.is_missing() || answer.is_error() ? refusal : TimedStepResult{};
     const oper::Condition& assertion = *action.assertion;
     const AssertionResult result = test_assertion(binding, assertion, answer, executor.epochs_);
-    if (result == AssertionResult::holds) return StepResult{};
+    if (result == AssertionResult::holds) return TimedStepResult{};
     if (result == AssertionResult::no_old_id) return make_impossible(kNoOldId);
     if (executor.cluster_.now() < step.start + action.within) return std::nullopt;
     if (result == AssertionResult::vacuous) return refusal;
@@ -116,8 +117,9 @@ void TimedExecutor::send(const StartedStep& step, const scenario::SendAction& ac
     return end(make_impossible(action.node() + " is down"));
   ResultHandler on_reply = end;
   if (!action.reply_name.empty()) {
-    const auto result = replies_[action.reply_name] = std::make_shared<std::optional<StepResult>>();
-    on_reply = [result](const StepResult& ended) { *result = ended; };
+    const auto result = replies_[action.reply_name] =
+        std::make_shared<std::optional<TimedStepResult>>();
+    on_reply = [result](const TimedStepResult& ended) { *result = ended; };
   }
   const ResultHandler end_part = join_results(action.nodes.size(), on_reply);
   for (const std::string& node : action.nodes)

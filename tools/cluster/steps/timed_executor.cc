@@ -19,15 +19,16 @@ std::vector<std::string> list_node_names(const cluster::Cluster& cluster) {
 
 }  // namespace
 
-StepResult TimedExecutor::run(const scenario::Step& step, const ResultHandler& on_end) {
+TimedStepResult TimedExecutor::run(const scenario::Step& step, const ResultHandler& on_end) {
   if (step.after.us > 0) advance(step.after);
-  const auto result = std::make_shared<std::optional<StepResult>>();  // may outlive this call
+  const auto result = std::make_shared<std::optional<TimedStepResult>>();  // may outlive this call
   background_steps_ += step.background;
-  start(step, [this, result, on_end, is_background = step.background](const StepResult& ended) {
-    background_steps_ -= is_background;
-    *result = ended;
-    if (on_end) on_end(ended);
-  });
+  start(step,
+        [this, result, on_end, is_background = step.background](const TimedStepResult& ended) {
+          background_steps_ -= is_background;
+          *result = ended;
+          if (on_end) on_end(ended);
+        });
   const auto has_ended = [&] { return result->has_value(); };
   if (step.background && !has_ended()) return {};
   while (!has_ended()) {
@@ -50,12 +51,12 @@ std::uint32_t TimedExecutor::select_connection(const scenario::Step& step) {
 }
 
 void TimedExecutor::execute(const StartedStep& step, const ResultHandler& end) {
-  const scenario::Action& action = step.spec.action;
+  const scenario::StepAction& action = step.spec.action;
   if (const auto* command = std::get_if<scenario::SendAction>(&action))
     return send(step, *command, end);
   if (const auto* fault = std::get_if<scenario::FaultAction>(&action))
     return start_fault(*fault, end);
-  StepResult result;
+  TimedStepResult result;
   try {
     result = std::visit([&](const auto& each) { return perform(each); }, action);
   } catch (const cluster::NeedsBinary&) {
@@ -66,12 +67,12 @@ void TimedExecutor::execute(const StartedStep& step, const ResultHandler& end) {
   end(result);
 }
 
-StepResult TimedExecutor::perform(const scenario::AdvanceAction& action) {
+TimedStepResult TimedExecutor::perform(const scenario::AdvanceAction& action) {
   if (action.time.us > 0) advance(action.time);
   return {};
 }
 
-StepResult TimedExecutor::perform(const scenario::SettleAction&) {
+TimedStepResult TimedExecutor::perform(const scenario::SettleAction&) {
   const auto is_idle = [&] { return background_steps_ == 0; };
   while (!is_idle() && advance(cluster::kCommandTimeout, is_idle)) {
   }
@@ -79,7 +80,7 @@ StepResult TimedExecutor::perform(const scenario::SettleAction&) {
   return {.error = "the cluster does not become quiescent"};
 }
 
-StepResult TimedExecutor::perform(const scenario::FlushAction& action) {
+TimedStepResult TimedExecutor::perform(const scenario::FlushAction& action) {
   SIM_ASSERT(action.includes_bus, "time cannot pass for some connections only");
   const auto is_busy = [&](const cluster::Endpoint& node) {
     return cluster_.status(node.name) == sim::Status::up && cluster_.is_busy(node.name);
@@ -93,7 +94,7 @@ StepResult TimedExecutor::perform(const scenario::FlushAction& action) {
   return {.error = "messages are still in flight after " + sim::to_text(kDrainLimit)};
 }
 
-StepResult TimedExecutor::perform(const scenario::AwaitAction& action) {
+TimedStepResult TimedExecutor::perform(const scenario::AwaitAction& action) {
   bool holds = false;
   advance(action.within, [&] { return holds = holds || is_satisfied(action.condition); });
   if (holds) return {};
@@ -101,11 +102,11 @@ StepResult TimedExecutor::perform(const scenario::AwaitAction& action) {
                                sim::to_text(action.within))};
 }
 
-StepResult TimedExecutor::perform(const scenario::ReplyAction& action) {
+TimedStepResult TimedExecutor::perform(const scenario::ReplyAction& action) {
   const auto* const entry = find_or_null(replies_, action.name);
   if (entry == nullptr)
     return make_impossible("no earlier command has this connection, as in 'A/&1> GET k'");
-  const std::optional<StepResult>& result = **entry;
+  const std::optional<TimedStepResult>& result = **entry;
   advance(action.within, [&] { return result.has_value(); });
   if (result) return *result;
   return {.error = fmt::format("the reply has not arrived; 'reply {} within 1s' waits for it",
@@ -113,7 +114,7 @@ StepResult TimedExecutor::perform(const scenario::ReplyAction& action) {
 }
 
 // TCP retransmits what a partition has kept from arriving, so one in a single direction holds it.
-StepResult TimedExecutor::perform(const scenario::LinkAction& action) {
+TimedStepResult TimedExecutor::perform(const scenario::LinkAction& action) {
   using enum scenario::LinkAction::Kind;
   SIM_ASSERT(action.kind == hold || action.kind == release, "a timer decides the other events");
   const auto links = scenario::list_links(list_node_names(cluster_), action.from, action.to);

@@ -16,7 +16,7 @@
 
 namespace slotlab::steps {
 
-struct StepResult {
+struct TimedStepResult {
   std::string error = {};   // empty if the step has succeeded
   std::string output = {};  // the error text of the server or tool, if any
   std::optional<properties::Violation> violation = {};  // a failed assertion; an error is none
@@ -30,9 +30,9 @@ struct StepResult {
     return replies.empty() ? std::nullopt : std::optional(replies.begin()->second);
   }
 };
-using ResultHandler = std::function<void(const StepResult&)>;
+using ResultHandler = std::function<void(const TimedStepResult&)>;
 
-inline StepResult make_impossible(std::string reason) {
+inline TimedStepResult make_impossible(std::string reason) {
   return {.error = std::move(reason), .is_impossible = true};
 }
 
@@ -56,7 +56,7 @@ class TimedExecutor {
   // REQUIRES: the event loop is not running. A step in the background outlives the executor.
   // ERRORS: throws cluster::NeedsBinary, even for an optional step.
   // The optional `on_end` gets the result also of a step that ends in the background.
-  StepResult run(const scenario::Step& step, const ResultHandler& on_end = {});
+  TimedStepResult run(const scenario::Step& step, const ResultHandler& on_end = {});
   // Starts a step, without its `after`. Callbacks of the event loop continue it, and call `end`.
   // REQUIRES: `step` lives until then. If the loop is running, a script can have this step.
   void start(const scenario::Step& step, const ResultHandler& end);
@@ -100,15 +100,15 @@ class TimedExecutor {
   void send(const StartedStep& step, const scenario::SendAction& action, const ResultHandler& end);
   void start_fault(const scenario::FaultAction& action, const ResultHandler& end);
   // These return once the step has ended.
-  StepResult perform(const scenario::AdvanceAction& action);
-  StepResult perform(const scenario::SettleAction&);
-  StepResult perform(const scenario::FlushAction& action);
-  StepResult perform(const scenario::AwaitAction& action);
-  StepResult perform(const scenario::ReplyAction& action);
-  StepResult perform(const scenario::LinkAction& action);
-  StepResult perform(const scenario::EditAction& action);
+  TimedStepResult perform(const scenario::AdvanceAction& action);
+  TimedStepResult perform(const scenario::SettleAction&);
+  TimedStepResult perform(const scenario::FlushAction& action);
+  TimedStepResult perform(const scenario::AwaitAction& action);
+  TimedStepResult perform(const scenario::ReplyAction& action);
+  TimedStepResult perform(const scenario::LinkAction& action);
+  TimedStepResult perform(const scenario::EditAction& action);
   template <class Other>
-  StepResult perform(const Other&) {
+  TimedStepResult perform(const Other&) {
     return make_impossible("this step is not available here");
   }
   void require_no_hold(const sim::Fault& fault) const;
@@ -118,7 +118,7 @@ class TimedExecutor {
   std::size_t started_steps_ = 0, background_steps_ = 0;
   std::map<std::string, std::uint32_t> connections_ = {{"", loop_.allocate_connection()}};
   // By SendAction::reply_name. Each is that of the last such command, and unset until it has ended.
-  std::map<std::string, std::shared_ptr<std::optional<StepResult>>> replies_;
+  std::map<std::string, std::shared_ptr<std::optional<TimedStepResult>>> replies_;
   oper::ReportedEpochs epochs_;  // from earlier replies, for assertions about epochs
 };
 

@@ -142,7 +142,7 @@ void TimedExecutor::start_fault(const scenario::FaultAction& action, const Resul
   FaultStep{*this, end, action}.start_fault();
 }
 
-StepResult TimedExecutor::perform(const scenario::EditAction& edit) {
+TimedStepResult TimedExecutor::perform(const scenario::EditAction& edit) {
   if (cluster_.status(edit.node) != sim::Status::down)
     return make_impossible(edit.node + " is running");
   if (!cluster_.edit_nodes_conf(edit.node, expand_placeholders(binding_, edit.old_text),

@@ -122,12 +122,12 @@ std::vector<std::string> list_unconfirmed(const std::vector<protocol::NodeLine>&
 
 }  // namespace
 
-Status RoutingResult::status() const {
-  if (!unknown.empty()) return Status::inconclusive;
+AnalysisStatus RoutingResult::status() const {
+  if (!unknown.empty()) return AnalysisStatus::inconclusive;
   for (const Route& route : routes) {
-    if (std::ranges::none_of(route.replies, &NodeReplies::serves)) return Status::failed;
+    if (std::ranges::none_of(route.replies, &NodeReplies::serves)) return AnalysisStatus::failed;
   }
-  return Status::passed;
+  return AnalysisStatus::passed;
 }
 
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,

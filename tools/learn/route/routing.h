@@ -32,8 +32,8 @@ struct RoutingResult {
   std::vector<Route> routes;         // one for each query; none depends on the other queries
   std::vector<std::string> unknown;  // reasons why real nodes may not reply as the model does
 
-  // Status::failed if some query is served by no node, and nothing is unknown.
-  Status status() const;
+  // AnalysisStatus::failed if some query is served by no node, and nothing is unknown.
+  AnalysisStatus status() const;
 };
 
 // Routes the queries in the initial state of a scenario. The slots that it does not mention have

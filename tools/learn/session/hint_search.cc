@@ -30,7 +30,7 @@ class HintSearch {
     for (const std::string& move : level.moves) moves_.push_back(session.parse(move));
   }
 
-  Hint run(const Progress& progress, Deliveries deliveries) {
+  Hint run(const LevelProgress& progress, Deliveries deliveries) {
     // The key is (-goals reached, number of lines): most goals first, then fewest lines.
     std::multimap<std::pair<int, std::size_t>, State> frontier;
     std::set<std::string> visited;
@@ -43,7 +43,7 @@ class HintSearch {
         std::optional<State> next = follow(state, move);
         if (!next || next->progress.mistake) continue;
         if (is_solved(level_, next->progress)) return {Hint::Result::found, next->lines};
-        const Progress& reached = next->progress;
+        const LevelProgress& reached = next->progress;
         const std::string suffix = fmt::format(" {} {}", reached.goals, reached.steps);
         if (!visited.insert(next->executor.encode_state() + suffix).second) continue;
         const std::pair rank(-std::popcount(reached.goals), next->lines.size());
@@ -56,7 +56,7 @@ class HintSearch {
  private:
   struct State {
     steps::EventExecutor executor;
-    Progress progress;
+    LevelProgress progress;
     std::vector<std::string> lines;
   };
 
@@ -87,7 +87,7 @@ class HintSearch {
   std::optional<State> follow(const State& state, const scenario::Step& move) try {
     referee_.require_allowed(move, state.progress);
     State next = state;
-    const std::vector<steps::Answer> answers = next.executor.execute(move, {});
+    const std::vector<steps::TypedReply> answers = next.executor.execute(move, {});
     events_left_ -=
         std::min(events_left_, next.executor.event_count() - state.executor.event_count());
     referee_.update(next.executor, answers, next.progress);
@@ -106,7 +106,7 @@ class HintSearch {
 
 }  // namespace
 
-Hint find_hint(const Level& level, Session session, const Progress& progress,
+Hint find_hint(const Level& level, Session session, const LevelProgress& progress,
                std::size_t max_events) {
   if (is_solved(level, progress)) return {Hint::Result::found};
   if (progress.mistake) return {Hint::Result::unreachable};

@@ -35,12 +35,12 @@ std::vector<std::string> read_texts(const MapReader& map, std::string_view key) 
   return map_to_vector(read_items(map, key), [](const Value& item) { return item.text(); });
 }
 
-std::vector<Condition> read_conditions(const MapReader& top, std::string_view key) {
-  std::vector<Condition> conditions;
+std::vector<LevelCondition> read_conditions(const MapReader& top, std::string_view key) {
+  std::vector<LevelCondition> conditions;
   for (const Value& item : read_items(top, key)) {
     const MapReader map =
         item.map({"text", "state", "sent", "reply", "settled", "before", "after"});
-    Condition& condition = conditions.emplace_back();
+    LevelCondition& condition = conditions.emplace_back();
     condition.text = map.require("text").text();
     condition.state = read_text(map, "state");
     condition.sent = read_texts(map, "sent");
@@ -53,7 +53,7 @@ std::vector<Condition> read_conditions(const MapReader& top, std::string_view ke
 }
 
 // `pattern` has the syntax of Level::commands.
-bool matches_command_pattern(const oper::Command& command, std::string_view pattern) {
+bool matches_command_pattern(const oper::PlanCommand& command, std::string_view pattern) {
   const std::vector<std::string_view> words = split_whitespace(pattern);
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (words[i] == "...") return true;
@@ -63,7 +63,7 @@ bool matches_command_pattern(const oper::Command& command, std::string_view patt
   return words.size() == command.args.size();
 }
 
-bool is_query_command(const oper::Command& command) {
+bool is_query_command(const oper::PlanCommand& command) {
   // The server's flag `readonly` marks only the commands that read keys.
   constexpr std::string_view kOthers =
       "ASKING,READONLY,READWRITE,WAIT ...,COMMAND ...,CONFIG GET ...,CLUSTER HELP";
@@ -142,7 +142,7 @@ void require_taught(const Level& level, const scenario::Step& line) {
   throw InputError("try that in the sandbox. This level accepts: " + join(accepted, "; "));
 }
 
-bool is_solved(const Level& level, const Progress& progress) {
+bool is_solved(const Level& level, const LevelProgress& progress) {
   return !level.goals.empty() &&
          static_cast<std::size_t>(std::popcount(progress.goals)) == level.goals.size();
 }
@@ -154,11 +154,11 @@ Referee::Referee(const Level& level, const steps::Model& model) : level_(level) 
         properties::parse_goal(expression, model.roles, model.system->spec().names);
   };
   for (const LevelStep& step : level.steps) compile(step.done);
-  for (const Condition& goal : level.goals) compile(goal.state);
-  for (const Condition& mistake : level.mistakes) compile(mistake.state);
+  for (const LevelCondition& goal : level.goals) compile(goal.state);
+  for (const LevelCondition& mistake : level.mistakes) compile(mistake.state);
 }
 
-void Referee::require_allowed(const scenario::Step& line, const Progress& progress) const {
+void Referee::require_allowed(const scenario::Step& line, const LevelProgress& progress) const {
   if (is_solved(level_, progress)) return;
   require_taught(level_, line);
   const std::optional<std::size_t> step = find_level_step(level_, line);
@@ -169,9 +169,9 @@ void Referee::require_allowed(const scenario::Step& line, const Progress& progre
   }
 }
 
-bool Referee::is_met(const Condition& condition, const steps::EventExecutor& executor,
-                     const std::vector<steps::Answer>& answers) const {
-  const auto matches = [&](const steps::Answer& answer) {
+bool Referee::is_met(const LevelCondition& condition, const steps::EventExecutor& executor,
+                     const std::vector<steps::TypedReply>& answers) const {
+  const auto matches = [&](const steps::TypedReply& answer) {
     const std::string line = normalize_line(answer.line);
     const auto is_sent = [&](const auto& part) { return line.find(to_upper(part)) != line.npos; };
     const auto is_replied = [&](const auto& part) {
@@ -189,10 +189,11 @@ bool Referee::is_met(const Condition& condition, const steps::EventExecutor& exe
 }
 
 void Referee::update_steps(const steps::EventExecutor& executor,
-                           const std::vector<steps::Answer>& answers, Progress& progress) const {
+                           const std::vector<steps::TypedReply>& answers,
+                           LevelProgress& progress) const {
   for (std::size_t i = 0; i < level_.steps.size(); ++i) {
     const LevelStep& step = level_.steps[i];
-    const auto succeeds = [&](const steps::Answer& answer) {
+    const auto succeeds = [&](const steps::TypedReply& answer) {
       return normalize_line(answer.line) == normalize_line(step.line) && !answer.value.is_error();
     };
     const bool is_done = step.done.empty() ? std::ranges::any_of(answers, succeeds)
@@ -202,11 +203,11 @@ void Referee::update_steps(const steps::EventExecutor& executor,
 }
 
 void Referee::update(const steps::EventExecutor& executor,
-                     const std::vector<steps::Answer>& answers, Progress& progress) const {
+                     const std::vector<steps::TypedReply>& answers, LevelProgress& progress) const {
   update_steps(executor, answers, progress);
   if (progress.mistake || is_solved(level_, progress)) return;
   for (std::size_t i = 0; i < level_.mistakes.size(); ++i) {
-    const Condition& mistake = level_.mistakes[i];
+    const LevelCondition& mistake = level_.mistakes[i];
     if (mistake.before > 0 && progress.has_goal(mistake.before - 1)) continue;
     if (mistake.after > 0 && !progress.has_goal(mistake.after - 1)) continue;
     if (!is_met(mistake, executor, answers)) continue;

@@ -12,7 +12,7 @@
 namespace slotlab::learn {
 
 // A goal or a mistake. It is tested after each line of input, and all its given parts must hold.
-struct Condition {
+struct LevelCondition {
   std::string text = {};   // for the learner
   std::string state = {};  // a goal expression; see models/properties/goal.h
   // The start of the line just answered, and then other parts of it. Case is ignored.
@@ -38,9 +38,9 @@ struct Level {
   std::string scenario;            // YAML
   std::vector<std::string> setup;  // lines that run before the learner's
   std::vector<LevelStep> steps;
-  std::vector<Condition> goals;     // at most 32 (see Progress); empty for the sandbox
-  std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
-  std::vector<std::string> moves;   // the lines that a hint may use besides the steps
+  std::vector<LevelCondition> goals;     // at most 32 (see LevelProgress); empty for the sandbox
+  std::vector<LevelCondition> mistakes;  // each makes the level unsolvable until it is undone
+  std::vector<std::string> moves;        // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
   std::vector<std::string> hidden;             // parts of the page that the level does not need
   std::vector<std::string> crash_map;          // the processes whose crash outcomes are shown
@@ -66,13 +66,13 @@ Level parse_level(std::string_view text, const std::string& file);
 // ERRORS: throws InputError for any other Redis command.
 void require_taught(const Level& level, const scenario::Step& line);
 
-struct Progress {
+struct LevelProgress {
   std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed
   std::optional<std::size_t> mistake = {};
   bool has_goal(std::size_t i) const { return (goals >> i & 1) != 0; }
   bool has_step(std::size_t i) const { return (steps >> i & 1) != 0; }
 };
-bool is_solved(const Level& level, const Progress& progress);
+bool is_solved(const Level& level, const LevelProgress& progress);
 
 // Judges lines by the rules of a level.
 class Referee {
@@ -82,17 +82,17 @@ class Referee {
   Referee(const Level& level, const steps::Model& model);
 
   // ERRORS: throws InputError with the reason if the level does not allow the line.
-  void require_allowed(const scenario::Step& line, const Progress& progress) const;
+  void require_allowed(const scenario::Step& line, const LevelProgress& progress) const;
   // Call these after `executor` has executed a line; `answers` are the replies to that line.
   // update_steps() marks only the completed steps; update() also marks goals and mistakes.
-  void update_steps(const steps::EventExecutor& executor, const std::vector<steps::Answer>& answers,
-                    Progress& progress) const;
-  void update(const steps::EventExecutor& executor, const std::vector<steps::Answer>& answers,
-              Progress& progress) const;
+  void update_steps(const steps::EventExecutor& executor,
+                    const std::vector<steps::TypedReply>& answers, LevelProgress& progress) const;
+  void update(const steps::EventExecutor& executor, const std::vector<steps::TypedReply>& answers,
+              LevelProgress& progress) const;
 
  private:
-  bool is_met(const Condition& condition, const steps::EventExecutor& executor,
-              const std::vector<steps::Answer>& answers) const;
+  bool is_met(const LevelCondition& condition, const steps::EventExecutor& executor,
+              const std::vector<steps::TypedReply>& answers) const;
 
   const Level& level_;
   std::map<std::string, sim::Predicate> predicates_;  // by expression
@@ -109,7 +109,7 @@ struct Hint {
 };
 
 // Searches best-first, by goals reached and then by length, for about `max_events` events.
-Hint find_hint(const Level& level, Session session, const Progress& progress,
+Hint find_hint(const Level& level, Session session, const LevelProgress& progress,
                std::size_t max_events);
 
 }  // namespace slotlab::learn

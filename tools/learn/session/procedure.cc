@@ -66,7 +66,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
         properties::parse_goal(expression, target.roles, target.system->spec().names);
     tests.emplace_back([=](const sim::SystemView& view) { return is_met(view) ? problem : ""; });
   };
-  for (const Condition& mistake : level.mistakes) forbid(mistake.state, mistake.text);
+  for (const LevelCondition& mistake : level.mistakes) forbid(mistake.state, mistake.text);
   if (!has_faults) {
     for (const sim::Property& property : target.properties) {
       if (property.modality != sim::Modality::always) continue;
@@ -78,7 +78,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
     });
     forbid(properties::kCommandRefused,
            "a node refuses a command, and the procedure stops halfway");
-    for (const Condition& goal : level.goals) {
+    for (const LevelCondition& goal : level.goals) {
       if (goal.state.empty()) continue;
       forbid(fmt::format("procedure-done and not ({})", goal.state),
              "the procedure ends without this goal: " + goal.text);
@@ -128,18 +128,18 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const bool hangs = property.modality != sim::Modality::always;
     const ProcedureResult result{
-        .status = Status::failed,
+        .status = AnalysisStatus::failed,
         .reason = hangs ? "the procedure waits forever for a condition" : property.explanation,
         .trace = make_trace(target, "bounded", make_timeline(target.system, *property.run))};
     return effort == Effort::quick ? result : add_outcome(result, scenario, *property.run);
   }
   const bool has_searched_all = found.stopped_by == sim::StopCause::delays;  // within the bound
-  if (!has_searched_all) return {Status::inconclusive, "the search ran out of its budget"};
+  if (!has_searched_all) return {AnalysisStatus::inconclusive, "the search ran out of its budget"};
   for (const sim::PropertyResult& property : std::views::reverse(found.properties)) {
     if (property.verdict != sim::Verdict::bounded)  // `bounded` is the pass of such a search
-      return {Status::inconclusive, property.explanation};
+      return {AnalysisStatus::inconclusive, property.explanation};
   }
-  return {Status::passed};
+  return {AnalysisStatus::passed};
 }
 
 }  // namespace
@@ -198,7 +198,7 @@ ProcedureResult check_procedure(const Level& level, const std::string& text, Eff
   std::size_t passed = 0;
   for (; passed < count; ++passed) {
     result = run_procedure_stage(level, scenario, kProcedureStages[passed], effort);
-    if (result.status != Status::passed) break;
+    if (result.status != AnalysisStatus::passed) break;
   }
   const std::uint32_t delays = scenario.max_delays.value_or(1);
   result.extent = fmt::format("all runs of this cluster with up to {}, or {} without a fault",

@@ -17,7 +17,7 @@ bool is_comment_or_blank(std::string_view row);
 scenario::Scenario compile_procedure(const Level& level, const std::string& text);
 
 struct ProcedureResult {
-  Status status = Status::inconclusive;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
   std::string reason = {};               // why the procedure has not passed
   std::vector<std::string> causes = {};  // of an outage or a loss of data
   std::string extent = {};               // the runs that a complete check searches, as a clause
@@ -36,10 +36,11 @@ ProcedureResult check_procedure(const Level& level, const std::string& text,
                                 Effort effort = Effort::full);
 
 struct ProcedureHint {
-  Status status = Status::inconclusive;  // of the given procedure; an invalid one has failed
-  std::string reason = {};               // why that procedure has not passed
-  std::string advice = {};               // "insert `B> PING` after line 2"; may be empty
-  std::string procedure = {};            // the text after that change
+  AnalysisStatus status =
+      AnalysisStatus::inconclusive;  // of the given procedure; an invalid one has failed
+  std::string reason = {};           // why that procedure has not passed
+  std::string advice = {};           // "insert `B> PING` after line 2"; may be empty
+  std::string procedure = {};        // the text after that change
 };
 
 // Suggests a change of one line, unless the procedure passes. Of the changes that lead towards the

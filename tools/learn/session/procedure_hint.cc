@@ -16,7 +16,7 @@ constexpr std::size_t kMaxCheckedEdits = 5;     // per hint
 ProcedureResult try_procedure(const Level& level, const std::string& text, Effort effort) try {
   return check_procedure(level, text, effort);
 } catch (const InputError& error) {
-  return {Status::failed, error.message()};
+  return {AnalysisStatus::failed, error.message()};
 }
 
 struct ProcedureEdit {
@@ -97,7 +97,7 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text) {
   if (rows.size() > kMaxProcedureRows) throw InputError("expected at most 100 lines");
   const auto current = try_procedure(level, text, Effort::full);
   ProcedureHint hint{current.status, current.reason};
-  if (current.status == Status::passed) return hint;
+  if (current.status == AnalysisStatus::passed) return hint;
   const auto edits = list_procedure_edits(rows, diff_procedures(rows, level.solution));
   // An edit is better if it passes more stages or, in a tie, if it fails for a new reason.
   const auto rank = [&](const ProcedureResult& result) {
@@ -112,7 +112,7 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text) {
     best = result;
     hint.advice = edits[i].advice;
     hint.procedure = procedure;
-    if (result.status == Status::passed) break;
+    if (result.status == AnalysisStatus::passed) break;
   }
   return hint;
 }

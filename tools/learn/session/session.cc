@@ -30,7 +30,7 @@ void require_plain_line(std::string_view text) {
 
 // Rejects a slot that the scenario does not name. If the model were rebuilt with that slot, no node
 // would own it, and the whole cluster would be down from the session's first line onwards.
-void require_known_slots(const scenario::Scenario& scenario, const oper::Command& command) {
+void require_known_slots(const scenario::Scenario& scenario, const oper::PlanCommand& command) {
   const auto missing = protocol::subtract_ranges(command.slots, scenario::named_slots(scenario));
   if (missing.empty()) return;
   throw InputError(
@@ -114,13 +114,13 @@ void Session::prepare(const std::vector<std::string>& lines) {
   extensions_ = std::move(extended);
 }
 
-std::vector<steps::Answer> Session::execute(const scenario::Step& line,
-                                            const steps::EventExecutor::Observer& observer) {
+std::vector<steps::TypedReply> Session::execute(const scenario::Step& line,
+                                                const steps::EventExecutor::Observer& observer) {
   steps::Extensions extended = extensions_;  // work on copies, so that an error changes nothing
   const auto* command = std::get_if<scenario::SendAction>(&line.action);
   const bool needs_new_model = command != nullptr && extended.add(*command);
   steps::EventExecutor next = needs_new_model ? replay(extended) : executor_;
-  std::vector<steps::Answer> answers;
+  std::vector<steps::TypedReply> answers;
   try {
     answers = next.execute(line, observer);
   } catch (const steps::FaultNotAllowed&) {

@@ -32,8 +32,8 @@ class Session {
   void prepare(const std::vector<std::string>& lines);
   // ERRORS: throws InputError if the line is not possible now. The session is then unchanged, but
   // the observer may have received events.
-  std::vector<steps::Answer> execute(const scenario::Step& line,
-                                     const steps::EventExecutor::Observer& observer = {});
+  std::vector<steps::TypedReply> execute(const scenario::Step& line,
+                                         const steps::EventExecutor::Observer& observer = {});
   // Keeps the first `count` lines. REQUIRES: count <= lines().size().
   void undo_to(std::size_t count);
 

@@ -114,14 +114,14 @@ class Campaign {
     shrink_failures();
     collect_findings();
     if (!result_.findings.empty()) {
-      result_.status = Status::failed;
+      result_.status = AnalysisStatus::failed;
     } else {
       report_failing_steps();
       result_.coverage_gap = find_coverage_gap(options_, result_);
       // Only a search through generated scenarios has no end, other than its time limit.
       const bool is_cut_short =
           options_.is_from_file() ? result_.stopped_by.has_value() : is_interrupted();
-      if (result_.coverage_gap.empty() && !is_cut_short) result_.status = Status::passed;
+      if (result_.coverage_gap.empty() && !is_cut_short) result_.status = AnalysisStatus::passed;
     }
     return std::move(result_);
   }

@@ -82,7 +82,7 @@ struct ShrunkFailure {
 std::string format_with_excuse(const ShrunkFailure& finding);
 
 struct CampaignResult {
-  Status status = Status::inconclusive;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
   std::string title;
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""

@@ -39,8 +39,8 @@ Observation accept_damage(Observation seen, const std::string& family,
   for (const auto& [kind, extent] : seen.damage.entries) {
     if (names.contains(name_damage(kind, family))) seen.accepted.add(kind, extent);
   }
-  std::erase_if(seen.damage.entries, [&](const Damage::Entry& each) {
-    return std::ranges::any_of(seen.accepted.entries, [&](const Damage::Entry& accepted) {
+  std::erase_if(seen.damage.entries, [&](const DamageSummary::Entry& each) {
+    return std::ranges::any_of(seen.accepted.entries, [&](const DamageSummary::Entry& accepted) {
       return accepted.kind == each.kind || accepted.kind.rank > each.kind.rank;
     });
   });
@@ -89,7 +89,7 @@ std::vector<std::vector<std::size_t>> partition_by_start(
 }  // namespace
 
 bool Observation::is_worse_than(const Observation& other, const DamageKind& kind) const {
-  Damage all = other.damage;
+  DamageSummary all = other.damage;
   all.add(other.excused);
   return other.is_complete() && damage.exceeds(all, kind);
 }
@@ -265,7 +265,7 @@ void DamageComparer::record_planned_runs(const Experiment& experiment, const Sam
   }
   CampaignResult& coverage = result_.coverage;
   for (const Observation& each : sample.planned) {
-    for (const Damage::Entry& entry : each.accepted.entries)
+    for (const DamageSummary::Entry& entry : each.accepted.entries)
       ++result_.accepted[name_damage(entry.kind, plan.family)];
     ++coverage.runs;
     coverage.runs_with_failed_step += each.has_failed_step;
@@ -427,10 +427,10 @@ std::uint64_t DamageComparison::count_runs() const {
   return count;
 }
 
-Status DamageComparison::status() const {
-  if (!worse.empty()) return Status::failed;
+AnalysisStatus DamageComparison::status() const {
+  if (!worse.empty()) return AnalysisStatus::failed;
   const bool is_complete = undecided.empty() && unchecked.empty() && doubts.empty() && !stopped_by;
-  return is_complete ? Status::passed : Status::inconclusive;
+  return is_complete ? AnalysisStatus::passed : AnalysisStatus::inconclusive;
 }
 
 double compute_evidence(std::uint64_t first_is_worse, std::uint64_t second_is_worse) {

@@ -23,14 +23,14 @@ namespace slotlab::run {
 inline constexpr std::uint64_t kComparisonsPerFalseAlarm = 10'000;
 
 struct Observation {
-  Damage damage = {};
+  DamageSummary damage = {};
   std::string unchecked = {};  // why the run has no verdict, as a clause, or ""
   // These are as in RunOutcome.
   std::vector<Goal> achieved = {};
   std::vector<std::string> operations = {};
   bool has_failed_step = false;
-  Damage excused = {};   // It is not held against the binary, but the other may have it too.
-  Damage accepted = {};  // The comparison moves it here from `damage`.
+  DamageSummary excused = {};   // It is not held against the binary, but the other may have it too.
+  DamageSummary accepted = {};  // The comparison moves it here from `damage`.
 
   // Whether all its damage is known, so that another run can be worse than this one.
   bool is_complete() const { return unchecked.empty() && accepted.entries.empty(); }
@@ -112,7 +112,7 @@ struct DamageComparison {
   std::optional<sim::StopCause> stopped_by = {};
 
   std::uint64_t count_runs() const;
-  Status status() const;  // `passed` means that the new binary is not worse
+  AnalysisStatus status() const;  // `passed` means that the new binary is not worse
 };
 
 struct DamageOptions {

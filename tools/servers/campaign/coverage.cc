@@ -56,7 +56,7 @@ std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
   for (const scenario::OperatorSpec& spec : scenario.operators) {
     if (!scenario.has_check(properties::kCommandRefused))
       goals.push_back({Goal::operator_finished, spec.name.value});
-    for (const oper::Step& step : spec.steps) {
+    for (const oper::PlanStep& step : spec.steps) {
       if (const auto goal = find_effect_goal(step); goal && !defines_own_success)
         goals.push_back(*goal);
     }

@@ -45,31 +45,31 @@ std::string name_damage(const DamageKind& kind, const std::string& family) {
   return kind.detail.empty() ? name : fmt::format("{}@{:08x}", name, crc.checksum());
 }
 
-std::uint64_t Damage::get(const DamageKind& kind) const {
+std::uint64_t DamageSummary::get(const DamageKind& kind) const {
   const Entry* const entry = find_by(entries, &Entry::kind, kind);
   return entry ? entry->extent : 0;
 }
 
-void Damage::add(const DamageKind& kind, std::uint64_t extent) {
+void DamageSummary::add(const DamageKind& kind, std::uint64_t extent) {
   if (extent == 0) return;
   Entry* const entry = find_by(entries, &Entry::kind, kind);
   (entry ? *entry : entries.emplace_back(Entry{kind})).extent += extent;
 }
 
-void Damage::add(const Damage& other) {
+void DamageSummary::add(const DamageSummary& other) {
   for (const auto& [kind, extent] : other.entries) add(kind, extent);
 }
 
-bool Damage::exceeds(const Damage& other, const DamageKind& kind) const {
+bool DamageSummary::exceeds(const DamageSummary& other, const DamageKind& kind) const {
   return get(kind) > other.get(kind) && std::ranges::none_of(other.entries, [&](const Entry& each) {
            return each.kind.rank > kind.rank && each.extent > get(each.kind);
          });
 }
 
 // The number of writes and of refused slots depends on timing, and so only their presence counts.
-Damage measure_damage(const properties::Outcome& outcome) {
+DamageSummary measure_damage(const properties::Outcome& outcome) {
   using properties::SlotKeys;
-  Damage damage;
+  DamageSummary damage;
   damage.add(kLostKeys, outcome.count(&SlotKeys::lost) + outcome.lost_masters.size() +
                             (outcome.count(&SlotKeys::lost_writes) > 0));
   damage.add(kUnownedSlots, protocol::count_slots(outcome.unowned_slots));
@@ -77,9 +77,9 @@ Damage measure_damage(const properties::Outcome& outcome) {
   return damage;
 }
 
-Damage measure_damage(const properties::Violation& violation) {
+DamageSummary measure_damage(const properties::Violation& violation) {
   const bool is_server_failure = RunViolation{violation}.is_server_failure();
-  Damage damage;
+  DamageSummary damage;
   damage.add({is_server_failure ? Rank::server_failure : Rank::violation, violation.property,
               format_defect(violation)});
   return damage;
@@ -90,9 +90,9 @@ bool is_auxiliary_check(const std::string& name) {
   return property != nullptr && property->is_skippable;
 }
 
-Damage measure_damage(const scenario::Scenario& scenario, const RunOutcome& outcome,
-                      std::optional<sim::Severity> fail_on) {
-  Damage damage;
+DamageSummary measure_damage(const scenario::Scenario& scenario, const RunOutcome& outcome,
+                             std::optional<sim::Severity> fail_on) {
+  DamageSummary damage;
   for (const RunViolation& each : outcome.violations) {
     if (each.is_server_failure()) return measure_damage(each);  // The run ends there.
     if (each.severity >= select_fail_on(scenario, each.property, fail_on))

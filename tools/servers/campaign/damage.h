@@ -33,7 +33,7 @@ std::string describe_damage_kind(const DamageKind& kind);
 // If the kind has a detail, the name ends with a checksum of that.
 std::string name_damage(const DamageKind& kind, const std::string& family);
 
-struct Damage {
+struct DamageSummary {
   struct Entry {
     DamageKind kind;
     std::uint64_t extent = 0;  // in keys or slots, or else 1; never 0
@@ -43,22 +43,22 @@ struct Damage {
 
   std::uint64_t get(const DamageKind& kind) const;
   void add(const DamageKind& kind, std::uint64_t extent = 1);
-  void add(const Damage& other);
+  void add(const DamageSummary& other);
   // Whether this has more damage of `kind`, and not in exchange for less of a worse kind. So a
   // patch that turns a loss of data into an outage has made nothing worse.
-  bool exceeds(const Damage& other, const DamageKind& kind) const;
+  bool exceeds(const DamageSummary& other, const DamageKind& kind) const;
   auto members() { return std::tie(entries); }
 };
 
 // Returns the damage of the judge's outcome, whether or not Redis Cluster permits it: a loss that
 // is documented must not become more frequent either.
-Damage measure_damage(const properties::Outcome& outcome);
-Damage measure_damage(const properties::Violation& violation);
+DamageSummary measure_damage(const properties::Outcome& outcome);
+DamageSummary measure_damage(const properties::Violation& violation);
 // Whether the check is about a side of the servers on which the outcome does not depend.
 bool is_auxiliary_check(const std::string& name);
 // Returns the violations that are failures (see select_fail_on()), the auxiliary checks without a
 // result, and the damage of the outcome, even if the scenario names other properties.
-Damage measure_damage(const scenario::Scenario& scenario, const RunOutcome& outcome,
-                      std::optional<sim::Severity> fail_on);
+DamageSummary measure_damage(const scenario::Scenario& scenario, const RunOutcome& outcome,
+                             std::optional<sim::Severity> fail_on);
 
 }  // namespace slotlab::run

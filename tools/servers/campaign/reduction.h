@@ -13,7 +13,7 @@ namespace slotlab::run {
 struct Reduction {
   struct Operation {
     std::size_t index = 0;     // into the script's steps, followed by the fault rules
-    sim::Duration after = {};  // the wait before the step; replaces Step::after
+    sim::Duration after = {};  // the wait before the step; replaces ScriptStep::after
   };
   std::uint64_t seed = 0;
   std::vector<Operation> operations;  // those that remain, in order

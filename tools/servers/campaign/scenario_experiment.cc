@@ -43,7 +43,7 @@ DamageExample ScenarioExperiment::make_example(const cluster::ServerBinaries& da
                           options_.fail_on);
   };
   const auto differs = [&](const scenario::Scenario& candidate, std::uint64_t own_seed) {
-    const Damage damage = measure(runner, candidate, own_seed);
+    const DamageSummary damage = measure(runner, candidate, own_seed);
     for (std::uint64_t i = 0; i < kControlSeeds; ++i) {
       const std::uint64_t next = group * kSeedsPerGroup + (own_seed + i) % kSeedsPerGroup;
       if (damage.get(kind) == 0 || !damage.exceeds(measure(control, candidate, next), kind))

@@ -17,7 +17,7 @@ namespace {
 
 using run::has_atomic_migration, run::kSeedsPerGroup, run::sample, run::sample_duration;
 
-using scenario::Action;
+using scenario::StepAction;
 using Shard = std::vector<std::string>;  // node names, the master first
 
 // The hash tags of the slots that have keys and migrate: 3300, 3168, 7365 and 15495.
@@ -115,7 +115,7 @@ class ScriptGenerator {
     }
     for (std::uint64_t left = random_.between(8, 40); left > 0; --left) {
       const sim::Duration wait = sample_wait(long_waits_in_8);
-      const Action action = (this->*sample(random_, makers))();  // calls a random make_*()
+      const StepAction action = (this->*sample(random_, makers))();  // calls a random make_*()
       const bool is_optional = std::holds_alternative<scenario::SendAction>(action) ||
                                std::holds_alternative<scenario::MigrateAction>(action) ||
                                std::holds_alternative<scenario::CliAction>(action);
@@ -126,7 +126,7 @@ class ScriptGenerator {
   }
 
  private:
-  using Maker = Action (ScriptGenerator::*)();
+  using Maker = StepAction (ScriptGenerator::*)();
 
   // Sometimes crashes one node permanently, but only if the cluster should survive that: either a
   // majority remains for a failover, or the node is a replica and no FAILOVER changes its role.
@@ -207,7 +207,7 @@ class ScriptGenerator {
     const Shard& shard = sample_shard();
     return random_.bernoulli(1, 2) ? shard.front() : sample(random_, shard);
   }
-  static Action make_send(std::vector<std::string> nodes, std::vector<oper::CommandArg> args) {
+  static StepAction make_send(std::vector<std::string> nodes, std::vector<oper::CommandArg> args) {
     return scenario::SendAction{std::move(nodes),
                                 *oper::make_command_step("", std::move(args)).send};
   }
@@ -222,20 +222,20 @@ class ScriptGenerator {
     }
     return {.slots = {slot, slot}, .to = shards_[destination_].front()};
   }
-  Action make_migration() { return sample_migration(); }
-  Action make_partial_migration() {
+  StepAction make_migration() { return sample_migration(); }
+  StepAction make_partial_migration() {
     scenario::MigrateAction migrate = sample_migration();
     migrate.last_step = static_cast<std::uint8_t>(random_.between(1, 5));  // of the 6 steps
     return migrate;
   }
-  Action make_atomic_migration() {
+  StepAction make_atomic_migration() {
     scenario::MigrateAction migrate = sample_migration();
     migrate.atomic = true;
     if (random_.bernoulli(1, 8)) ++migrate.slots.last;  // overlaps other migrations only in part
     return migrate;
   }
   // reshard moves the source's lowest slots, so the count must extend to the slot that has keys.
-  Action make_atomic_reshard() {
+  StepAction make_atomic_reshard() {
     const scenario::MigrateAction migrate = sample_migration();
     const std::string& source = shards_[source_].front();
     const auto& slots = scenario_.node(source)->slots;
@@ -246,7 +246,7 @@ class ScriptGenerator {
     if (binary_.product == "valkey") cli.args.emplace_back("--cluster-use-atomic-slot-migration");
     return cli;
   }
-  Action make_cancel() {
+  StepAction make_cancel() {
     if (binary_.product == "valkey") {
       return make_send(sample_shard(), {"CLUSTER", "CANCELSLOTMIGRATIONS"});
     }
@@ -254,14 +254,14 @@ class ScriptGenerator {
   }
   // Avoids a node that was reset or has lost its disk, and so knows no other node. `fix` would make
   // it a second cluster by assigning all slots one by one, which takes as long as 200 runs.
-  Action make_fix() {
+  StepAction make_fix() {
     const std::string node = sample_node();
     if (reset_nodes_.contains(node)) return make_command();
     return scenario::CliAction{{"fix", node}};
   }
 
   // Sends FAILOVER to two nodes of a shard, since either may be the master by now and reject it.
-  Action make_failover() {
+  StepAction make_failover() {
     Shard* shard = &sample_shard();
     while (shard->size() == 1) shard = &sample_shard();
     std::vector<oper::CommandArg> args = {"CLUSTER", "FAILOVER"};
@@ -275,21 +275,21 @@ class ScriptGenerator {
     return {
         {.actor = node, .power_loss = way == 0}, sample_fault_duration(), /*is_graceful=*/way >= 4};
   }
-  Action make_restart() { return sample_restart(sample_node()); }
+  StepAction make_restart() { return sample_restart(sample_node()); }
   // Only one member changes its address: two that do so at once may never find each other again.
-  Action make_new_address() {
+  StepAction make_new_address() {
     scenario::FaultAction restart = sample_restart(moving_node_);
     restart.address = scenario::kNewAddress;
     return restart;
   }
-  Action make_address_reuse() {
+  StepAction make_address_reuse() {
     if (random_.bernoulli(1, 2)) return make_new_address();
     scenario::FaultAction restart = sample_restart(kForeignMaster);
     restart.address = moving_node_;  // the foreign master takes that node's first address
     return restart;
   }
   // Restarts a node without its files, once per script. A later membership change may re-add it.
-  Action make_new_identity() {
+  StepAction make_new_identity() {
     if (std::exchange(has_lost_disk_, true)) return make_tcp_reset();
     const Shard* shard = &sample_shard();
     while (shard->size() == 1) shard = &sample_shard();
@@ -306,11 +306,11 @@ class ScriptGenerator {
     fault.one_way = kind != sim::FaultKind::reset && random_.bernoulli(1, 4);
     return fault;
   }
-  Action make_partition() {
+  StepAction make_partition() {
     return scenario::FaultAction{sample_network_fault(sim::FaultKind::partition),
                                  sample_fault_duration()};
   }
-  Action make_slowdown() {
+  StepAction make_slowdown() {
     sim::Fault fault{.kind = sim::FaultKind::pause, .actor = sample_node()};
     if (random_.bernoulli(1, 2)) {
       fault = sample_network_fault(sim::FaultKind::delay);
@@ -318,12 +318,12 @@ class ScriptGenerator {
     }
     return scenario::FaultAction{fault, sample_fault_duration()};
   }
-  Action make_tcp_reset() {
+  StepAction make_tcp_reset() {
     return scenario::FaultAction{sample_network_fault(sim::FaultKind::reset)};
   }
 
   // If the chosen node owns slots, the server refuses REPLICATE and redis-cli refuses del-node.
-  Action make_membership_change() {
+  StepAction make_membership_change() {
     has_changed_members_ = true;
     const std::string node = sample_shard().back();
     const std::string peer = sample(random_, shards_).front();
@@ -341,7 +341,7 @@ class ScriptGenerator {
     return scenario::CliAction{{"del-node", peer, "<" + node + ".id>"}};
   }
 
-  Action make_command() {
+  StepAction make_command() {
     using Args = std::vector<oper::CommandArg>;
     if (random_.bernoulli(1, 2)) {
       return make_send(scenario_.node_names(),
@@ -354,7 +354,7 @@ class ScriptGenerator {
     return make_send({node}, sample(random_, commands));
   }
 
-  Action make_workload() {
+  StepAction make_workload() {
     scenario::WorkloadAction workload{
         .tags = tags_, .duration = sample_duration(random_, sim::milliseconds(5), sim::seconds(3))};
     while (workload.types.empty()) {

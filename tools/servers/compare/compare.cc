@@ -74,14 +74,16 @@ std::string name_new_side_probe(protocol::Rule rule) {
   return "probe/" + std::string(rule_name(rule)) + "/new";
 }
 
-Status decide_status(const Comparison& result, const CompareOptions& options) {
-  if (!std::ranges::all_of(result.changes, &Change::is_accepted)) return Status::failed;
-  if (result.damage && result.damage->status() != Status::passed) return result.damage->status();
+AnalysisStatus decide_status(const Comparison& result, const CompareOptions& options) {
+  if (!std::ranges::all_of(result.changes, &Change::is_accepted)) return AnalysisStatus::failed;
+  if (result.damage && result.damage->status() != AnalysisStatus::passed)
+    return result.damage->status();
   for (const auto& [run, reason] : result.incomplete_runs) {
-    if (!options.accepted.contains(run)) return Status::inconclusive;
+    if (!options.accepted.contains(run)) return AnalysisStatus::inconclusive;
   }
   const bool both_crash_at_start = result.events == 0 && !result.shared_crashes.empty();
-  return both_crash_at_start || result.is_interrupted ? Status::inconclusive : Status::passed;
+  return both_crash_at_start || result.is_interrupted ? AnalysisStatus::inconclusive
+                                                      : AnalysisStatus::passed;
 }
 
 // Lists the runs of the group that `suite.only` starts with, or else one run of each group.

@@ -85,7 +85,7 @@ struct Change {
 };
 
 struct Comparison {
-  Status status = Status::inconclusive;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
   Side old_side, new_side;
   std::vector<Change> changes = {};                  // crashes first, accepted ones last
   std::optional<run::DamageComparison> damage = {};  // only between two binaries

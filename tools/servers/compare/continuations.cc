@@ -64,10 +64,10 @@ scenario::Scenario make_continued_cluster(const TestCase& run) {
   if (cluster.dialects.empty()) cluster.dialects = {{protocol::kDefaultDialect}};  // a transcript
   if (!run.is_timed()) cluster.servers.node_timeout_ms = kShortNodeTimeoutMs;
   for (const protocol::Args& command : run.list_commands()) {
-    const scenario::KeyWrite write = scenario::classify_write(command);
+    const scenario::PlannedWrite write = scenario::classify_write(command);
     if (!write.may_write()) continue;
     const auto is_written = [&](const Sourced<std::string>& key) {
-      return write.kind == scenario::KeyWrite::any_key || write.keys.contains(key.value);
+      return write.kind == scenario::PlannedWrite::any_key || write.keys.contains(key.value);
     };
     for (scenario::NodeSpec& node : cluster.nodes) {
       for (scenario::KeysInSlot& keys : node.keys) std::erase_if(keys.names, is_written);

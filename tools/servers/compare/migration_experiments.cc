@@ -89,7 +89,7 @@ class ScriptWriter {
   void hesitate() {
     wait(run::sample_duration(random_, sim::microseconds(20), sim::milliseconds(100)));
   }
-  Step& add(scenario::Action action) {
+  Step& add(scenario::StepAction action) {
     return steps_.emplace_back(Step{std::move(action), std::exchange(wait_, {})});
   }
   Step& send(const std::string& node, std::vector<oper::CommandArg> args) {

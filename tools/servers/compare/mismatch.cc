@@ -13,7 +13,7 @@
 namespace slotlab::compare {
 namespace {
 
-using replay::Observation;
+using replay::ObservedValue;
 
 struct KindTraits {
   std::string subject = {}, query = {};  // see the functions of Mismatch with these names
@@ -116,10 +116,10 @@ class RecordReader {
   explicit RecordReader(const Record& record) : unread_(record.observations) {}
 
   // Reads the next event, and adds an observation for each of its fields to `changed`.
-  void read(std::size_t event, std::map<FieldKey, const Observation*>& changed) {
+  void read(std::size_t event, std::map<FieldKey, const ObservedValue*>& changed) {
     outputs_.clear();
     for (; !unread_.empty() && unread_.front().event <= event; unread_ = unread_.subspan(1)) {
-      const Observation& each = unread_.front();
+      const ObservedValue& each = unread_.front();
       const FieldKey key(each.node, each.field);
       changed[key] = &each;
       if (each.default_output) {  // a reply or packet
@@ -131,7 +131,7 @@ class RecordReader {
   }
 
   // Returns this side's value of a field that either side has observed.
-  std::string find_value(const Observation& observed) const {
+  std::string find_value(const ObservedValue& observed) const {
     const FieldKey key(observed.node, observed.field);
     if (outputs_.contains(key)) return fmt::format("{}", fmt::join(outputs_.at(key), "; "));
     if (observed.default_output) return *observed.default_output;
@@ -139,7 +139,7 @@ class RecordReader {
   }
 
  private:
-  std::span<const Observation> unread_;
+  std::span<const ObservedValue> unread_;
   std::map<FieldKey, std::string> states_;
   std::map<FieldKey, std::vector<std::string>> outputs_;  // of the latest event
 };
@@ -150,7 +150,7 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
   RecordReader old_side(old_record), new_side(new_record);
   std::vector<Mismatch> mismatches;
   for (std::size_t event = 0; event < first_omitted; ++event) {
-    std::map<FieldKey, const Observation*> changed;
+    std::map<FieldKey, const ObservedValue*> changed;
     old_side.read(event, changed);
     new_side.read(event, changed);
     for (const auto& [key, observed] : changed) {
@@ -204,7 +204,7 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, const
 
 std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Record& record) {
   std::vector<std::string> messages;
-  for (const Observation& log : record.logs) {
+  for (const ObservedValue& log : record.logs) {
     const bool is_startup = log.event == 0;
     if (is_startup || log.event > mismatch.event || log.node != mismatch.node) continue;
     append_range(messages, cluster::parse_log_messages(log.value));

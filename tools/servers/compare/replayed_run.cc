@@ -137,7 +137,7 @@ RecordedEvent ReplayedRun::record_label(sim::EventLabel label) const {
 std::vector<protocol::Args> ReplayedRun::list_commands() const {
   std::vector<protocol::Args> commands;
   for (const scenario::OperatorSpec& op : scenario_.operators) {
-    for (const oper::Step& step : op.steps) {
+    for (const oper::PlanStep& step : op.steps) {
       if (step.send) commands.push_back(scenario::SendAction{.command = *step.send}.words());
     }
   }

@@ -54,8 +54,8 @@ class TranscriptRunner {
  private:
   bool is_model() const { return model_steps_.has_value(); }
 
-  steps::StepResult execute(const scenario::Step& step) {
-    const steps::StepResult result = executor_.run(step);
+  steps::TimedStepResult execute(const scenario::Step& step) {
+    const steps::TimedStepResult result = executor_.run(step);
     if (result.is_impossible) throw scenario::ImpossibleStep(result.error);
     return result;
   }
@@ -63,12 +63,12 @@ class TranscriptRunner {
   // The result of a step in the background is compared once the script has ended.
   StepOutput run_script_step(const scenario::Step& step) {
     if (!step.background) {
-      const steps::StepResult result = execute(step);
+      const steps::TimedStepResult result = execute(step);
       return {describe_result(step, result), result.error};
     }
     const std::size_t position = background_results_.size();
     background_results_.push_back("none");
-    executor_.run(step, [this, &step, position](const steps::StepResult& result) {
+    executor_.run(step, [this, &step, position](const steps::TimedStepResult& result) {
       const Json value = describe_result(step, result);
       background_results_[position] = value.is_null() ? Json(result.error) : value;
       if (result.violation && !step.is_optional)
@@ -78,7 +78,7 @@ class TranscriptRunner {
   }
 
   // Returns the replies to a command, or the output of a tool, or else null.
-  Json describe_result(const scenario::Step& step, const steps::StepResult& result) {
+  Json describe_result(const scenario::Step& step, const steps::TimedStepResult& result) {
     if (result.log) {  // A tool lists the nodes in a random order.
       const std::string text = names_.normalize(*result.log);
       std::vector<std::string_view> lines = split(text, '\n');
@@ -105,7 +105,7 @@ class TranscriptRunner {
 
   template <class Other>
   StepOutput run(const Other&, const RecordedStep& recorded) {
-    const steps::StepResult result = execute(recorded.step);
+    const steps::TimedStepResult result = execute(recorded.step);
     return {.error = result.error};
   }
 
@@ -114,7 +114,7 @@ class TranscriptRunner {
     scenario::Step step = recorded.step;
     for (oper::CommandArg& arg : std::get<scenario::SendAction>(step.action).command.args)
       arg.text = names_.expand_task(arg.text);
-    const steps::StepResult result = execute(step);
+    const steps::TimedStepResult result = execute(step);
     StepOutput output{.error = result.error};
     if (send.reply_name.empty())
       output.value =
@@ -150,7 +150,7 @@ class TranscriptRunner {
   }
 
   StepOutput run(const scenario::FaultAction& action, const RecordedStep& recorded) {
-    const steps::StepResult result = execute(recorded.step);
+    const steps::TimedStepResult result = execute(recorded.step);
     const sim::Fault& fault = action.fault;
     if (fault.kind == sim::FaultKind::crash && fault.recovery) {
       // Valkey 9.1 needs longer than one delay before it listens.

@@ -43,7 +43,7 @@ struct RunEnd {
 // What one side did in one run.
 struct Record {
   std::vector<RecordedEvent> events = {};  // the events that were started, numbered from 1
-  std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
+  std::vector<replay::ObservedValue> observations = {}, logs = {};  // by ascending event
   std::vector<replay::Intervention> interventions = {};  // commands that a replay has added
   std::optional<RunEnd> end = {};                        // unset if the run is complete
   std::optional<RunEnd> first_error = {};    // of a timed run: an error reply, or a wait in vain

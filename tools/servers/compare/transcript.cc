@@ -254,7 +254,7 @@ RecordedStep parse_view_step(const Transcript& transcript, const Value& value) {
   return {{inspect}, parse_views(map.require("saw"), inspect.nodes)};
 }
 
-scenario::Action parse_fault(const Transcript& transcript, const Value& value) {
+scenario::StepAction parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
   const MapReader keys = value.open_map();  // accepts any key
   const std::string* keyword =

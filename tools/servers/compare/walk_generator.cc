@@ -72,7 +72,7 @@ void vary_settings(scenario::Scenario& scenario, sim::Random& random) {
 }
 
 // Returns a command that need not make sense in the state in which it is sent.
-oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& random) {
+oper::PlanStep make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& random) {
   const std::vector<std::string> nodes = scenario.node_names();
   const std::string to = pick_one(nodes, random);
   const oper::CommandArg peer = oper::id_arg(pick_one(nodes, random));
@@ -97,7 +97,7 @@ oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& 
                                      {"SET", key, "other"},
                                      {"DEL", key}});
   }
-  oper::Step step = oper::make_command_step(to, pick_one(commands, random));
+  oper::PlanStep step = oper::make_command_step(to, pick_one(commands, random));
   step.error_policy = oper::kContinueOnFailure;
   return step;
 }
@@ -116,7 +116,7 @@ scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dia
   scenario::OperatorSpec admin;
   admin.name.value = "admin";
   admin.steps.resize(random.below(5));
-  for (oper::Step& step : admin.steps) step = make_arbitrary_step(scenario, random);
+  for (oper::PlanStep& step : admin.steps) step = make_arbitrary_step(scenario, random);
   oper::number_steps(admin.steps);
   if (!admin.steps.empty()) scenario.operators.push_back(std::move(admin));
   return scenario;

@@ -89,7 +89,7 @@ class ReplayExperiment final : public run::Experiment {
       violation = cluster::describe_server_failure(
           {.node = result.difference.node, .summary = result.difference.server});
     } else if (end && (end->end || !end->violations.empty())) {
-      run::Damage damage;
+      run::DamageSummary damage;
       for (const run::RunViolation& each : end->violations) {
         if (each.severity > sim::Severity::transient) damage.add(run::measure_damage(each));
       }
@@ -127,7 +127,7 @@ class TimedExperiment final : public run::Experiment {
 
   run::Observation run(const ServerBinaries& binaries, std::uint64_t seed,
                        std::any&) const override {
-    const frequency::OrdinaryRun run = execute(binaries, seed);
+    const timed::OrdinaryRun run = execute(binaries, seed);
     run::Observation seen{.unchecked = run.unchecked};
     if (is_failed_run(run, timed_.scenario(), fail_on_))
       seen.damage = run::measure_damage(*run.violation);
@@ -137,10 +137,10 @@ class TimedExperiment final : public run::Experiment {
 
   run::DamageExample make_example(const ServerBinaries& damaged, const ServerBinaries& other,
                                   std::uint64_t seed, const run::DamageKind&) const override {
-    const frequency::RecordedRun run =
+    const timed::RecordedRun run =
         record_ordinary(timed_, make_server_backend(damaged), pilots_.at(damaged.at("").path),
                         execute(damaged, seed));
-    const frequency::OrdinaryRun control = execute(other, seed);
+    const timed::OrdinaryRun control = execute(other, seed);
     run::DamageExample example{
         .finding = make_timed_finding(run, /*is_failure=*/true),
         .other_end = control.violation ? make_timed_finding(control, true).headline
@@ -152,15 +152,15 @@ class TimedExperiment final : public run::Experiment {
   }
 
  private:
-  frequency::OrdinaryRun execute(const ServerBinaries& binaries, std::uint64_t seed) const {
+  timed::OrdinaryRun execute(const ServerBinaries& binaries, std::uint64_t seed) const {
     return run_ordinary(timed_, make_server_backend(binaries), pilots_.at(binaries.at("").path),
                         seed);
   }
 
   const CheckTarget target_;
-  const frequency::TimedScenario timed_{target_};
+  const timed::TimedScenario timed_{target_};
   const std::optional<sim::Severity> fail_on_;
-  std::map<std::string, frequency::Pilot> pilots_;  // by the path of the binary
+  std::map<std::string, timed::Pilot> pilots_;  // by the path of the binary
 };
 
 // Returns `scenario` in each order of the config epochs that it leaves open, or in some if there

@@ -197,9 +197,10 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
         failure && std::pair(failure->outcome->severity, !prefers_run) > std::pair(severity, false);
     return is_worse ? failure : nullptr;
   }
-  if (failure || result.replays.empty() || result.status() != Status::passed) return failure;
+  if (failure || result.replays.empty() || result.status() != AnalysisStatus::passed)
+    return failure;
   const Confirmation& first = result.replays.front();
-  const bool is_wanted = !model || model->status == Status::passed;
+  const bool is_wanted = !model || model->status == AnalysisStatus::passed;
   return is_wanted && first.verdict == ReplayVerdict::confirmed ? &first : nullptr;
 }
 
@@ -254,8 +255,8 @@ CheckAnswer judge_servers(const ServerEvidence& found, const std::optional<Check
   answer.status = found.status();
   answer.unchecked.clear();
   answer.doubts.clear();
-  if (answer.status == Status::inconclusive) answer.answer = Answer::inconclusive;
-  if (answer.status == Status::failed) answer.answer = Answer::fail;
+  if (answer.status == AnalysisStatus::inconclusive) answer.answer = Answer::inconclusive;
+  if (answer.status == AnalysisStatus::failed) answer.answer = Answer::fail;
   const std::string server = describe_binaries(found.binaries);
   if (found.shows_runs) answer.server = server;
   if (found.shown_replay && answer.told()) {
@@ -263,13 +264,13 @@ CheckAnswer judge_servers(const ServerEvidence& found, const std::optional<Check
     answer.unmet.clear();
   } else if (!is_documented(answer.answer)) {
     answer.findings.clear();  // The binary has not confirmed them.
-    if (answer.answer == Answer::fail && answer.status == Status::passed)
+    if (answer.answer == Answer::fail && answer.status == AnalysisStatus::passed)
       answer.answer = Answer::no_failure_found;
   }
   if (!found.runs) return answer;
   for (const run::ShrunkFailure& each : found.runs->findings)
     answer.findings.push_back(make_random_finding(each, server));
-  if (!found.shows_runs || answer.status == Status::failed) return answer;
+  if (!found.shows_runs || answer.status == AnalysisStatus::failed) return answer;
   const auto damage = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
   for (const auto& [signature, violation] : found.runs->tolerated_outcomes) {
     if (violation != damage || answer.told()) continue;
@@ -281,7 +282,7 @@ CheckAnswer judge_servers(const ServerEvidence& found, const std::optional<Check
   return answer;
 }
 
-class ServerObserver final : public frequency::ReasonObserver {
+class ServerObserver final : public timed::ReasonObserver {
  public:
   // REQUIRES: the cluster of `context` is one of binaries.
   explicit ServerObserver(run::RunContext& context)
@@ -301,7 +302,7 @@ class ServerObserver final : public frequency::ReasonObserver {
     recorder_.record_write(node, key, element);
   }
   void record_fault(const sim::Fault& fault) override { recorder_.record_fault(fault); }
-  cause::History make_history(const properties::Violation& violation) override {
+  cause::ReasonLog make_history(const properties::Violation& violation) override {
     return recorder_.make_history(violation);
   }
 
@@ -351,7 +352,7 @@ class SimulatedServers final : public Servers {
                 contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }
 
-  frequency::Backend make_backend() const override { return make_server_backend(given_.binaries); }
+  timed::Backend make_backend() const override { return make_server_backend(given_.binaries); }
 
  private:
   ServerCheckOptions make_options(const Question& question) const {
@@ -378,7 +379,7 @@ class SimulatedServers final : public Servers {
 
 }  // namespace
 
-frequency::Backend make_server_backend(const cluster::ServerBinaries& binaries) {
+timed::Backend make_server_backend(const cluster::ServerBinaries& binaries) {
   const auto start = [binaries](scenario::Scenario scenario, std::uint64_t seed) {
     scenario.faults.clear();
     const auto servers = std::make_shared<cluster::ProcessCluster>(
@@ -416,12 +417,14 @@ bool ServerEvidence::leaves_doubt(const Confirmation& replay) const {
          (replay.verdict != ReplayVerdict::diverged || !runs);
 }
 
-Status ServerEvidence::status() const {
-  const Status of_runs = runs ? runs->status : Status::passed;
-  if (find_failure() || of_runs == Status::failed || has_unexpected_goal) return Status::failed;
+AnalysisStatus ServerEvidence::status() const {
+  const AnalysisStatus of_runs = runs ? runs->status : AnalysisStatus::passed;
+  if (find_failure() || of_runs == AnalysisStatus::failed || has_unexpected_goal)
+    return AnalysisStatus::failed;
   const auto is_doubtful = [&](const Confirmation& each) { return leaves_doubt(each); };
-  return is_model_undecided || std::ranges::any_of(replays, is_doubtful) ? Status::inconclusive
-                                                                         : of_runs;
+  return is_model_undecided || std::ranges::any_of(replays, is_doubtful)
+             ? AnalysisStatus::inconclusive
+             : of_runs;
 }
 
 std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries) {

@@ -46,12 +46,12 @@ struct ServerEvidence {
   const Confirmation* find_failure() const;
   // Whether `replay` leaves it open if the binary has the damage.
   bool leaves_doubt(const Confirmation& replay) const;
-  Status status() const;
+  AnalysisStatus status() const;
 };
 
 inline constexpr std::uint64_t kDefaultRandomRuns = 50;
 
-frequency::Backend make_server_backend(const cluster::ServerBinaries& binaries);  // for timed runs
+timed::Backend make_server_backend(const cluster::ServerBinaries& binaries);  // for timed runs
 
 // Returns "redis 8.8.0", or with named binaries "redis 8.8.0 and redis 7.2.11".
 std::string describe_binaries(const cluster::ServerBinaries& binaries);

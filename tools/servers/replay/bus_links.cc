@@ -30,7 +30,7 @@ void BusLinks::store_packets(Socket& socket, Peer& peer) {
 
 // Accepts the new outbound links of all servers, which arrive in one queue.
 void BusLinks::accept_links() {
-  for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
+  for (InterceptedConnection& connection : servers_.accept(PortKind::bus)) {
     Peer& peer = at(connection.socket.node, connection.destination);
     store_packets(peer.outbound, peer);  // the last ones of the previous link
     // A second link to one address belongs to a redundant handshake, which the model omits.
@@ -54,7 +54,7 @@ void BusLinks::send_inbound(ActorId node, protocol::NodeId sender, const std::st
   Socket& socket = at(node, model_.actor_of(sender)).inbound[sender];
   if (!servers_.is_open(socket)) {
     servers_.close(socket);  // frees our end, if the server has closed its own
-    socket = servers_.connect(node, Port::bus);
+    socket = servers_.connect(node, PortKind::bus);
   }
   servers_.send(socket, bytes);
 }
@@ -91,7 +91,7 @@ BusPacket BusLinks::request_heartbeat(ActorId from, ActorId to, const BusPacket&
       wanted.type == pong || (is_merged && (wanted.type == heartbeat || wanted.type == meet));
   if (!can_use_pong) return request_ping(from, to, wanted);
   Socket& probe = probes_[from];
-  if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
+  if (!servers_.is_open(probe)) probe = servers_.connect(from, PortKind::bus);
   servers_.send(probe, make_probe_packet());
   const std::vector<BusPacket> replies = read_packets(probe, at(from, to));
   if (replies.empty()) throw make_packet_divergence(model_, from, to, &wanted, nullptr);
@@ -144,9 +144,10 @@ void BusLinks::end_redundant_handshakes(const Activation& activation) {
     const bool is_known = has_completed_handshake(activation.after, id);
     const bool is_ended_by_gossip = record.handshake && is_known && peer != activation.from;
     if (!is_ended_by_gossip) continue;
-    servers_.send(at(activation.node, peer).outbound,
-                  make_handshake_reply(servers_.id_of(id), servers_.port_number(peer, Port::client),
-                                       servers_.port_number(peer, Port::bus), capabilities_));
+    servers_.send(
+        at(activation.node, peer).outbound,
+        make_handshake_reply(servers_.id_of(id), servers_.port_number(peer, PortKind::client),
+                             servers_.port_number(peer, PortKind::bus), capabilities_));
   }
 }
 

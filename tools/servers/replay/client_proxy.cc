@@ -11,7 +11,7 @@ void ClientProxy::enqueue(const Activation& activation, const protocol::Command&
   }
   NodeClients& clients = clients_[activation.node];
   ClientSession& session = clients.sessions[{activation.from, command.connection}];
-  if (!session.socket.stream) session.socket = servers_.connect(activation.node, Port::client);
+  if (!session.socket.stream) session.socket = servers_.connect(activation.node, PortKind::client);
   session.pending.push_back(command.args);
   clients.queue.emplace_back(&session, command.args);
 }
@@ -32,7 +32,7 @@ void ClientProxy::requeue_postponed_migrate(const Activation& activation) {
   for (const node::Caller& caller : callers) {
     ClientSession& session = clients.sessions.at({caller.actor, caller.connection});
     servers_.close(session.socket);
-    session.socket = servers_.connect(activation.node, Port::client);
+    session.socket = servers_.connect(activation.node, PortKind::client);
     for (const Args& args : session.pending) clients.queue.emplace_back(&session, args);
   }
 }

@@ -197,7 +197,7 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       opens_job && is_valkey(model_) && config.owner.slots_of(config.me).overlaps(message.slots);
   for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
     Socket& socket = connection->end_at(node);
-    if (opens_job && !socket.stream) socket = servers_.connect(node, Port::client);
+    if (opens_job && !socket.stream) socket = servers_.connect(node, PortKind::client);
     if (ends_job(message.kind)) {
       servers_.close(socket);
     } else if (node == connection->initiator.node) {

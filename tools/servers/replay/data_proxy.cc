@@ -186,7 +186,7 @@ void DataProxy::deliver(const Activation& activation) {
     Socket& socket = connection->end_at(activation.node);
     // The source of a MIGRATE has connected only to the proxy, which reaches the target on demand.
     if (activation.stream == protocol::kData && !servers_.is_open(socket)) {
-      socket = servers_.connect(activation.node, Port::client);
+      socket = servers_.connect(activation.node, PortKind::client);
     }
     const bool is_to_replica = connection->purpose == Purpose::replication &&
                                connection->replica_end().node == activation.node;
@@ -226,7 +226,7 @@ DataConnection* DataProxy::find(Purpose purpose, ActorId initiator, ActorId acce
 // The first command on a connection reveals its purpose: a replica starts with PING, and a job with
 // CLUSTER SYNCSLOTS or, on Redis, with AUTH "internal connection".
 void DataProxy::poll() {
-  for (InterceptedConnection& accepted : servers_.accept(Port::client)) {
+  for (InterceptedConnection& accepted : servers_.accept(PortKind::client)) {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
   }
   for (DataConnection& connection : connections_) {

@@ -14,12 +14,12 @@ class ObservationLog {
   // Logs the fields that differ from the last call with this node and `group`. The group is any
   // label that separates sources of fields. A field that has disappeared is logged as "none".
   void update(std::size_t event, const std::string& node, const std::string& group, Fields fields);
-  void add(Observation observation) { observations_.push_back(std::move(observation)); }
-  std::vector<Observation> take() { return std::move(observations_); }
+  void add(ObservedValue observation) { observations_.push_back(std::move(observation)); }
+  std::vector<ObservedValue> take() { return std::move(observations_); }
 
  private:
   std::map<std::pair<std::string, std::string>, Fields> latest_;
-  std::vector<Observation> observations_;
+  std::vector<ObservedValue> observations_;
 };
 
 // Returns the fields of a nodes.conf. `is_synced`: the text is what a power loss would leave of it.
@@ -68,7 +68,7 @@ class ReplayObserver {
   ServerGroup& servers_;
   BusProxy& bus_;
   ObservationLog observations_;
-  std::vector<Observation> server_output_;
+  std::vector<ObservedValue> server_output_;
   std::vector<Intervention> interventions_;
   std::map<ActorId, cluster::LogReader> logs_;  // opened on first use, when the servers exist
   // The last text read, by node and by whether it is the version that survives a power loss.

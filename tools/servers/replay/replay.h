@@ -36,7 +36,7 @@ struct Difference {
 };
 
 // A value that a server shows after an event. The model need not predict it. It is untrusted text.
-struct Observation {
+struct ObservedValue {
   std::size_t event = 0;
   std::string node = {};
   Field field = {};        // "nodes.conf: config epoch of B"
@@ -68,7 +68,7 @@ struct ReplayResult {
   std::set<std::string> uncompared_replies = {};
   std::vector<sim::EventLabel> labels = {};  // of the events that were started
   // With ReplayOptions::observes: the values that have changed, and the new output of each server.
-  std::vector<Observation> observations = {}, logs = {};
+  std::vector<ObservedValue> observations = {}, logs = {};
   std::vector<Intervention> interventions = {};
 };
 

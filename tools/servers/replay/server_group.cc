@@ -108,8 +108,8 @@ void ServerGroup::start_all() {
   simulation_.network().set_intercepting(true);  // connections that servers open go to the replay
   for (const ActorId node : model_.nodes()) {
     ReplayedServer& server = at(node);
-    server.host =
-        simulation_.add_host({port_number(node, Port::client), port_number(node, Port::bus)});
+    server.host = simulation_.add_host(
+        {port_number(node, PortKind::client), port_number(node, PortKind::bus)});
     for (const auto& [path, contents] : server.setup.files) {
       simulation_.write_file(server.host, path, contents);
     }
@@ -121,9 +121,9 @@ void ServerGroup::start_all() {
   started_->servers = servers_;
 }
 
-std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {
+std::uint16_t ServerGroup::port_number(ActorId node, PortKind port) const {
   const cluster::Endpoint& endpoint = at(node).setup.endpoint;
-  return port == Port::bus ? endpoint.bus_port() : endpoint.port;
+  return port == PortKind::bus ? endpoint.bus_port() : endpoint.port;
 }
 
 void ServerGroup::start(ActorId node) {
@@ -143,7 +143,7 @@ void ServerGroup::start(ActorId node) {
   }
   tick_until(node, [&] {  // some versions sleep before they listen
     close(server.control);
-    server.control = connect(node, Port::client);
+    server.control = connect(node, PortKind::client);
     return is_open(server.control);
   });
   execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});  // the model decides when keys are deleted
@@ -310,19 +310,19 @@ void ServerGroup::catch_and_report(const std::function<void()>& step) try {
   report(divergence);
 }
 
-Socket ServerGroup::connect(ActorId node, Port port) {
+Socket ServerGroup::connect(ActorId node, PortKind port) {
   Socket socket{.node = node, .stream = simulation_.connect(port_number(node, port))};
   settle();
   return socket;
 }
 
-std::vector<InterceptedConnection> ServerGroup::accept(Port port) {
+std::vector<InterceptedConnection> ServerGroup::accept(PortKind port) {
   while (const auto accepted = simulation_.network().accept()) {
     InterceptedConnection connection{{.stream = accepted->connection}, sim::kNoActor};
-    Port kind = Port::client;
+    PortKind kind = PortKind::client;
     for (const ActorId node : model_.nodes()) {
       if (at(node).host == accepted->initiator) connection.socket.node = node;
-      if (accepted->port == port_number(node, Port::bus)) kind = Port::bus;
+      if (accepted->port == port_number(node, PortKind::bus)) kind = PortKind::bus;
       if (accepted->port == port_number(node, kind)) connection.destination = node;
     }
     intercepted_[kind].push_back(std::move(connection));

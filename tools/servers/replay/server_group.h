@@ -37,7 +37,7 @@ struct UnsupportedEvent {
   std::string reason;
 };
 
-enum class Port : std::uint8_t { client, bus };
+enum class PortKind : std::uint8_t { client, bus };
 
 // The replay's end of a connection with a server.
 struct Socket {
@@ -106,10 +106,10 @@ class ServerGroup {
   void catch_and_report(const std::function<void()>& step);
   std::vector<Divergence> take_divergences() { return std::exchange(divergences_, {}); }
 
-  std::uint16_t port_number(ActorId node, Port port) const;
-  Socket connect(ActorId node, Port port);
+  std::uint16_t port_number(ActorId node, PortKind port) const;
+  Socket connect(ActorId node, PortKind port);
   // Returns the connections that servers have opened to a port of this kind since the last call.
-  std::vector<InterceptedConnection> accept(Port port);
+  std::vector<InterceptedConnection> accept(PortKind port);
   // Runs the server until it has handled the bytes. They are lost if the socket is closed.
   void send(const Socket& socket, std::string_view bytes);
   void send_commands(const Socket& socket, const std::vector<Args>& commands);
@@ -143,7 +143,7 @@ class ServerGroup {
   std::vector<ReplayedServer> servers_;
   std::shared_ptr<StartedServers> started_;
   sim::process::Simulation& simulation_;  // owned by `started_`, which replays may share
-  std::map<Port, std::vector<InterceptedConnection>> intercepted_;
+  std::map<PortKind, std::vector<InterceptedConnection>> intercepted_;
   std::map<std::string, std::string> server_ids_;  // by model ID
 };
 

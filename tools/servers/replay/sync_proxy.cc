@@ -117,7 +117,7 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
                      "opened", "none"};
   DataConnection* link = find_open_link();
   link->is_adopted = true;  // From now on, find_replication() returns this connection.
-  link->master_end() = servers_.connect(master, Port::client);
+  link->master_end() = servers_.connect(master, PortKind::client);
   const auto requests_sync = [&] {
     return servers_.peek_input(link->replica_end()).find("PSYNC") != std::string::npos;
   };

@@ -98,7 +98,7 @@ void ReasonRecorder::observe_evictions(protocol::Slot slot) {
   }
 }
 
-cause::History ReasonRecorder::make_history(const properties::Violation& violation) {
+cause::ReasonLog ReasonRecorder::make_history(const properties::Violation& violation) {
   const protocol::Slot slot =
       violation.slots ? violation.slots->first : protocol::key_slot(violation.key);
   observe_evictions(violation.key.empty() ? slot : protocol::key_slot(violation.key));
@@ -110,12 +110,13 @@ cause::History ReasonRecorder::make_history(const properties::Violation& violati
     const auto* const open = find_by(slots, &protocol::OpenSlot::slot, slot);
     return open ? find_name(open->id) : "";
   };
-  cause::History history;
+  cause::ReasonLog history;
   for (const Node& node : nodes_) {
     if (!node.first_view) continue;
     const protocol::NodeLine& self = node.first_view->myself();
-    cause::InitialNode initial{node.name, find_name(self.master_id), name_owner(node.first_view),
-                               name_peer(self.importing), name_peer(self.migrating)};
+    cause::InitialSlotView initial{node.name, find_name(self.master_id),
+                                   name_owner(node.first_view), name_peer(self.importing),
+                                   name_peer(self.migrating)};
     if (node.first_keys.contains(violation.key)) initial.keys[violation.key] = {};
     append_range(history, list_initial_reasons(initial, {slot, slot}));
   }

@@ -28,7 +28,7 @@ struct AcknowledgedWrite {
 
 struct RecordedDamage {
   properties::Violation violation;
-  cause::History history;  // ends where the damage shows
+  cause::ReasonLog history;  // ends where the damage shows
 };
 
 class ReasonRecorder {
@@ -62,7 +62,7 @@ class ReasonRecorder {
   // Whether `node` has known a peer at the address in `CLUSTER MEET host port` after `since`.
   bool has_met(const std::string& node, const protocol::Args& meet, sim::Instant since = {}) const;
 
-  const cause::History& changes() const { return changes_; }  // oldest first
+  const cause::ReasonLog& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
   std::vector<const Node*> list_running() const;  // the running nodes whose view is known
   // These return null or "" if nothing is found. `id` may be a former ID of a node.
@@ -75,7 +75,7 @@ class ReasonRecorder {
 
   // Returns the changes, between the first and the last state of the slot that is damaged. The
   // files are only sampled, so a change that is undone at once can be missing.
-  cause::History make_history(const properties::Violation& violation);
+  cause::ReasonLog make_history(const properties::Violation& violation);
   // Returns the first failover that is undone, or else a key that no running owner has although no
   // command has deleted it. For a run whose script has stopped before the final checks.
   std::optional<RecordedDamage> find_damage();
@@ -128,7 +128,7 @@ class ReasonRecorder {
   const std::vector<std::string>& keys_;
   std::vector<Node> nodes_;
   std::map<std::string, std::string> names_by_id_;
-  cause::History changes_;
+  cause::ReasonLog changes_;
   std::size_t event_ = 0;  // counts the observations; see RecordedReason::event
   std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;  // by key and element
   unsigned shard_count_ = 0;

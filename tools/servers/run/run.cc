@@ -51,14 +51,14 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
   return profile;
 }
 
-bool has_joined_nodes(const ServerContext& context, const oper::Step& step) {
+bool has_joined_nodes(const ServerContext& context, const oper::PlanStep& step) {
   const protocol::Args args = context.binding.resolve(step.send->args);
   return is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) &&
          context.recorder.has_met(step.to.value, args);
 }
 
 // Whether the step's destination, or a node of its shard, has taken the slot during the run.
-bool has_moved_slot(const ReasonRecorder& recorder, const oper::Step& step) {
+bool has_moved_slot(const ReasonRecorder& recorder, const oper::PlanStep& step) {
   const ReasonRecorder::Node* const destination =
       recorder.find_node(find_conditional_destination(step));
   if (destination == nullptr) return false;
@@ -77,7 +77,7 @@ RunOutcome judge_operators(const ServerContext& context, const ActorGroup& actor
   for (const sim::ActorId id : context.compiled.roles->operators) {
     const auto& actor = dynamic_cast<const oper::Operator&>(actors.actor(id));
     const std::string& name = context.compiled.system->name(id);
-    for (const oper::Step& step : actor.plan()) {
+    for (const oper::PlanStep& step : actor.plan()) {
       const std::optional<Goal> goal = find_effect_goal(step);
       if (!goal) continue;
       const bool is_achieved = goal->kind == Goal::nodes_joined
@@ -164,7 +164,7 @@ RunOutcome explain_outcome(ServerContext& context, RunOutcome outcome) {
 
 }  // namespace
 
-std::optional<Goal> find_effect_goal(const oper::Step& step) {
+std::optional<Goal> find_effect_goal(const oper::PlanStep& step) {
   if (!find_conditional_destination(step).empty()) return Goal{Goal::slot_moved, step.label.value};
   if (!step.send || scenario::find_command_action(*step.send) != "MEET") return std::nullopt;
   return Goal{Goal::nodes_joined, step.label.value};

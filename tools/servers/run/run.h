@@ -59,6 +59,6 @@ bool has_atomic_migration(const cluster::ServerBinary& binary);
 // Two kinds of step of an operator can do nothing without an error, so their effect is a goal:
 //   {to: B, send: CLUSTER SETSLOT 7 NODE B, if: count is 0}   B, the destination, must get slot 7.
 //   {to: A, send: CLUSTER MEET B}                             The handshake must succeed.
-std::optional<Goal> find_effect_goal(const oper::Step& step);
+std::optional<Goal> find_effect_goal(const oper::PlanStep& step);
 
 }  // namespace slotlab::run

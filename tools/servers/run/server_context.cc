@@ -13,7 +13,7 @@ namespace slotlab::run {
 namespace {
 
 // Removes the nodes that have never belonged to the checked cluster, and may own the same slots.
-cause::History remove_foreign_nodes(ServerContext& context, cause::History history) {
+cause::ReasonLog remove_foreign_nodes(ServerContext& context, cause::ReasonLog history) {
   for (const scenario::NodeSpec& spec : context.scenario.nodes) {
     const std::string& node = spec.name.value;
     const auto has_left = [&](const cause::RecordedReason& each) {
@@ -42,7 +42,7 @@ std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
                                                : "no running owner has the key " + found.key;
     if (!chain.kinds.empty()) return {chain, "In this run, " + fact + ". "};
   }
-  cause::History history = recorder.make_history(violation);
+  cause::ReasonLog history = recorder.make_history(violation);
   if (violation.slots) history = remove_foreign_nodes(context, std::move(history));
   const cause::Chain chain = cause::find_chain(history, violation);
   return {chain, chain.kinds.empty() && !chain.sentences.empty() ? "The last changes: " : ""};

@@ -27,7 +27,7 @@ void pass_dependency(ClusterServer& server, std::size_t position) {
   if (!oper.is_blocked_on_dependency()) return;
   server.nodes().step_operator(position);
   if (!oper.is_blocked_on_dependency()) return;
-  const oper::Step& step = oper.plan()[oper.phase()];
+  const oper::PlanStep& step = oper.plan()[oper.phase()];
   throw InputError(fmt::format("step {} waits for '{}'; take the steps of that operator first",
                                step.label.value, step.wait_for->value));
 }
@@ -97,10 +97,10 @@ class ServedExecutor final : public steps::DirectExecutor {
   PortState port_state_;
 };
 
-void run_on_nodes(ClusterServer& server, const Action& action) {
+void run_on_nodes(ClusterServer& server, const StepAction& action) {
   const auto* fault = std::get_if<scenario::FaultAction>(&action);
   ServedExecutor executor(server, fault ? fault->port_state : PortState::refusing);
-  const steps::StepResult result = executor.run({action});
+  const steps::TimedStepResult result = executor.run({action});
   if (!result.error.empty()) throw InputError(result.error);
 }
 
@@ -122,7 +122,7 @@ Json operator_to_json(const oper::Operator& oper) {
   return out;
 }
 
-Json apply_action(ClusterServer& server, const Action& action) {
+Json apply_action(ClusterServer& server, const StepAction& action) {
   Json reply = {{"ok", true}};
   const sim::Instant start = server.now();
   if (const auto* clock = std::get_if<scenario::ClockAction>(&action)) {

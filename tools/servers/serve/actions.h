@@ -11,8 +11,8 @@ namespace slotlab::serve {
 
 class ClusterServer;
 
-using scenario::Action;
 using scenario::CommandFault;
+using scenario::StepAction;
 
 // Runs an action when the Nth client command arrives, as in "at 5 crash B". These actions name no
 // node, because they apply to that command itself:
@@ -25,7 +25,7 @@ struct FaultTrigger {
     after,   // FaultKind::abort only: the command executes, but the program does not see the reply
   };
   std::uint64_t command = 0;  // 1-based, counted across all nodes
-  Action action = {};
+  StepAction action = {};
   Timing timing = Timing::before;
 };
 
@@ -33,6 +33,6 @@ Json operator_to_json(const oper::Operator& oper);  // its progress, for control
 
 // Runs an action and returns its control reply, or null if the reply is sent later.
 // ERRORS: throws InputError if the action is not possible in the current state.
-Json apply_action(ClusterServer& server, const Action& action);
+Json apply_action(ClusterServer& server, const StepAction& action);
 
 }  // namespace slotlab::serve

@@ -107,7 +107,7 @@ Json run_session_command(ClusterServer& server, const SessionCommand& command) {
 Json run_control_request(ClusterServer& server, std::uint64_t request_id, ControlRequest request) {
   if (auto* command = std::get_if<SessionCommand>(&request))
     return run_session_command(server, *command);
-  if (auto* action = std::get_if<Action>(&request)) {
+  if (auto* action = std::get_if<StepAction>(&request)) {
     // `block` replies only when its commands have arrived, so it must remember the request.
     if (auto* fault = std::get_if<CommandFault>(action)) fault->request_id = request_id;
     return apply_action(server, *action);

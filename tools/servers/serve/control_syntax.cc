@@ -24,7 +24,7 @@ void require_word_count(const Args& args, std::size_t max) {
 }
 
 // Parses a fault of `at` that affects the triggering command itself; nullopt for other names.
-std::optional<Action> parse_connection_fault(const std::string& name) {
+std::optional<StepAction> parse_connection_fault(const std::string& name) {
   if (name == "drop-reply") return CommandFault{.kind = CommandFault::Kind::drop_reply};
   if (name == "close") return CommandFault{.kind = CommandFault::Kind::reject};
   if (name == "hang") return CommandFault{.kind = CommandFault::Kind::hang};
@@ -49,7 +49,7 @@ FaultTrigger parse_at(Args args, const std::vector<cluster::Endpoint>& nodes) {
     const bool is_after = !midway && args.size() > 1 && equals_ignore_case(args[1], "after");
     if (is_after) trigger.timing = FaultTrigger::Timing::after;
     require_word_count(args, is_after ? 2 : 1);
-  } else if (const std::optional<Action> fault = parse_connection_fault(name)) {
+  } else if (const std::optional<StepAction> fault = parse_connection_fault(name)) {
     if (midway) throw InputError(fmt::format("'{}' cannot be combined with 'midway'", name));
     trigger.action = *fault;
     require_word_count(args, 1);

@@ -20,7 +20,7 @@ struct SessionCommand {
   std::string node = {};  // for `log`: only this node's commands
 };
 
-using ControlRequest = std::variant<Action, FaultTrigger, SessionCommand>;
+using ControlRequest = std::variant<StepAction, FaultTrigger, SessionCommand>;
 
 // The parsers accept the name or the address of any of `nodes`, and return names.
 // ERRORS: they throw InputError, with text that may contain the unescaped input.

@@ -126,8 +126,8 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   return trace;
 }
 
-std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
-                                         const cluster::ServerBinaries& binaries) {
+std::optional<SessionMismatch> replay_session(const sim::Trace& trace, const std::string& path,
+                                              const cluster::ServerBinaries& binaries) {
   Transport transport;  // It discards all output. The recorded events are compared instead.
   ClusterServer server(make_replay_options(trace, path, binaries), transport);
   for (const sim::TraceEvent& event : trace.events) {
@@ -145,9 +145,9 @@ std::optional<Difference> replay_session(const sim::Trace& trace, const std::str
   const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
   if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
   const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());
-  return Difference{.event = number,
-                    .saved = format_session_event(trace.events, number),
-                    .replayed = format_session_event(replayed, number)};
+  return SessionMismatch{.event = number,
+                         .saved = format_session_event(trace.events, number),
+                         .replayed = format_session_event(replayed, number)};
 }
 
 }  // namespace slotlab::serve

@@ -145,7 +145,7 @@ class Campaign {
     std::uint64_t cost = 0;
     for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
       const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
-      if (run.compute_status(options_.fail_on) == Status::failed) return false;
+      if (run.compute_status(options_.fail_on) == AnalysisStatus::failed) return false;
       if (run.timed_out || run.commands.size() >= kMaxRunCommands) return false;
       cost += kRunOverhead + run.commands.size();
     }
@@ -227,13 +227,13 @@ class Campaign {
     }
   }
 
-  Status compute_status() const {
-    if (!result_.findings.empty()) return Status::failed;
+  AnalysisStatus compute_status() const {
+    if (!result_.findings.empty()) return AnalysisStatus::failed;
     const auto is_complete = [](const TestRun* run) { return run->outcome.is_complete; };
     const bool has_all_runs = result_.missing == 0 && !result_.exceeds_budget;
     return has_all_runs && std::ranges::all_of(result_.list_all_runs(), is_complete)
-               ? Status::passed
-               : Status::inconclusive;
+               ? AnalysisStatus::passed
+               : AnalysisStatus::inconclusive;
   }
 
   const ToolTestOptions& options_;

@@ -11,7 +11,8 @@
 namespace slotlab::test {
 
 struct TestAnswer {
-  Status status = Status::inconclusive;  // a violation takes precedence over an incomplete check
+  AnalysisStatus status =
+      AnalysisStatus::inconclusive;  // a violation takes precedence over an incomplete check
   // One for each property and severity that fails, with the first of its worst violations.
   std::vector<Finding> findings;
   std::vector<TestRun> baselines;  // the fault-free runs, one per seed; never empty

@@ -41,7 +41,7 @@ bool may_mutate(const protocol::Args& args) {
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
   if (is_call_of(args, "CLIENT") || is_call_of(args, "CONFIG")) return false;
   if (!is_call_of(args, "CLUSTER"))
-    return scenario::classify_write(args).kind != scenario::KeyWrite::read;
+    return scenario::classify_write(args).kind != scenario::PlannedWrite::read;
   if (is_call_of(args, "CLUSTER MIGRATION", 1)) return !equals_ignore_case(args[2], "STATUS");
   return args.size() > 1 && !kReadOnlySubcommands.contains(to_lower(args[1]));
 }

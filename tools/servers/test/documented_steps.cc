@@ -48,12 +48,12 @@ bool finds_source_empty(const SlotProgress& move, const ToolCommand& command) {
 }
 
 bool is_unrelated_write(const ToolCommand& command, std::span<const std::string> scenario_keys) {
-  const scenario::KeyWrite write = scenario::classify_write(command.args);
+  const scenario::PlannedWrite write = scenario::classify_write(command.args);
   const auto is_of_scenario = [&](const auto& entry) {
     return contains(scenario_keys, entry.first);
   };
   const bool names_its_keys =
-      write.kind == scenario::KeyWrite::plain || write.kind == scenario::KeyWrite::other;
+      write.kind == scenario::PlannedWrite::plain || write.kind == scenario::PlannedWrite::other;
   return cluster::is_call_of(command.args, "CLUSTER SAVECONFIG") ||
          (names_its_keys && std::ranges::none_of(write.keys, is_of_scenario));
 }

@@ -56,27 +56,27 @@ bool is_successor(std::string from, const std::string& to, const cluster::Histor
 
 }  // namespace
 
-std::optional<Violation> EndState::find_unmet_goal() const {
+std::optional<Violation> ProgramEnd::find_unmet_goal() const {
   const auto [verdict, violation, why_unknown] = goal.evaluate();
   if (verdict == Verdict::inconclusive) run.outcome.unchecked.insert(printable(why_unknown));
   if (verdict != Verdict::violated) return std::nullopt;
   return violation;
 }
 
-std::optional<Violation> EndState::find_open_slot() const {
+std::optional<Violation> ProgramEnd::find_open_slot() const {
   context.observe_views();
   const auto* const open = find_or_null(context.active(), properties::kNoOpenSlots);
   return open ? std::optional(open->violation) : std::nullopt;
 }
 
-void EndState::check_failovers() const {
+void ProgramEnd::check_failovers() const {
   for (const Violation& slot : find_unserved_slots(context.observe_views())) {
     if (slot.kind == Violation::Kind::promoted_without_slot)
       context.report(slot, context.position());
   }
 }
 
-void EndState::check_owners() const {
+void ProgramEnd::check_owners() const {
   context.observe_views_and_keys();
   const auto* const unowned = find_or_null(context.active(), properties::kSlotHasOwner);
   if (unowned && unowned->period.origin != Origin::initial_state)
@@ -85,7 +85,7 @@ void EndState::check_owners() const {
 
 // A violation is unfinished work rather than damage if the program was started to repair it, builds
 // a new cluster, or has yet to move a replica.
-cluster::Procedure EndState::describe_procedure(bool must_finish) const {
+cluster::Procedure ProgramEnd::describe_procedure(bool must_finish) const {
   const bool builds_cluster = list_assigned_slots(context.initial_state).empty();
   std::set<std::string> pending = {properties::kReplicasHaveMaster};
   for (const properties::PropertyInfo& property : properties::registry()) {
@@ -100,8 +100,8 @@ cluster::Procedure EndState::describe_procedure(bool must_finish) const {
 }
 
 // Also notes the position at which the property was last seen to become false.
-Violation EndState::name_damage(const cluster::Damage& damage, const ClusterSnapshot& members,
-                                bool must_finish) {
+Violation ProgramEnd::name_damage(const cluster::Damage& damage, const ClusterSnapshot& members,
+                                  bool must_finish) {
   Violation each = damage.violation;
   if (each.property == properties::kNoLostWrites) {  // A final read has failed.
     if (each.excuse.empty() && each.outcome() == properties::OutcomeKind::outage &&
@@ -117,7 +117,7 @@ Violation EndState::name_damage(const cluster::Damage& damage, const ClusterSnap
   return each;
 }
 
-void EndState::check_stopped_nodes(const ClusterSnapshot& members, bool must_finish) const {
+void ProgramEnd::check_stopped_nodes(const ClusterSnapshot& members, bool must_finish) const {
   // Only a stopped master claims these slots. The samples ignore that, so no command is blamed.
   for (const Violation& slot : find_unserved_slots(members)) context.record_violation({slot});
   if (auto stopped = find_stopped_member(members)) {
@@ -129,7 +129,7 @@ void EndState::check_stopped_nodes(const ClusterSnapshot& members, bool must_fin
 }
 
 // If only empty slots have migrated, no key could be lost, so the run is inconclusive.
-void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const {
+void ProgramEnd::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const {
   const auto has_migrated = [&](protocol::Slot slot) {
     const NodeSnapshot* from = find_claimant(context.initial_state, slot);
     const NodeSnapshot* to = find_claimant(snapshot, slot);
@@ -146,7 +146,7 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
   }
 }
 
-void EndState::check_all(bool must_finish) {
+void ProgramEnd::check_all(bool must_finish) {
   context.finish_commands();
   // The wait need not go on for an open slot that the program may leave.
   std::optional<cluster::Evidence> end =
@@ -185,7 +185,7 @@ void EndState::check_all(bool must_finish) {
   run.client_writes = context.clients.acknowledged_writes();
 }
 
-void EndState::update_outcome() const {
+void ProgramEnd::update_outcome() const {
   std::vector<run::RunViolation> all = context.violations();
   std::ranges::stable_sort(all, std::greater(), &Violation::severity);
   run.outcome.violations.clear();

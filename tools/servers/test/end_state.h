@@ -14,7 +14,7 @@ inline properties::Rating rate_unfinished_task(bool must_finish) {
 
 // The check_*() functions record violations; find_*() return one for the caller to judge.
 // REQUIRES: the program has ended, and except for check_all(), the cluster is quiescent.
-struct EndState {
+struct ProgramEnd {
   const CommandLog& log;
   ProgramContext& context;
   run::Execution& execution;

@@ -21,10 +21,10 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
   using sim::FaultKind;
   using Timing = serve::FaultTrigger::Timing;
   std::vector<TestFault> out;
-  const auto add = [&](const std::string& text, const std::vector<serve::Action>& actions,
+  const auto add = [&](const std::string& text, const std::vector<serve::StepAction>& actions,
                        Timing timing = Timing::before) {
     out.push_back({.text = text, .triggers = {}});
-    for (const serve::Action& action : actions) {
+    for (const serve::StepAction& action : actions) {
       out.back().triggers.push_back({.command = number, .action = action, .timing = timing});
     }
   };

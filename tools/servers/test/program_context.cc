@@ -77,9 +77,10 @@ ProgramContext::ProgramContext(const ToolTestOptions& options, serve::ClusterSer
 
 void ProgramContext::record_command(const ToolCommand& command, const protocol::Args& args) {
   const serve::LogEntry& entry = server_.log().back();
-  scenario::KeyWrite write = scenario::classify_write(args, program_connections_[entry.connection]);
+  scenario::PlannedWrite write =
+      scenario::classify_write(args, program_connections_[entry.connection]);
   // The scenario's keys must keep their values, so it does not matter if a transaction executes.
-  if (scenario::classify_write(args).kind == scenario::KeyWrite::plain) {
+  if (scenario::classify_write(args).kind == scenario::PlannedWrite::plain) {
     std::erase_if(write.keys, [&](const auto& each) {
       return monitor.history().values.is_scenario_key(each.first);
     });

@@ -43,7 +43,7 @@ std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Ar
 }
 
 // Whether both steps migrate keys of one slot between the same nodes, and so can be merged.
-bool continues_migration(const oper::Step& step, const oper::Step& previous) {
+bool continues_migration(const oper::PlanStep& step, const oper::PlanStep& previous) {
   const auto &a = step.move, &b = previous.move;
   return a && b && a->slot == b->slot && a->from == b->from && a->to == b->to;
 }
@@ -53,7 +53,7 @@ oper::Plan make_steps(std::span<const ToolCommand> commands) {
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const ToolCommand& command = commands[i];
     if (!command.executed || !is_step(command)) continue;
-    oper::Step step;
+    oper::PlanStep step;
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
     step.move = parse_migrate(command.node, command.args);

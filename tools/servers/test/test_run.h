@@ -119,9 +119,9 @@ struct TestRun {
     return outcome.violations.empty() ? std::nullopt
                                       : std::optional(outcome.violations.front().severity);
   }
-  Status compute_status(sim::Severity fail_on) const {
-    if (severity() >= fail_on) return Status::failed;
-    return outcome.is_complete ? Status::passed : Status::inconclusive;
+  AnalysisStatus compute_status(sim::Severity fail_on) const {
+    if (severity() >= fail_on) return AnalysisStatus::failed;
+    return outcome.is_complete ? AnalysisStatus::passed : AnalysisStatus::inconclusive;
   }
   // Whether the documented steps share the violation. They report no result, so never a wrong one.
   bool is_of_protocol(const properties::Violation& violation) const {

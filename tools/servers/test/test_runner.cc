@@ -38,7 +38,7 @@ struct TestRunner::ProgramRun {
   run::Execution execution{context, sim::World(runner.compiled_.system)};
   const std::vector<std::string> initial_keys = context.monitor.history().keys();
   ProgramGoal goal{options, context, baseline};
-  EndState end_state{log, context, execution, goal, run};
+  ProgramEnd end_state{log, context, execution, goal, run};
   Supervisor supervisor{options, *runner.frontend_, log, context, goal, run};
 
   ProgramRun(TestRunner& owner, const PlannedRun& plan, const TestRun* fault_free_run)
@@ -155,7 +155,7 @@ struct TestRunner::ProgramRun {
       check_fault_free_exit(invocation);
       end_state.check_all(/*must_finish=*/is_conclusive(invocation));
       end_state.update_outcome();
-      const bool has_passed = run.compute_status(options.fail_on) == Status::passed;
+      const bool has_passed = run.compute_status(options.fail_on) == AnalysisStatus::passed;
       if (options.rerun && has_passed) rerun_tool();  // which must not undo the task
     } else if (options.rerun) {
       rerun_tool();
@@ -244,7 +244,7 @@ struct TestRunner::ProgramRun {
     run.follows_documented_steps = has_faults() && !options.requires_recovery() &&
                                    follows_documented_steps(run.commands, initial_keys);
     run.causes = find_causes(run, has_faults() ? *baseline : run, context);
-    if (run.compute_status(options.fail_on) == Status::passed) run.output = {};
+    if (run.compute_status(options.fail_on) == AnalysisStatus::passed) run.output = {};
     return std::move(run);
   }
 };

@@ -21,14 +21,14 @@ Comparison check_text(const std::string& text, const std::string& dialect = {}) 
 // Returns the only difference, or an empty one after a test failure.
 Change find_difference(const std::string& text, const std::string& dialect = {}) {
   const Comparison result = check_text(text, dialect);
-  EXPECT_EQ(result.status, Status::failed);
+  EXPECT_EQ(result.status, AnalysisStatus::failed);
   EXPECT_EQ(result.changes.size(), 1u);
   return result.changes.empty() ? Change{} : result.changes.front();
 }
 
 TEST(Recording, PassesMatchingTranscript) {
   const Comparison result = check_text(small_transcript());
-  EXPECT_EQ(result.status, Status::passed);
+  EXPECT_EQ(result.status, AnalysisStatus::passed);
   EXPECT_EQ(result.replies_and_views, 5u);  // two replies, one view, two final views
 }
 
@@ -110,13 +110,13 @@ TEST(Recording, ReportsUnimplementedCommands) {
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
   const Comparison result = check_text(known_to_the_server);
-  EXPECT_EQ(result.status, Status::inconclusive);
+  EXPECT_EQ(result.status, AnalysisStatus::inconclusive);
   EXPECT_EQ(result.incomplete_runs.at("redis-7.0.15/small.json").reason,
             "the model does not implement FROBNICATE");
   // An earlier difference is still reported.
   std::string both = known_to_the_server;
   both.replace(both.find("\"OK\""), 4, "\"KO\"");
-  EXPECT_EQ(check_text(both).status, Status::failed);
+  EXPECT_EQ(check_text(both).status, AnalysisStatus::failed);
   // If the server also rejects the command as unknown, the replies are compared as usual.
   const std::string unknown_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",

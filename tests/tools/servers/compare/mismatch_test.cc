@@ -6,7 +6,7 @@
 namespace slotlab::compare {
 namespace mismatch_test {
 
-Record make_record(std::vector<replay::Observation> observations) {
+Record make_record(std::vector<replay::ObservedValue> observations) {
   return {.events = std::vector<RecordedEvent>(3), .observations = std::move(observations)};
 }
 

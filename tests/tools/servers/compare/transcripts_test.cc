@@ -26,7 +26,8 @@ TEST_P(Transcripts, SimulatedNodesMatchServers) {
   const Transcript transcript = load_transcript(GetParam());
   const Comparison result =
       compare_sides({.old_side = {.recordings = {transcript}}, .new_side = {}});
-  EXPECT_EQ(result.status, Status::passed) << "for details, run: slotlab compare " << GetParam();
+  EXPECT_EQ(result.status, AnalysisStatus::passed)
+      << "for details, run: slotlab compare " << GetParam();
   EXPECT_EQ(result.count_runs(), transcript.servers.size());
 }
 

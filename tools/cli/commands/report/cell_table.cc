@@ -20,16 +20,16 @@
 namespace slotlab::cli {
 namespace {
 
-using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
+using crash_points::Cell, crash_points::CellOutcome, crash_points::CellOutcomeCount;
 
 std::string colour_cell_line(const CellLine& line) {
   if (!line.end || line.end->runs == 0) return yellow(line.text);
-  if (line.end->state >= EndState::outage) return red(line.text);
-  return line.end->state == EndState::done ? green(line.text) : line.text;
+  if (line.end->state >= CellOutcome::outage) return red(line.text);
+  return line.end->state == CellOutcome::done ? green(line.text) : line.text;
 }
 
 bool has_rare_end(const Cell& cell) {
-  return can_show_rarity(cell) && contains(cell.ends, 0u, &EndStateCount::runs);
+  return can_show_rarity(cell) && contains(cell.ends, 0u, &CellOutcomeCount::runs);
 }
 
 // Returns the lines of a table. A row takes as many as its longest cell. If bit i of `wide_columns`
@@ -75,8 +75,8 @@ std::string format_cell_table(const CellTable& table, std::span<const Cell> cell
 CheckAnswer select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
   const std::vector<CheckAnswer> answers = map_to_vector(cells, &Cell::answer);
   const CheckAnswer& worst = answers[find_worst_answer(answers)];
-  const bool is_complete = worst.status == Status::passed && layout.unchecked.empty();
-  return worst.status == Status::failed || is_complete ? worst : CheckAnswer();
+  const bool is_complete = worst.status == AnalysisStatus::passed && layout.unchecked.empty();
+  return worst.status == AnalysisStatus::failed || is_complete ? worst : CheckAnswer();
 }
 
 // Without a verdict, the reason for that comes first.
@@ -95,7 +95,8 @@ std::string describe_table_verdict(const CellLayout& layout, std::span<const Cel
                                 format_count(cells.size(), "cell"), incomplete == 1 ? "is" : "are",
                                 join(reasons, "; ")));
   }
-  const bool has_verdict = select_table_verdict(layout, cells).status != Status::inconclusive;
+  const bool has_verdict =
+      select_table_verdict(layout, cells).status != AnalysisStatus::inconclusive;
   lines.insert(has_verdict ? lines.begin() : lines.end(), layout.headline);
   std::erase(lines, "");
   return join(lines, "\n");
@@ -125,11 +126,11 @@ Json cell_outcomes_to_json(const Cell& cell) {
 
 }  // namespace
 
-std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, EndState state) {
+std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, CellOutcome state) {
   std::map<double, std::vector<std::size_t>> by_share;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const double runs = std::max(1.0, static_cast<double>(cells[i].estimate.runs.size()));
-    if (const EndStateCount* const end = find_by(cells[i].ends, &EndStateCount::state, state))
+    if (const CellOutcomeCount* const end = find_by(cells[i].ends, &CellOutcomeCount::state, state))
       by_share[static_cast<double>(end->runs) / runs].push_back(i);
   }
   return by_share.empty() ? std::vector<std::size_t>() : by_share.rbegin()->second;
@@ -137,7 +138,8 @@ std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, EndState 
 
 std::size_t select_example_cell(std::span<const Cell> cells) {
   const std::size_t worst = find_worst_answer(map_to_vector(cells, &Cell::answer));
-  for (const EndState state : {EndState::data_loss, EndState::no_owner, EndState::outage}) {
+  for (const CellOutcome state :
+       {CellOutcome::data_loss, CellOutcome::no_owner, CellOutcome::outage}) {
     for (const std::size_t i : list_most_likely(cells, state)) {
       if (cells[i].answer.answer == cells[worst].answer.answer) return i;
     }
@@ -145,7 +147,8 @@ std::size_t select_example_cell(std::span<const Cell> cells) {
   return worst;
 }
 
-Report add_cell_tables(Report report, const CellLayout& layout, std::span<const Cell> cells) {
+CommandReport add_cell_tables(CommandReport report, const CellLayout& layout,
+                              std::span<const Cell> cells) {
   SIM_ASSERT(layout.captions.size() == cells.size());
   const CheckAnswer verdict = select_table_verdict(layout, cells);
   report.status = verdict.status;

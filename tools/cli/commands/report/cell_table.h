@@ -39,13 +39,13 @@ struct CellLayout {
 
 // Returns the cells with the greatest share of `state`, of those that can end in it.
 std::vector<std::size_t> list_most_likely(std::span<const crash_points::Cell> cells,
-                                          crash_points::EndState state);
+                                          crash_points::CellOutcome state);
 // Returns the cell to look at first. REQUIRES: there is one.
 std::size_t select_example_cell(std::span<const crash_points::Cell> cells);
 
 // Returns `report` with the verdict, the tables and the note as its text, and "cells" in its JSON.
-Report add_cell_tables(Report report, const CellLayout& layout,
-                       std::span<const crash_points::Cell> cells);
+CommandReport add_cell_tables(CommandReport report, const CellLayout& layout,
+                              std::span<const crash_points::Cell> cells);
 
 // Returns the answer of each cell in a sentence, for --verbose.
 std::string format_cell_answers(const CellLayout& layout,

@@ -185,7 +185,7 @@ std::string describe_comparison_verdict(const Comparison& result) {
   if (result.is_interrupted)
     return "interrupted after " + format_count(result.count_runs() + judged, "run");
   const std::size_t crashes = result.shared_crashes.size();
-  if (result.status == Status::inconclusive) {
+  if (result.status == AnalysisStatus::inconclusive) {
     if (result.incomplete_runs.empty()) return "both sides fail before the first event";
     return fmt::format("no difference, but {} of {} could not be compared to their end",
                        result.incomplete_runs.size(), runs);
@@ -200,11 +200,11 @@ std::pair<std::string, std::string> describe_comparison_answer(const Comparison&
   if (!damage.worse.empty()) return {"WORSE", describe_damage_finding(damage.worse.front(), true)};
   const std::vector<std::string> doubts = list_damage_doubts(damage);
   const std::string differences = describe_comparison_verdict(result);
-  if (result.status == Status::inconclusive) {
+  if (result.status == AnalysisStatus::inconclusive) {
     if (doubts.empty() || result.is_interrupted) return {"INCONCLUSIVE", differences};
     return {"INCONCLUSIVE", "it is unknown whether the new build is worse: " + doubts.front()};
   }
-  const bool is_different = result.status == Status::failed;
+  const bool is_different = result.status == AnalysisStatus::failed;
   if (result.has_two_binaries() && (!result.damage || !doubts.empty()))
     return {"DIFFERENT", differences + "; it is unknown whether the new build is worse"};
   if (!damage.better.empty() && damage.accepted.empty()) {
@@ -276,7 +276,7 @@ std::string format_coverage_hint(const Comparison& result) {
     return "Coverage:   list unreached lines: gcovr -x cov.xml && diff-cover cov.xml "
            "--compare-branch OLD_COMMIT\n";
   }
-  if (!result.has_two_binaries() || result.status != Status::passed) return "";
+  if (!result.has_two_binaries() || result.status != AnalysisStatus::passed) return "";
   return "Coverage:   to see which changed lines these runs execute, repeat with a 'make gcov' "
          "build of NEW\n";
 }
@@ -438,19 +438,19 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
 
 }  // namespace
 
-Report make_compare_report(const Comparison& result, const CompareInvocation& invocation) {
-  Report report{.format = "slotlab-compare/3",
-                .status = result.status,
-                .assumptions = {{"sampled", "a fixed set of runs (not exhaustive)"}},
-                .details = {{"new", side_to_json(result.new_side)},
-                            {"old", side_to_json(result.old_side)},
-                            {"runs", result.runs},
-                            {"events", result.events},
-                            {"shared_crashes", Json::object()},
-                            {"coverage_saved", result.has_saved_coverage},
-                            {"unstable_runs", result.unstable_runs},
-                            {"interrupted", result.is_interrupted}},
-                .text = format_comparison(result, invocation)};
+CommandReport make_compare_report(const Comparison& result, const CompareInvocation& invocation) {
+  CommandReport report{.format = "slotlab-compare/3",
+                       .status = result.status,
+                       .assumptions = {{"sampled", "a fixed set of runs (not exhaustive)"}},
+                       .details = {{"new", side_to_json(result.new_side)},
+                                   {"old", side_to_json(result.old_side)},
+                                   {"runs", result.runs},
+                                   {"events", result.events},
+                                   {"shared_crashes", Json::object()},
+                                   {"coverage_saved", result.has_saved_coverage},
+                                   {"unstable_runs", result.unstable_runs},
+                                   {"interrupted", result.is_interrupted}},
+                       .text = format_comparison(result, invocation)};
   std::tie(report.details["answer"], report.details["headline"]) =
       describe_comparison_answer(result);
   report.details["damage"] =
@@ -468,7 +468,7 @@ Report make_compare_report(const Comparison& result, const CompareInvocation& in
   TestReportCase& coverage = report.cases.emplace_back();
   coverage.file = "coverage";
   coverage.text = coverage.note = format_comparison_scope(result, invocation);
-  if (result.status == Status::inconclusive) {
+  if (result.status == AnalysisStatus::inconclusive) {
     coverage.status = ExitStatus::inconclusive;
     coverage.summary = describe_comparison_answer(result).second;
   }

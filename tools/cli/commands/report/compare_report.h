@@ -18,7 +18,8 @@ struct CompareInvocation {
 
 // Returns a "slotlab-compare/3" report, with a JUnit case for each difference and each finding of
 // damage, and for the coverage.
-Report make_compare_report(const compare::Comparison& result, const CompareInvocation& invocation);
+CommandReport make_compare_report(const compare::Comparison& result,
+                                  const CompareInvocation& invocation);
 
 // Returns a paragraph that says which part of the dialect was measured.
 std::string format_measured_dialect(const replay::MeasuredDialect& dialect);

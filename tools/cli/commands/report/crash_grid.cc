@@ -22,8 +22,8 @@
 namespace slotlab::cli {
 namespace {
 
-using crash_points::Cell, crash_points::EndState, crash_points::EndStateCount;
-using crash_points::CrashGrid, crash_points::CrashKind, crash_points::CrashPoint;
+using crash_points::Cell, crash_points::CellOutcome, crash_points::CellOutcomeCount;
+using crash_points::CrashGrid, crash_points::CrashPointKind, crash_points::CrashPoint;
 using crash_points::kFaultsPerMethod, crash_points::kMethods;
 
 // What both tables have.
@@ -109,7 +109,7 @@ std::vector<std::string> list_dropped_writes(std::span<const Cell> cells) {
 
 // Returns "SETSLOT NODE on B", or "SETSLOT NODE on 4 nodes" for a step with repetitions.
 std::string summarize_steps(const CrashGrid& grid, const crash_points::StepWindow& window) {
-  const oper::Step& step = grid.steps()[window.steps.front()];
+  const oper::PlanStep& step = grid.steps()[window.steps.front()];
   if (step.move) return fmt::format("MIGRATE from {} to {}", step.to.value, step.move->to.value);
   std::set<std::string> nodes;
   for (const std::size_t i : window.steps) nodes.insert(grid.steps()[i].to.value);
@@ -128,10 +128,10 @@ std::string name_window(const std::optional<crash_points::StepWindow>& window) {
 }
 
 std::string name_fault(const CrashPoint& point) {
-  return fmt::format("{} {}{} {}", point.kind == CrashKind::abort ? "the operator" : point.process,
-                     crash_kind_name(point.kind),
-                     point.kind == CrashKind::failover ? " manually" : "",
-                     name_window(point.window));
+  return fmt::format(
+      "{} {}{} {}", point.kind == CrashPointKind::abort ? "the operator" : point.process,
+      crash_kind_name(point.kind), point.kind == CrashPointKind::failover ? " manually" : "",
+      name_window(point.window));
 }
 
 std::string name_with_role(const CrashGrid& grid, const std::string& node) {
@@ -163,7 +163,7 @@ std::vector<CellTable> make_grid_tables(const CrashGrid& grid) {
   }
   for (std::size_t i = 0; i < grid.points.size(); ++i) {
     const CrashPoint& point = grid.points[i];
-    if (point.kind == CrashKind::abort) {
+    if (point.kind == CrashPointKind::abort) {
       tables[0] = add_cell(tables[0], name_window(point.window), "the operator stops", i);
       continue;
     }
@@ -179,12 +179,12 @@ std::vector<CellTable> make_grid_tables(const CrashGrid& grid) {
 }
 
 // Returns "data loss is most likely if A fails over between 3 and 4", or "" if no cell has the end.
-std::string describe_most_likely(const CrashGrid& grid, std::span<const Cell> cells, EndState state,
-                                 const char* subject) {
+std::string describe_most_likely(const CrashGrid& grid, std::span<const Cell> cells,
+                                 CellOutcome state, const char* subject) {
   const std::vector<std::size_t> found = list_most_likely(cells, state);
   if (found.empty()) return {};
   const Cell& cell = cells[found[0]];
-  const std::uint64_t runs = find_by(cell.ends, &EndStateCount::state, state)->runs;
+  const std::uint64_t runs = find_by(cell.ends, &CellOutcomeCount::state, state)->runs;
   const char* chance = 2 * runs > cell.estimate.runs.size() ? "likely" : "possible";
   if (runs > 0 && found.size() == 1) chance = "most likely";
   return fmt::format("{} is {} if {}", subject, chance, name_fault(grid.points[found[0]]));
@@ -200,11 +200,11 @@ bool fails_with_damage(const Cell& cell) {
 
 std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> cells) {
   std::vector<std::string> clauses = {
-      describe_most_likely(grid, cells, EndState::data_loss, "data loss"),
-      describe_most_likely(grid, cells, EndState::no_owner, "a slot without an owner")};
+      describe_most_likely(grid, cells, CellOutcome::data_loss, "data loss"),
+      describe_most_likely(grid, cells, CellOutcome::no_owner, "a slot without an owner")};
   std::erase(clauses, "");
   if (clauses.size() < 2)
-    clauses.push_back(describe_most_likely(grid, cells, EndState::outage, "an outage"));
+    clauses.push_back(describe_most_likely(grid, cells, CellOutcome::outage, "an outage"));
   // The verdict needs a reason, even if that is none of these.
   const std::size_t example = select_example_cell(cells);
   const CheckAnswer& answer = cells[example].answer;
@@ -216,7 +216,7 @@ std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> ce
   if (std::ranges::any_of(cells, &Cell::fails_without_fault))
     clauses.insert(clauses.begin(), "the procedure can fail even without a fault");
   std::erase(clauses, "");
-  if (clauses.empty() && answer.status != Status::passed) return {};
+  if (clauses.empty() && answer.status != AnalysisStatus::passed) return {};
   if (clauses.empty()) {
     clauses = {fmt::format(
         "on {}, no run that was tried {}", describe_sizes(answer.scope, answer.bound),
@@ -228,10 +228,10 @@ std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> ce
 }
 
 // Lists each step with its share in the time of the procedure.
-std::string format_step_times(const CrashGrid& grid, const frequency::Estimate& estimate) {
+std::string format_step_times(const CrashGrid& grid, const timed::Estimate& estimate) {
   std::vector<std::uint64_t> lengths(grid.steps().size());
   std::uint64_t total = 0;
-  for (const frequency::OrdinaryRun& run : estimate.runs) {
+  for (const timed::OrdinaryRun& run : estimate.runs) {
     for (std::size_t i = 0; i < std::min(lengths.size(), run.step_lengths.size()); ++i) {
       lengths[i] += run.step_lengths[i].us;
       total += run.step_lengths[i].us;
@@ -239,7 +239,7 @@ std::string format_step_times(const CrashGrid& grid, const frequency::Estimate& 
   }
   std::vector<TableRow> rows = {{"step", total == 0 ? "" : "time", "command"}};
   for (std::size_t i = 0; i < lengths.size(); ++i) {
-    const oper::Step& step = grid.steps()[i];
+    const oper::PlanStep& step = grid.steps()[i];
     rows.push_back({step.label.value, total == 0 ? "" : format_percentage(lengths[i], total),
                     step.to.value + "> " +
                         (step.send ? step.send->command_text.value
@@ -322,12 +322,15 @@ CellLayout lay_out_grid(const CrashGrid& grid, std::span<const Cell> cells,
   return layout;
 }
 
-Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
-                        std::span<const Cell> cells, const CellLayout& layout, bool verbose) {
-  Report report = add_cell_tables(
-      make_target_report(target, "slotlab-crash-points/4", Status::inconclusive), layout, cells);
+CommandReport make_grid_report(const CheckTarget& target, const CrashGrid& grid,
+                               std::span<const Cell> cells, const CellLayout& layout,
+                               bool verbose) {
+  CommandReport report = add_cell_tables(
+      make_target_report(target, "slotlab-crash-points/4", AnalysisStatus::inconclusive), layout,
+      cells);
   report.text += format_example_command(layout, cells);
-  if (!verbose && report.status != Status::failed)  // As in check, a failure stands without them.
+  if (!verbose &&
+      report.status != AnalysisStatus::failed)  // As in check, a failure stands without them.
     report.text += format_answer_line("Assumes", join_unusual_assumptions(report.assumptions));
   if (!verbose) return report;
   report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
@@ -366,8 +369,9 @@ CellLayout lay_out_methods(std::span<const Cell> cells, const CheckArguments& ch
   return layout;
 }
 
-Report make_methods_report(std::span<const Cell> cells, const CellLayout& layout, bool verbose) {
-  Report report = add_cell_tables({.format = "slotlab-methods/3"}, layout, cells);
+CommandReport make_methods_report(std::span<const Cell> cells, const CellLayout& layout,
+                                  bool verbose) {
+  CommandReport report = add_cell_tables({.format = "slotlab-methods/3"}, layout, cells);
   report.text += format_example_command(layout, cells.first(kFaultsPerMethod));
   const std::vector<crash_points::MethodRisk> risks = crash_points::rank_methods(cells);
   report.details["methods"] = map_to_vector(risks, [](const crash_points::MethodRisk& risk) {

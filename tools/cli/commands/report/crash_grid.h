@@ -24,14 +24,14 @@ struct CheckArguments {
 CellLayout lay_out_grid(const crash_points::CrashGrid& grid,
                         std::span<const crash_points::Cell> cells, const CheckArguments& check);
 // Returns the text, and a "slotlab-crash-points/4" object.
-Report make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
-                        std::span<const crash_points::Cell> cells, const CellLayout& layout,
-                        bool verbose);
+CommandReport make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
+                               std::span<const crash_points::Cell> cells, const CellLayout& layout,
+                               bool verbose);
 
 // REQUIRES: `cells` is a result of check_methods().
 CellLayout lay_out_methods(std::span<const crash_points::Cell> cells, const CheckArguments& check);
 // Returns the text, and a "slotlab-methods/3" object.
-Report make_methods_report(std::span<const crash_points::Cell> cells, const CellLayout& layout,
-                           bool verbose);
+CommandReport make_methods_report(std::span<const crash_points::Cell> cells,
+                                  const CellLayout& layout, bool verbose);
 
 }  // namespace slotlab::cli

@@ -212,7 +212,7 @@ std::vector<TestReportCase> list_damage_cases(const DamageComparison& result,
                                               const DamageInvocation& invocation) {
   const std::string scope = format_damage_scope(result);
   std::vector<TestReportCase> cases = {{.file = "damage", .text = scope, .note = scope}};
-  if (result.status() == Status::inconclusive) {
+  if (result.status() == AnalysisStatus::inconclusive) {
     cases.front().status = ExitStatus::inconclusive;
     cases.front().summary = list_damage_doubts(result).front();
   }
@@ -229,14 +229,17 @@ std::vector<TestReportCase> list_damage_cases(const DamageComparison& result,
   return cases;
 }
 
-std::string format_comparison_banner(const std::string& word, Status status,
+std::string format_comparison_banner(const std::string& word, AnalysisStatus status,
                                      const std::string& text) {
-  const auto colour = status == Status::passed ? green : status == Status::failed ? red : yellow;
+  const auto colour = status == AnalysisStatus::passed   ? green
+                      : status == AnalysisStatus::failed ? red
+                                                         : yellow;
   // Wrap with the plain word, as colour codes would count as columns.
   return wrap_text(word + ": ", text).replace(0, word.size(), colour(word));
 }
 
-Report make_damage_report(const DamageComparison& result, const DamageInvocation& invocation) {
+CommandReport make_damage_report(const DamageComparison& result,
+                                 const DamageInvocation& invocation) {
   const std::vector<std::string> doubts = list_damage_doubts(result);
   std::string word = "NOT WORSE";
   std::string summary = "the new build does no more damage than the old one in " +

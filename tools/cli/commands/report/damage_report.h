@@ -37,9 +37,10 @@ std::vector<TestReportCase> list_damage_cases(const run::DamageComparison& resul
                                               const DamageInvocation& invocation);
 
 // Returns the first line of a comparison: `word` in the colour of `status`, and `text`.
-std::string format_comparison_banner(const std::string& word, Status status,
+std::string format_comparison_banner(const std::string& word, AnalysisStatus status,
                                      const std::string& text);
 // Returns a "slotlab-against/1" report, for a command that compares nothing but damage.
-Report make_damage_report(const run::DamageComparison& result, const DamageInvocation& invocation);
+CommandReport make_damage_report(const run::DamageComparison& result,
+                                 const DamageInvocation& invocation);
 
 }  // namespace slotlab::cli

@@ -49,9 +49,11 @@ Json constraint_to_json(const crash_points::OrderConstraint& constraint) {
 
 }  // namespace
 
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
-                         const std::string& setting) {
-  Report report = make_target_report(target, "slotlab-orders/3", Status::inconclusive);
+CommandReport make_order_report(const CheckTarget& target,
+                                const crash_points::OrderAnalysis& analysis,
+                                const std::string& setting) {
+  CommandReport report =
+      make_target_report(target, "slotlab-orders/3", AnalysisStatus::inconclusive);
   report.unchecked = analysis.unchecked;
   report.assumptions = analysis.assumptions;
   report.details["necessary"] = map_to_vector(analysis.necessary, constraint_to_json);

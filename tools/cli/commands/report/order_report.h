@@ -9,7 +9,8 @@
 namespace slotlab::cli {
 
 // Returns the orders grouped by their answers, and a "slotlab-orders/3" object.
-Report make_order_report(const CheckTarget& target, const crash_points::OrderAnalysis& analysis,
-                         const std::string& setting);
+CommandReport make_order_report(const CheckTarget& target,
+                                const crash_points::OrderAnalysis& analysis,
+                                const std::string& setting);
 
 }  // namespace slotlab::cli

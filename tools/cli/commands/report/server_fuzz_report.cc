@@ -193,15 +193,16 @@ std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result) 
   return lines;
 }
 
-Report make_campaign_report(const run::CampaignResult& result,
-                            const std::vector<FindingCommands>& commands, const std::string& lines,
-                            const std::vector<std::string>& doubts) {
-  const bool is_in_doubt = result.status == Status::passed && !doubts.empty();
-  Report report{.format = "slotlab-fuzz-server/3",
-                .status = is_in_doubt ? Status::inconclusive : result.status,
-                .unchecked = doubts,
-                .assumptions = result.assumptions,
-                .details = server_campaign_to_json(result)};
+CommandReport make_campaign_report(const run::CampaignResult& result,
+                                   const std::vector<FindingCommands>& commands,
+                                   const std::string& lines,
+                                   const std::vector<std::string>& doubts) {
+  const bool is_in_doubt = result.status == AnalysisStatus::passed && !doubts.empty();
+  CommandReport report{.format = "slotlab-fuzz-server/3",
+                       .status = is_in_doubt ? AnalysisStatus::inconclusive : result.status,
+                       .unchecked = doubts,
+                       .assumptions = result.assumptions,
+                       .details = server_campaign_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   for (const auto& [reason, occurrences] : result.unchecked)
     report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
@@ -209,7 +210,8 @@ Report make_campaign_report(const run::CampaignResult& result,
   for (const auto& [error, occurrences] : result.errors)
     report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
   std::vector<std::string> clauses = doubts;
-  if (report.status == Status::passed) clauses = {"no failure in " + describe_campaign(result)};
+  if (report.status == AnalysisStatus::passed)
+    clauses = {"no failure in " + describe_campaign(result)};
   append_range(clauses, list_campaign_doubts(result));
   for (std::string& clause : clauses) clause = make_sentence(printable(clause));
 
@@ -259,19 +261,19 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   return json;
 }
 
-Report make_timed_run_report(const sim::Trace& trace) {
+CommandReport make_timed_run_report(const sim::Trace& trace) {
   const auto setting = [&](const char* name) { return find_trace_setting(trace, name, ""); };
-  Report report{.format = "slotlab-show-timed/1", .status = Status::passed};
+  CommandReport report{.format = "slotlab-show-timed/1", .status = AnalysisStatus::passed};
   std::vector<std::string> clauses = {fmt::format("This is the timed run with --seed {} on {}.",
                                                   trace.seed.value_or(0), setting("backend"))};
   if (!setting("cause").empty()) clauses.push_back(setting("cause"));
   if (!setting("unchecked").empty()) {
-    report.status = Status::inconclusive;
+    report.status = AnalysisStatus::inconclusive;
     clauses.insert(clauses.begin(),
                    make_sentence(report.unchecked.emplace_back(setting("unchecked"))));
   }
   if (!trace.property.empty()) {
-    report.status = Status::failed;
+    report.status = AnalysisStatus::failed;
     report.findings = {{.property = trace.property,
                         .outcome = setting("outcome"),
                         .cause = setting("cause"),
@@ -279,7 +281,7 @@ Report make_timed_run_report(const sim::Trace& trace) {
   }
   if (!setting("outcome").empty())
     clauses.insert(clauses.begin(), make_sentence(setting("outcome")));
-  report.text = report.status == Status::passed && !setting("answer").empty()
+  report.text = report.status == AnalysisStatus::passed && !setting("answer").empty()
                     ? format_banner(yellow(setting("answer")), join(clauses, "\n"))
                     : format_sample_banner(report.status, {}, clauses);
   report.text += "\n" + format_server_events(trace, /*max_count=*/SIZE_MAX);

@@ -15,10 +15,10 @@ namespace slotlab::cli {
 // checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
 // which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
 // finding.
-Report make_campaign_report(const run::CampaignResult& result,
-                            const std::vector<FindingCommands>& commands,
-                            const std::string& lines = {},
-                            const std::vector<std::string>& doubts = {});
+CommandReport make_campaign_report(const run::CampaignResult& result,
+                                   const std::vector<FindingCommands>& commands,
+                                   const std::string& lines = {},
+                                   const std::vector<std::string>& doubts = {});
 
 // Returns why runs without a failure are inconclusive, as clauses.
 std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result);
@@ -35,6 +35,6 @@ std::string describe_campaign(const run::CampaignResult& result);
 std::string format_server_trace(const sim::Trace& trace, const std::string& path);
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
 
-Report make_timed_run_report(const sim::Trace& trace);  // for a result of make_timed_trace()
+CommandReport make_timed_run_report(const sim::Trace& trace);  // for a result of make_timed_trace()
 
 }  // namespace slotlab::cli

@@ -133,7 +133,7 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
     return obstacle.empty() ? "" : "it cannot run this scenario, since " + obstacle;
   const CheckAnswer brief = make_answer(answer.check.target(), *answer.model);
   if (brief.answer == Answer::fail) return describe_answer(brief);
-  const bool is_missed = has_failed && brief.status == Status::passed;
+  const bool is_missed = has_failed && brief.status == AnalysisStatus::passed;
   if (is_missed) return "it has missed this failure; " + describe_answer(brief);
   const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "";
   return prefix + describe_answer(brief);
@@ -173,9 +173,9 @@ std::string format_lines(const std::vector<LabelledLine>& lines) {
 }
 
 // For an answer that is a run of the model, or that has no random runs.
-Report make_replay_report(const ServerAnswer& answer) {
+CommandReport make_replay_report(const ServerAnswer& answer) {
   const ServerEvidence& result = answer.result;
-  Report report{.status = result.status(), .unchecked = list_doubts(answer)};
+  CommandReport report{.status = result.status(), .unchecked = list_doubts(answer)};
   for (const Confirmation& each : result.replays) {
     if (!each.is_failure) continue;
     const auto& summary = answer.model ? answer.model->violations[*each.index] : std::nullopt;
@@ -184,12 +184,12 @@ Report make_replay_report(const ServerAnswer& answer) {
                                summary ? join_with_spaces(summary->list_causes()) : ""});
   }
   if (result.runs) {
-    const Report runs = make_campaign_report(*result.runs, list_finding_commands(answer));
+    const CommandReport runs = make_campaign_report(*result.runs, list_finding_commands(answer));
     append_range(report.findings, runs.findings);
     report.details = runs.details;
   }
   const Confirmation* const failure = result.find_failure();
-  report.text = report.status == Status::passed
+  report.text = report.status == AnalysisStatus::passed
                     ? format_banner(green("PASS"), "The binary takes the events of the trace.")
                     : format_sample_banner(report.status, failure ? failure->outcome : std::nullopt,
                                            map_to_vector(report.unchecked, make_sentence));
@@ -204,13 +204,13 @@ ServerText word_servers(const CheckResult& check, const std::string& command, bo
   const ServerAnswer answer{check, options};
   const ServerEvidence& result = answer.result;
   ServerText text{.lines = list_replays(answer, find_shown_replay(result))};
-  if (check.answer.status == Status::inconclusive) text.doubts = list_doubts(answer);
+  if (check.answer.status == AnalysisStatus::inconclusive) text.doubts = list_doubts(answer);
   // The answer of a binary that has left a counterexample says nothing about that run.
   if (check.server->has_diverged)
     text.warning = "The model has a failure, but the binary diverges from that run.";
   if (!result.runs) return text;
   const run::CampaignResult& runs = *result.runs;
-  if (check.answer.status == Status::inconclusive)
+  if (check.answer.status == AnalysisStatus::inconclusive)
     append_range(text.doubts, list_campaign_doubts(runs));
   if (result.shows_runs) {
     text.lines.insert(text.lines.begin(),
@@ -240,9 +240,9 @@ CaseReport make_server_report(const CheckResult& check, const TextOptions& parts
   const ServerEvidence& result = answer.result;
   const Confirmation* const shown = find_shown_replay(result);
   const bool has_failed_run = result.runs && !result.runs->findings.empty();
-  const bool has_passed = check.answer.status == Status::passed;
+  const bool has_passed = check.answer.status == AnalysisStatus::passed;
   CaseReport report;
-  Report worded;
+  CommandReport worded;
   if (!result.shows_runs) {
     worded = make_replay_report(answer);
     if (shown && answer.model)
@@ -256,8 +256,8 @@ CaseReport make_server_report(const CheckResult& check, const TextOptions& parts
       report.logs = result.runs->findings.front().logs;
     }
   }
-  const Report of_model =
-      answer.model ? summarize_check(answer.check.target(), *answer.model) : Report{};
+  const CommandReport of_model =
+      answer.model ? summarize_check(answer.check.target(), *answer.model) : CommandReport{};
   Json details = of_model.details;
   const cluster::ServerBinary& binary = answer.result.binaries.at("");
   details["server"] = {{"path", binary.path},

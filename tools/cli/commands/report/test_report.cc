@@ -81,7 +81,7 @@ std::size_t count_runs(const TestAnswer& result, bool (*test)(const TestRun&)) {
 
 // Whether only --accept keeps the run from failing.
 bool is_accepted_run(const ToolTestOptions& options, const TestRun& run) {
-  return !run.accepted.empty() && run.compute_status(options.fail_on) == Status::passed;
+  return !run.accepted.empty() && run.compute_status(options.fail_on) == AnalysisStatus::passed;
 }
 
 struct FailureNames {
@@ -141,7 +141,7 @@ std::string format_new_failures(const FailureNames& names) {
 
 // Says what to remove from --accept, and what to add. The option is one line, to be copied.
 std::string format_accept_advice(const ToolTestOptions& options, const TestAnswer& result) {
-  if (result.runs.empty() && result.status == Status::failed)
+  if (result.runs.empty() && result.status == AnalysisStatus::failed)
     return options.accepted.empty() ? "" : "\nA failure without any fault cannot be accepted.\n";
   std::string text;
   if (const auto unused = list_unused_names(options, result); !unused.empty()) {
@@ -263,7 +263,7 @@ std::string format_command_log(const TestRun& run) {
 }
 
 std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
-  if (run.compute_status(options.fail_on) == Status::passed) return "";
+  if (run.compute_status(options.fail_on) == AnalysisStatus::passed) return "";
   std::string_view output = run.output;
   if (output.ends_with('\n')) output.remove_suffix(1);
   if (output.empty()) return "Program output: none\n";
@@ -419,7 +419,7 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options, const Te
 }
 
 Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
-  const Status status = run.compute_status(options.fail_on);
+  const AnalysisStatus status = run.compute_status(options.fail_on);
   Json faults = Json::array(), violations = Json::array();
   for (const test::TestFault& fault : run.plan.faults) {
     faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
@@ -446,7 +446,7 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"inconclusive", run.outcome.unchecked},
           {"inapplicable", run.inapplicable},
           {"causes", run.causes},
-          {"output", status == Status::passed ? Json() : Json(run.output)},
+          {"output", status == AnalysisStatus::passed ? Json() : Json(run.output)},
           {"replay", format_replay_command(options, run)}};
 }
 
@@ -464,13 +464,13 @@ std::string describe_tested_size(const scenario::Scenario& scenario) {
 
 // `report` must have what was not checked.
 std::string format_test_banner(const ToolTestOptions& options, const TestAnswer& result,
-                               const Report& report) {
+                               const CommandReport& report) {
   std::vector<std::string> clauses;  // The first says why the result is incomplete, if it is.
-  if (result.status == Status::inconclusive && !report.unchecked.empty())
+  if (result.status == AnalysisStatus::inconclusive && !report.unchecked.empty())
     clauses = {report.unchecked.front()};
-  if (result.status == Status::failed && result.missing > 0)
+  if (result.status == AnalysisStatus::failed && result.missing > 0)
     clauses = {describe_missing_runs(result)};
-  if (result.status == Status::passed) clauses = {describe_tested_size(options.scenario)};
+  if (result.status == AnalysisStatus::passed) clauses = {describe_tested_size(options.scenario)};
   clauses.push_back(fmt::format("tested {} without faults and {} with faults",
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
@@ -480,7 +480,7 @@ std::string format_test_banner(const ToolTestOptions& options, const TestAnswer&
   }
   const std::optional<properties::Violation> documented = find_documented_damage(all);
   const std::string accepted = describe_accepted(result);
-  if (!accepted.empty() && result.status == Status::passed) {
+  if (!accepted.empty() && result.status == AnalysisStatus::passed) {
     clauses.insert(clauses.begin(), accepted);
     if (documented) {
       clauses.push_back(fmt::format("documented {}: {}", outcome_name(documented->outcome()),
@@ -497,7 +497,7 @@ std::string format_test_banner(const ToolTestOptions& options, const TestAnswer&
 
 std::string format_campaign(const ToolTestOptions& options, const TestAnswer& result) {
   std::string text;
-  if (result.status == Status::passed) text += format_caveats_of_pass(options, result);
+  if (result.status == AnalysisStatus::passed) text += format_caveats_of_pass(options, result);
   const TestRun& baseline = select_baseline(options, result);
   if (!is_clean(baseline) || result.runs.empty()) text += "\n" + format_test_run(options, baseline);
   const bool is_single_run = !options.requested.empty() || options.max_faults == 0;
@@ -596,12 +596,12 @@ std::string format_replay_command(const test::ToolTestOptions& options, const te
   return text;
 }
 
-Report make_test_report(const ToolTestOptions& options, const TestAnswer& result) {
-  Report report{.format = "slotlab-test/4",
-                .status = result.status,
-                .assumptions = result.assumptions,
-                .details = campaign_details_to_json(options, result),
-                .cases = make_test_cases(options, result)};
+CommandReport make_test_report(const ToolTestOptions& options, const TestAnswer& result) {
+  CommandReport report{.format = "slotlab-test/4",
+                       .status = result.status,
+                       .assumptions = result.assumptions,
+                       .details = campaign_details_to_json(options, result),
+                       .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
   for (const Finding& finding : result.findings)

@@ -14,6 +14,7 @@ namespace slotlab::cli {
 std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run);
 
 // Has a finding for each failing property and severity, and a JUnit case for each applicable run.
-Report make_test_report(const test::ToolTestOptions& options, const test::TestAnswer& result);
+CommandReport make_test_report(const test::ToolTestOptions& options,
+                               const test::TestAnswer& result);
 
 }  // namespace slotlab::cli

@@ -88,16 +88,16 @@ Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run)
   return data;
 }
 
-Json plot_to_json(const frequency::RecordedRun& run, const frequency::Estimate& estimate) {
-  const frequency::RunPlot& plot = run.plot;
+Json plot_to_json(const timed::RecordedRun& run, const timed::Estimate& estimate) {
+  const timed::RunPlot& plot = run.plot;
   return {{"seed", run.seed},
           {"runs", estimate.runs.size()},
           {"slots", estimate.size.slots},
           {"outcome", outcome_name(run.outcome.kind())},
-          {"is_down", run.get(frequency::Measure::down_slots) > 0},
+          {"is_down", run.get(timed::Measure::down_slots) > 0},
           {"damage", run.violation ? describe_end(run.outcome, *run.violation) : ""},
-          {"writes_lost", run.get(frequency::Measure::lost_writes) +
-                              run.get(frequency::Measure::unreplicated_writes)},
+          {"writes_lost",
+           run.get(timed::Measure::lost_writes) + run.get(timed::Measure::unreplicated_writes)},
           {"scale_break", plot.scale_break.us},
           {"bins", map_to_vector(plot.bins,
                                  [](auto& bin) {

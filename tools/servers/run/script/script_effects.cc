@@ -13,14 +13,15 @@ constexpr sim::Duration kMigrationPollInterval = sim::milliseconds(200);
 constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);  // CLUSTER_MF_TIMEOUT
 constexpr sim::Duration kOperationTimeout = sim::seconds(70);
 
-bool was_promoted_since(const Step& step, const std::optional<std::string>& node) {  // unset: any
+bool was_promoted_since(const ScriptStep& step,
+                        const std::optional<std::string>& node) {  // unset: any
   return std::ranges::any_of(step.context.recorder.changes(), [&](const RecordedReason& change) {
     return change.time >= step.start && change.effect == Effect::promote &&
            (!node || change.node == *node);
   });
 }
 
-bool has_moved_since(const Step& step, protocol::Slot slot,
+bool has_moved_since(const ScriptStep& step, protocol::Slot slot,
                      std::optional<unsigned> except_to_shard = {}) {
   return std::ranges::any_of(step.context.recorder.changes(), [&](const RecordedReason& change) {
     return change.time >= step.start && change.takes_slot(slot) &&
@@ -49,7 +50,7 @@ MigrationJobs list_jobs(ServerContext& context, protocol::Slot slot, const char*
 }
 
 // The first error that any server has logged since the step began is a hint at why it has failed.
-std::string describe_logged_error(const Step& step) {
+std::string describe_logged_error(const ScriptStep& step) {
   for (const RecordedReason& change : step.context.recorder.changes()) {
     const bool is_error = change.effect == Effect::abort_failover ||
                           change.effect == Effect::reject_key ||
@@ -60,7 +61,7 @@ std::string describe_logged_error(const Step& step) {
   return "";
 }
 
-StepResult check_migration(const Step& step, protocol::Slot slot) {
+TimedStepResult check_migration(const ScriptStep& step, protocol::Slot slot) {
   if (has_moved_since(step, slot))
     return {.achieved = {{Goal::migration_completed, kAtomicMigration}}};
   for (const char* state : {"cancelled", "canceled"}) {            // Valkey's spelling, and Redis's
@@ -77,7 +78,7 @@ StepResult check_migration(const Step& step, protocol::Slot slot) {
 }
 
 // The step has assigned the slot to `shard`. It fails if the old owner has kept the slot.
-StepResult check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
+TimedStepResult check_assignment(const ScriptStep& step, protocol::Slot slot, unsigned shard) {
   const bool has_moved_to_other_shard = has_moved_since(step, slot, /*except_to_shard=*/shard);
   if (has_moved_to_other_shard) return {};  // That later move has overruled the assignment.
   std::string owner;
@@ -90,12 +91,13 @@ StepResult check_assignment(const Step& step, protocol::Slot slot, unsigned shar
   return {fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot)};
 }
 
-StepResult check_meeting(const Step& step, const std::string& node, const protocol::Args& meet) {
+TimedStepResult check_meeting(const ScriptStep& step, const std::string& node,
+                              const protocol::Args& meet) {
   if (step.context.recorder.has_met(node, meet, step.start)) return {};
   return {"MEET was accepted, but joined no node to " + node};
 }
 
-StepResult check_failover(const Step& step, const std::optional<std::string>& node) {
+TimedStepResult check_failover(const ScriptStep& step, const std::optional<std::string>& node) {
   if (was_promoted_since(step, node)) return {};
   return {"the failover was accepted, but did not happen" + describe_logged_error(step)};
 }
@@ -108,7 +110,7 @@ std::optional<protocol::Slot> parse_slot_after(const protocol::Args& args, const
 
 }  // namespace
 
-void ScriptEffects::expect_effect_of(const Step& step, const std::optional<std::string>& node,
+void ScriptEffects::expect_effect_of(const ScriptStep& step, const std::optional<std::string>& node,
                                      const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FAILOVER")) failovers_.emplace_back(&step, node);
   if (is_call_of(args, "CLUSTER MEET", 2) && node) meetings_.emplace_back(&step, *node, args);
@@ -147,8 +149,8 @@ bool ScriptEffects::await() {
   return true;
 }
 
-std::vector<std::pair<const Step*, StepResult>> ScriptEffects::check() const {
-  std::vector<std::pair<const Step*, StepResult>> results;
+std::vector<std::pair<const ScriptStep*, TimedStepResult>> ScriptEffects::check() const {
+  std::vector<std::pair<const ScriptStep*, TimedStepResult>> results;
   for (const auto& [slot, last] : assignments_)
     results.emplace_back(last.step, check_assignment(*last.step, slot, last.shard));
   for (const auto& [step, node, args] : meetings_)

@@ -12,7 +12,7 @@
 
 namespace slotlab::run {
 
-struct Step;  // a step of the script that has started
+struct ScriptStep;  // a step of the script that has started
 
 class ScriptEffects {
  public:
@@ -20,9 +20,9 @@ class ScriptEffects {
 
   // `node` has accepted the command. It is unset if `--cluster call` sends it to all nodes.
   // After a SETSLOT, an earlier interrupted migration no longer excuses that slot if it stays open.
-  void expect_effect_of(const Step& step, const std::optional<std::string>& node,
+  void expect_effect_of(const ScriptStep& step, const std::optional<std::string>& node,
                         const protocol::Args& args);
-  void expect_migration(const Step& step, protocol::Slot slot) {
+  void expect_migration(const ScriptStep& step, protocol::Slot slot) {
     migrations_.emplace_back(&step, slot);
   }
   void forget_assignments() { assignments_.clear(); }  // those of SETSLOT NODE
@@ -31,20 +31,22 @@ class ScriptEffects {
   // still runs after 70 s. The script then does not count as completed.
   bool await();
   // Returns a result for each expected effect, which is an error if the effect is missing.
-  std::vector<std::pair<const Step*, StepResult>> check() const;
+  std::vector<std::pair<const ScriptStep*, TimedStepResult>> check() const;
 
  private:
   struct Assignment {
-    const Step* step = nullptr;
+    const ScriptStep* step = nullptr;
     unsigned shard = 0;  // of the node that SETSLOT NODE names
   };
 
   bool has_pending_effect() const;
 
   ServerContext& context_;
-  std::vector<std::pair<const Step*, std::optional<std::string>>> failovers_;  // with the node
-  std::vector<std::pair<const Step*, protocol::Slot>> migrations_;  // with the first slot
-  std::vector<std::tuple<const Step*, std::string, protocol::Args>> meetings_;  // node and MEET
+  std::vector<std::pair<const ScriptStep*, std::optional<std::string>>>
+      failovers_;                                                         // with the node
+  std::vector<std::pair<const ScriptStep*, protocol::Slot>> migrations_;  // with the first slot
+  std::vector<std::tuple<const ScriptStep*, std::string, protocol::Args>>
+      meetings_;                                      // node and MEET
   std::map<protocol::Slot, Assignment> assignments_;  // the last one of each slot
 };
 

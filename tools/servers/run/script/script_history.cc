@@ -22,7 +22,7 @@ RunOutcome judge_script(const std::vector<scenario::Step>& specs, const ScriptHi
   append_range(outcome.operations, history.operations);
   outcome.unchecked.insert(history.unchecked.begin(), history.unchecked.end());
   const auto add_result = [&](const StepRecord& step, const std::string& prefix) {
-    const StepResult& result = step.result;
+    const TimedStepResult& result = step.result;
     achieved.insert(result.achieved.begin(), result.achieved.end());
     if (result.error.empty()) return;
     achieved.erase({Goal::step_completed, name_step(step.index)});

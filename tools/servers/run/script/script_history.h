@@ -11,11 +11,11 @@
 namespace slotlab::run {
 
 using steps::contains_any;
-using steps::StepResult;
+using steps::TimedStepResult;
 
 struct StepRecord {
   std::size_t index = 0;
-  StepResult result = {};
+  TimedStepResult result = {};
   bool was_hit = false;  // by a fault of a node that the step uses
 };
 

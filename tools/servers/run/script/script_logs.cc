@@ -25,7 +25,7 @@ bool contains_pattern(std::string_view line, std::string_view pattern) {
 // The part of a `log` step for one node. Callbacks hold a copy of it. With `since: 3`, the search
 // covers what was logged since step 3 began or, if step 3 found a log line, since that line.
 struct LogPart {
-  const Step& step;
+  const ScriptStep& step;
   ResultHandler end;
   const scenario::LogAction& action;
   std::string node;
@@ -72,7 +72,7 @@ struct LogPart {
 
 }  // namespace
 
-void execute(const Step& step, const scenario::LogAction& log, const ResultHandler& end) {
+void execute(const ScriptStep& step, const scenario::LogAction& log, const ResultHandler& end) {
   if (steps::lacks_old_id(step.context.binding, log.assertion.text))
     return end(steps::make_impossible(steps::kNoOldId));
   for (const std::string& node : log.nodes) {

@@ -17,8 +17,8 @@ std::optional<properties::LocalView> query_view(ServerContext& context, const st
   return context.cluster.snapshot_node(node).view;
 }
 
-oper::Step make_atomic_step(const ServerContext& context, protocol::SlotRange slots,
-                            const std::string& from, const std::string& to) {
+oper::PlanStep make_atomic_step(const ServerContext& context, protocol::SlotRange slots,
+                                const std::string& from, const std::string& to) {
   const bool is_redis = context.servers.binary(from).product != "valkey";
   return oper::make_atomic_start(is_redis, {slots}, from, to);
 }
@@ -34,11 +34,11 @@ oper::Plan make_documented_plan(const ServerContext& context,
                      oper::make_migrate_step(slot, from, to),
                      oper::make_setslot_step(to, slot, "NODE", to),
                      oper::make_setslot_step(from, slot, "NODE", to)};
-  oper::Step &move_keys = plan[2], &notify_source = plan[4];
+  oper::PlanStep &move_keys = plan[2], &notify_source = plan[4];
   move_keys.move->timeout_ms = kMigrateTimeoutMs;
   // A source that has lost its last slot may already be a replica, which refuses SETSLOT.
   notify_source.ignored_errors = {"ERR Please use SETSLOT only with"};
-  for (oper::Step& step : plan) step.error_policy = oper::kStopOnFailure;
+  for (oper::PlanStep& step : plan) step.error_policy = oper::kStopOnFailure;
   if (migrate.last_step <= plan.size()) {  // omit step 6, which notifies the other masters
     plan.resize(migrate.last_step);
     return plan;
@@ -82,10 +82,11 @@ oper::ToolPlan plan_migration(ServerContext& context, const scenario::MigrateAct
   return {std::move(plan), {}};
 }
 
-StepResult end_migration(const Step& step, const scenario::MigrateAction& migrate,
-                         const oper::Operator& actor) {
+TimedStepResult end_migration(const ScriptStep& step, const scenario::MigrateAction& migrate,
+                              const oper::Operator& actor) {
   const std::string reply = actor.is_aborted() ? "" : actor.format_error();
-  StepResult result{.error = actor.is_aborted() ? "a node did not reply" : reply, .output = reply};
+  TimedStepResult result{.error = actor.is_aborted() ? "a node did not reply" : reply,
+                         .output = reply};
   const bool has_succeeded = result.error.empty();
   if (migrate.atomic) {  // it continues on the servers
     if (has_succeeded) step.script.effects.expect_migration(step, migrate.slots.first);
@@ -101,7 +102,8 @@ StepResult end_migration(const Step& step, const scenario::MigrateAction& migrat
 
 }  // namespace
 
-void execute(const Step& step, const scenario::MigrateAction& migrate, const ResultHandler& end) {
+void execute(const ScriptStep& step, const scenario::MigrateAction& migrate,
+             const ResultHandler& end) {
   const protocol::Slot slot = migrate.slots.first;
   // Two tools that move the same slot key by key would lose it through no fault of the servers.
   std::map<protocol::Slot, std::string>& running = step.script.manual_migrations;

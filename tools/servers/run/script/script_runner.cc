@@ -18,7 +18,7 @@ sim::Duration sample_startup_time(const RunContext& context, const scenario::Ste
 }
 
 // Returns the name under which the run's statistics count a command.
-std::string classify_command(const oper::Command& command) {
+std::string classify_command(const oper::PlanCommand& command) {
   if (command.args.size() < 2 || !equals_ignore_case(command.args[0].text, "CLUSTER")) {
     return "command";
   }
@@ -52,16 +52,16 @@ void ScriptRunner::schedule_step(std::size_t index) {
 
 void ScriptRunner::start_step(std::size_t index) {
   start(specs_[index],
-        [this, index](const StepResult& result) { end_step(steps_[index], result); });
+        [this, index](const TimedStepResult& result) { end_step(steps_[index], result); });
   if (specs_[index].background) schedule_step(index + 1);
 }
 
 void ScriptRunner::execute(const steps::StartedStep& started, const ResultHandler& end) {
-  const Step& step = steps_.emplace_back(Step{started, context_, state_});
+  const ScriptStep& step = steps_.emplace_back(ScriptStep{started, context_, state_});
   save_log_positions(step.number());
-  const scenario::Action& action = step.spec.action;
+  const scenario::StepAction& action = step.spec.action;
   const auto* fault = std::get_if<scenario::FaultAction>(&action);
-  const ResultHandler on_end = [&step, fault, end](const StepResult& result) {
+  const ResultHandler on_end = [&step, fault, end](const TimedStepResult& result) {
     if (result.is_impossible) step.trace("has no effect: " + result.error);
     if (fault && !fault->fault.recovery && !result.is_impossible)
       step.count_operation(fault->key());
@@ -125,7 +125,7 @@ void ScriptRunner::save_log_positions(std::size_t step_number) {
     state_.log_positions[step_number].emplace(node.name, context_.servers.follow_log(node.name));
 }
 
-void ScriptRunner::end_step(const Step& step, const StepResult& result) {
+void ScriptRunner::end_step(const ScriptStep& step, const TimedStepResult& result) {
   --active_steps_;
   if (result.violation) context_.record_violation({*result.violation});
   after_step_();
@@ -137,7 +137,7 @@ void ScriptRunner::end_step(const Step& step, const StepResult& result) {
   state_.interrupted_slots = protocol::kEverySlot;  // any slot may now stay open
 }
 
-StepRecord ScriptRunner::make_record(const Step& step, StepResult result) const {
+StepRecord ScriptRunner::make_record(const ScriptStep& step, TimedStepResult result) const {
   const auto* send = std::get_if<scenario::SendAction>(&step.spec.action);
   const bool was_hit =
       std::ranges::any_of(send ? send->nodes : context_.scenario.node_names(),
@@ -152,7 +152,7 @@ void ScriptRunner::check_effects() {
     state_.history.effects.push_back(make_record(*step, result));
 }
 
-cluster::Task ScriptRunner::add_results(cluster::Task task) {
+cluster::RunTask ScriptRunner::add_results(cluster::RunTask task) {
   // The sender of a later SETSLOT takes over from the tool.
   task.left_open = filter_to_vector(state_.left_open, [&](const cluster::LeftOpenSlot& open) {
     return context_.find_last_setslot(open.slot) < open.time;
@@ -161,11 +161,12 @@ cluster::Task ScriptRunner::add_results(cluster::Task task) {
   return task;
 }
 
-void Step::trace(const std::string& text) const {
+void ScriptStep::trace(const std::string& text) const {
   context.trace({sim::EventKind::step, name}, name + " " + text);
 }
 
-void execute(const Step& step, const scenario::WorkloadAction& spec, const ResultHandler& end) {
+void execute(const ScriptStep& step, const scenario::WorkloadAction& spec,
+             const ResultHandler& end) {
   step.count_operation("workload");
   const auto observer = std::bind_front(&ServerContext::observe_reply, &step.context);
   // The duration names the random stream: unlike a number, it survives the removal of other steps.

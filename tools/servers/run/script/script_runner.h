@@ -31,7 +31,7 @@ struct ScriptState {
   std::set<std::string> overlapping_tools = {};  // have moved slots at the same time as another
 };
 
-struct Step : steps::StartedStep {
+struct ScriptStep : steps::StartedStep {
   ServerContext& context;
   ScriptState& script;
 
@@ -43,10 +43,12 @@ struct Step : steps::StartedStep {
 // Each of these starts a step, which callbacks of the event loop continue. The last of them calls
 // `end` with the result.
 using steps::ResultHandler;
-void execute(const Step& step, const scenario::LogAction& log, const ResultHandler& end);
-void execute(const Step& step, const scenario::MigrateAction& migrate, const ResultHandler& end);
-void execute(const Step& step, const scenario::CliAction& cli, const ResultHandler& end);
-void execute(const Step& step, const scenario::WorkloadAction& spec, const ResultHandler& end);
+void execute(const ScriptStep& step, const scenario::LogAction& log, const ResultHandler& end);
+void execute(const ScriptStep& step, const scenario::MigrateAction& migrate,
+             const ResultHandler& end);
+void execute(const ScriptStep& step, const scenario::CliAction& cli, const ResultHandler& end);
+void execute(const ScriptStep& step, const scenario::WorkloadAction& spec,
+             const ResultHandler& end);
 
 class ScriptRunner final : public steps::MonitoredExecutor {
  public:
@@ -62,7 +64,7 @@ class ScriptRunner final : public steps::MonitoredExecutor {
   const protocol::SlotRanges& interrupted_slots() const { return state_.interrupted_slots; }
   // Returns `task` with the slots that tools have left open, and the final values of the workloads.
   // Reading those advances time.
-  cluster::Task add_results(cluster::Task task);
+  cluster::RunTask add_results(cluster::RunTask task);
 
  private:
   void execute(const steps::StartedStep& started, const ResultHandler& end) override;
@@ -73,15 +75,16 @@ class ScriptRunner final : public steps::MonitoredExecutor {
 
   void schedule_step(std::size_t index);  // starts it after its delay, or ends the script
   void start_step(std::size_t index);
-  void end_step(const Step& step, const StepResult& result);  // continues or stops the script
-  StepRecord make_record(const Step& step, StepResult result) const;
+  void end_step(const ScriptStep& step,
+                const TimedStepResult& result);  // continues or stops the script
+  StepRecord make_record(const ScriptStep& step, TimedStepResult result) const;
   void save_log_positions(std::size_t step_number);
 
   ServerContext& context_;
   std::function<void()> after_step_;
   const std::vector<scenario::Step>& specs_ = scenario::script_steps(context_.scenario);
   ScriptState state_{ScriptEffects(context_)};
-  std::deque<Step> steps_;  // all that have started; callbacks refer to them
+  std::deque<ScriptStep> steps_;  // all that have started; callbacks refer to them
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;
 };

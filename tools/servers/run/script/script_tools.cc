@@ -32,7 +32,7 @@ std::vector<std::pair<std::string, protocol::Slot>> list_open_slots(cluster::Clu
 
 // One run of a tool. Callbacks hold a copy of it. The tool's process has the name of the step.
 struct ToolRun {
-  const Step& step;
+  const ScriptStep& step;
   ResultHandler end;
   std::string subcommand;
   ServerContext& context = step.context;
@@ -71,8 +71,8 @@ struct ToolRun {
   // The replies to a `call` are not visible, so its command is assumed to be accepted, and even a
   // plain write cannot be judged.
   void expect_effect_on_all_nodes(const protocol::Args& command) {
-    scenario::KeyWrite write = scenario::classify_write(command);
-    if (write.kind == scenario::KeyWrite::plain) write.kind = scenario::KeyWrite::other;
+    scenario::PlannedWrite write = scenario::classify_write(command);
+    if (write.kind == scenario::PlannedWrite::plain) write.kind = scenario::PlannedWrite::other;
     write.command += " by --cluster call";
     context.monitor.history().values.record_request(write);
     step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
@@ -101,7 +101,8 @@ struct ToolRun {
     // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. That status still makes it
     // responsible for open slots, but the step has not done its work.
     const bool has_succeeded = code == 0 && !contains_any(output, {"slot migration failed"});
-    StepResult result = has_succeeded ? StepResult{} : StepResult{outcome, last_line};
+    TimedStepResult result =
+        has_succeeded ? TimedStepResult{} : TimedStepResult{outcome, last_line};
     if (context.request.records) result.log = output;
     end(result);
   }
@@ -162,7 +163,7 @@ struct ToolRun {
 
 }  // namespace
 
-void execute(const Step& step, const scenario::CliAction& cli, const ResultHandler& end) {
+void execute(const ScriptStep& step, const scenario::CliAction& cli, const ResultHandler& end) {
   ToolRun{step, end, cli.args[0]}.start(cli);
 }
 

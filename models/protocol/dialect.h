@@ -59,6 +59,9 @@ struct Dialect {
   RuleSet rules{};
   std::uint8_t rdb_version = 0;  // of the DUMP payloads and snapshots that a server writes
   bool has(Rule rule) const { return rules[static_cast<std::size_t>(rule)]; }
+  // Two rules that matter outside the node. With these, its users need not include rules.h.
+  bool uses_handover() const;
+  bool replicates_setslot() const;
   Dialect with(Rule rule, bool on) const;  // returns a copy named "...+rule" or "...-rule"
   // Returns true if the release is `ancestor` or derives from it. Intended for tables that record
   // the release that introduced a feature. Handlers should test rules instead.
@@ -97,11 +100,14 @@ inline constexpr std::uint8_t kLastCommonRdbVersion = 11;  // of Redis and Valke
 
 std::vector<std::string> dialect_names();  // baseline first
 std::vector<std::string> version_names();  // dialect_names(), then the intermediate versions
+std::vector<Rule> list_rules();            // those of servers first, then those of the proposal
 std::string_view rule_name(Rule rule);     // such as "bump-on-import"
 std::string rule_description(Rule rule);   // the summary, and any further sentences
 std::optional<Rule> find_rule(std::string_view name);
 // Returns true if the rule affects slot ownership. Each such rule decides the verdict of some
 // built-in scenario.
 bool rule_affects_ownership(Rule rule);
+bool is_proposed_rule(Rule rule);            // Only kHandoverDialect has it.
+std::vector<Rule> list_handover_premises();  // the rules of servers on which the proposal builds
 
 }  // namespace slotlab::protocol

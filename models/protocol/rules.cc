@@ -22,6 +22,22 @@ const RuleRow& row(Rule rule) { return kRuleRows[static_cast<std::size_t>(rule)]
 
 }  // namespace
 
+bool Dialect::uses_handover() const { return has(Rule::slot_records); }
+
+bool Dialect::replicates_setslot() const { return has(Rule::setslot_replicated_first); }
+
+std::vector<Rule> list_rules() {
+  std::vector<Rule> rules;
+  for (std::size_t i = 0; i < kRuleCount; ++i) rules.push_back(static_cast<Rule>(i));
+  return rules;
+}
+
+bool is_proposed_rule(Rule rule) { return static_cast<std::size_t>(rule) >= kReleasedRuleCount; }
+
+std::vector<Rule> list_handover_premises() {
+  return {Rule::shard_ids, Rule::setslot_replicated_first};
+}
+
 std::string_view rule_name(Rule rule) { return row(rule).name; }
 
 std::string rule_description(Rule rule) {

@@ -1,5 +1,5 @@
-// The version rules. Only files that name a rule include this header, so that adding a rule
-// rebuilds little.
+// The version rules. Only the node and the code that drives servers include this header, so that a
+// new rule rebuilds nothing else. Other code uses the functions of dialect.h.
 #pragma once
 
 #include <cstddef>

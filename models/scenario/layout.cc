@@ -8,9 +8,9 @@
 
 #include "models/node/initial.h"
 #include "models/node/replication_history.h"
+#include "models/protocol/dialect.h"
 #include "models/protocol/id_comparisons.h"
 #include "models/protocol/key_slot.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build_parts.h"
@@ -344,7 +344,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.manual_failover = layout.is_live || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   settings.replica_validity_factor = scenario.servers.replica_validity_factor;
   settings.uses_wait = layout.has_unlisted_commands || sends_command(scenario, {"WAIT"}) ||
-                       layout.dialect.has(protocol::Rule::slot_records);
+                       layout.dialect.uses_handover();
   settings.reports_link = layout.has_unlisted_commands || sends_command(scenario, {"INFO"});
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.connects_in_cron = layout.is_timed_run;
@@ -364,7 +364,7 @@ std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
                                               const std::vector<node::Settings>& settings) {
   const node::InitialCluster cluster = initial_cluster(layout);
   const auto replicates_setslot = [&](NodeId id) {
-    return settings[index(id)]->dialect.has(protocol::Rule::setslot_replicated_first);
+    return settings[index(id)]->dialect.replicates_setslot();
   };
   const std::vector<node::DataSet> data = map_to_vector(
       layout.scenario->nodes, [&](const NodeSpec& spec) { return make_data_set(layout, spec); });

@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
+#include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/nodes_text.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
@@ -26,9 +26,8 @@ using protocol::SlotRange;
 
 std::vector<std::string> rule_names() {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-    names.emplace_back(protocol::rule_name(static_cast<protocol::Rule>(i)));
-  }
+  for (const protocol::Rule rule : protocol::list_rules())
+    names.emplace_back(protocol::rule_name(rule));
   return names;
 }
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "models/protocol/rules.h"
+#include "models/protocol/dialect.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/reader.h"
 
@@ -22,14 +22,15 @@ protocol::Dialect make_dialect(const Scenario& scenario, const std::string& name
     if (dialect.has(rule.rule.value) != rule.enabled)
       dialect = dialect.with(rule.rule.value, rule.enabled);
   }
-  for (std::size_t i = protocol::kReleasedRuleCount; i < protocol::kRuleCount; ++i) {
-    if (!dialect.rules[i] || name.starts_with(protocol::kHandoverDialect)) continue;
+  for (const protocol::Rule rule :
+       filter_to_vector(protocol::list_rules(), protocol::is_proposed_rule)) {
+    if (!dialect.has(rule) || name.starts_with(protocol::kHandoverDialect)) continue;
     throw InputError(scenario.file, {},
                      fmt::format("the rule '{}' exists only in the dialect 'handover'",
-                                 protocol::rule_name(static_cast<protocol::Rule>(i))));
+                                 protocol::rule_name(rule)));
   }
-  for (const auto rule : {protocol::Rule::shard_ids, protocol::Rule::setslot_replicated_first}) {
-    if (dialect.has(rule) || !dialect.has(protocol::Rule::slot_records)) continue;
+  for (const protocol::Rule rule : protocol::list_handover_premises()) {
+    if (dialect.has(rule) || !dialect.uses_handover()) continue;
     throw InputError(
         scenario.file, {},
         fmt::format("the dialect 'handover' needs the rule '{}'", protocol::rule_name(rule)));
@@ -55,7 +56,7 @@ void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
   };
   constexpr auto kOldBus = protocol::Release::redis_3_0;
   if ((own.release == kOldBus) != (common.release == kOldBus) ||
-      own.has(protocol::Rule::slot_records) != common.has(protocol::Rule::slot_records)) {
+      own.uses_handover() != common.uses_handover()) {
     fail("their cluster bus protocols are incompatible");
   }
   if (node.upgrade && !protocol::can_load_rdb(common.rdb_version, own.rdb_version)) {

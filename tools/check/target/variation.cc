@@ -8,7 +8,6 @@
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
@@ -98,7 +97,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
     oper::PlanStep& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
     poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
     poll.error_policy.max_retries = 0;  // unlimited
-    if (!dialect.has(protocol::Rule::slot_records)) continue;
+    if (!dialect.uses_handover()) continue;
     // In the handover proposal, a migration may time out, and only its source then knows that.
     const auto has_state = [&](const char* state) {
       return oper::Condition{oper::Condition::Test::migration, state, slots.back().last};

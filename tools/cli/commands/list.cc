@@ -3,7 +3,6 @@
 
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
-#include "models/protocol/rules.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
@@ -91,20 +90,18 @@ Items list_textbook_models() {
   });
 }
 
-protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
-
 // Formats a column per dialect and two rows per rule: where it applies, then its description.
 std::string format_dialect_matrix() {
   const std::vector<std::string> dialects = protocol::dialect_names();
   std::vector<TableRow> rows = {TableRow{"rule"}};
   append_range(rows.front(), dialects);
-  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+  for (const protocol::Rule rule : protocol::list_rules()) {
     TableRow& row = rows.emplace_back();
-    row.emplace_back(protocol::rule_name(rule_at(r)));
+    row.emplace_back(protocol::rule_name(rule));
     for (const std::string& name : dialects) {
-      row.emplace_back(protocol::find_dialect(name)->has(rule_at(r)) ? "yes" : "-");
+      row.emplace_back(protocol::find_dialect(name)->has(rule) ? "yes" : "-");
     }
-    rows.push_back({"", std::string(protocol::rule_description(rule_at(r)))});
+    rows.push_back({"", std::string(protocol::rule_description(rule))});
   }
   return "Version-specific server rules:\n" + format_table(rows, /*indent=*/2) +
          "The dialect handover is valkey-9 with the proposed rules. No server implements it.\n";
@@ -121,12 +118,12 @@ Json dialects_to_json() {
   std::vector<std::string> dialects = protocol::dialect_names();
   dialects.emplace_back(protocol::kHandoverDialect);
   Json json = Json::array();
-  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
-    Json row{{"rule", protocol::rule_name(rule_at(r))},
-             {"description", protocol::rule_description(rule_at(r))},
-             {"decides_ownership", protocol::rule_affects_ownership(rule_at(r))}};
+  for (const protocol::Rule rule : protocol::list_rules()) {
+    Json row{{"rule", protocol::rule_name(rule)},
+             {"description", protocol::rule_description(rule)},
+             {"decides_ownership", protocol::rule_affects_ownership(rule)}};
     for (const std::string& name : dialects)
-      row["dialects"][name] = protocol::find_dialect(name)->has(rule_at(r));
+      row["dialects"][name] = protocol::find_dialect(name)->has(rule);
     json.push_back(row);
   }
   return json;

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 #include <string>
-#include "models/protocol/rules.h"
+#include "models/protocol/dialect.h"
 #include "models/scenario/budgets.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -115,10 +115,9 @@ std::vector<std::string> list_modified_rules(
   for (const auto& setting : settings)
     actual->rules[static_cast<std::size_t>(setting.rule.value)] = setting.enabled;
   std::vector<std::string> lines;
-  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-    if (release->rules[i] == actual->rules[i]) continue;
-    const auto rule = static_cast<protocol::Rule>(i);
-    lines.push_back(fmt::format("{} {}: \"{}\"", actual->rules[i] ? "with" : "without",
+  for (const protocol::Rule rule : protocol::list_rules()) {
+    if (release->has(rule) == actual->has(rule)) continue;
+    lines.push_back(fmt::format("{} {}: \"{}\"", actual->has(rule) ? "with" : "without",
                                 protocol::rule_name(rule), protocol::rule_description(rule)));
   }
   return lines;

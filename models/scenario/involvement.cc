@@ -395,31 +395,26 @@ std::string find_command_action(const oper::PlanCommand& command) {
 }
 
 PlannedMembers list_planned_members(const Scenario& scenario, const oper::Plan& steps) {
-  std::set<std::pair<std::string, std::string>> receives, is_named;  // the action and the node
+  std::map<std::string, bool> is_member, is_promoted;  // after the last step that concerns the node
   for (const oper::PlanStep& step : steps) {
-    if (!step.send) continue;
+    if (!step.send || step.only_if) continue;
     const std::string action = find_command_action(*step.send);
-    receives.emplace(action, step.to.value);
-    for (const oper::CommandArg& arg : step.send->args) {
-      if (arg.is_node()) is_named.emplace(action, arg.text);
-    }
+    const oper::CommandArg* const named =
+        find_first_if(step.send->args, &oper::CommandArg::is_node);
+    if (action == "MEET") is_member[step.to.value] = true;
+    if (named && (action == "MEET" || action == "FORGET"))
+      is_member[named->text] = action == "MEET";
+    if (action == "FAILOVER")
+      is_promoted[step.to.value] = to_upper(step.send->args.back().text) != "ABORT";
   }
   PlannedMembers planned;
   const std::set<std::string> outside = scenario.list_outside_nodes();
   for (const std::string& node : scenario.node_names()) {
-    const bool meets = receives.contains({"MEET", node}) || is_named.contains({"MEET", node});
-    if (meets && outside.contains(node)) planned.joining.push_back(node);
-    if (is_named.contains({"FORGET", node})) planned.leaving.push_back(node);
-    if (receives.contains({"FAILOVER", node})) planned.promoted.push_back(node);
-    if (receives.contains({"REPLICATE", node})) planned.demoted.push_back(node);
+    if (is_member.contains(node) && !is_member[node]) planned.leaving.push_back(node);
+    if (is_member[node] && outside.contains(node)) planned.joining.push_back(node);
+    if (is_promoted[node]) planned.promoted.push_back(node);
   }
   return planned;
-}
-
-PlannedMembers list_planned_members(const Scenario& scenario) {
-  oper::Plan steps;
-  for (const OperatorSpec& op : scenario.operators) append_range(steps, op.steps);
-  return list_planned_members(scenario, steps);
 }
 
 std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario) {

@@ -47,14 +47,13 @@ bool has_predictable_moves(const Scenario& scenario);
 
 // Returns "NODE" for CLUSTER SETSLOT 7 NODE B, "MEET" for CLUSTER MEET, and "GET" for GET k.
 std::string find_command_action(const oper::PlanCommand& command);
-// The nodes whose membership or role the operators' commands are to change, in scenario order.
+// The nodes whose membership or role some steps are to change, in scenario order. One that is
+// forgotten and met again neither joins nor leaves. A step with a condition does not count.
 struct PlannedMembers {
   std::vector<std::string> joining = {};   // from outside the cluster, by CLUSTER MEET
   std::vector<std::string> leaving = {};   // by CLUSTER FORGET
   std::vector<std::string> promoted = {};  // by CLUSTER FAILOVER
-  std::vector<std::string> demoted = {};   // by CLUSTER REPLICATE
 };
-PlannedMembers list_planned_members(const Scenario& scenario);
 PlannedMembers list_planned_members(const Scenario& scenario, const oper::Plan& steps);
 // Returns the nodes outside the cluster that a step makes replicas, each with its master.
 std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario);

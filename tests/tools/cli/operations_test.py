@@ -204,11 +204,57 @@ operators:
     assert keys == [(10, 14, 11), (20, 20, 16), (0, 3, 3)]
 
 
+def check_unfinished(slotlab, path):
+    """Returns the report. Releases after Redis 7.0 would gossip a FORGET to the other nodes."""
+    text = slotlab.run("check", path, "--dialect", "redis-7.0", "--delays", 0, "--runs", 1).stdout
+    assert "the work stays unfinished" in flatten(text.split("\n\n")[0])
+    return flatten(text)
+
+
 def test_a_node_that_was_meant_to_go_stands_out(slotlab, write_file):
     text = (ROOT / "scenarios/operations/remove-a-shard.yaml").read_text()
-    text = text.replace("- {step: B-forgets-D,", "# ")
-    args = ("--dialect", "redis-7.0", "--delays", 0, "--runs", 1)  # Later ones gossip a FORGET.
-    assert "D is NOT REMOVED" in flatten(slotlab.run("check", write_file(text), *args).stdout)
+    report = check_unfinished(slotlab, write_file(text.replace("- {step: B-forgets-D,", "# ")))
+    assert "D is NOT REMOVED" in report and "still lists D" in report
+
+
+def test_a_failover_that_is_only_requested_is_unfinished(slotlab, write_file):
+    """A1 replies OK, but gets no majority."""
+    assert "A1 has NOT TAKEN OVER" in check_unfinished(slotlab, write_file("""title: t
+cluster: {masters: 3, replicas: 1}
+operator: {steps: [{step: 1, to: B, send: PING}, {step: 2, to: A1, send: CLUSTER FAILOVER}]}
+faults: [{partition: [A1, [B, C]], before-step: 2, heals: never}]
+"""))
+
+
+FORGET_B1 = "; ".join(f"{node}> FORGET B1" for node in ("A", "B", "C"))
+
+
+@pytest.mark.parametrize("commands, problem", [
+    ("B> FORGET B1; B> MEET B1", None),
+    ("D> RESET HARD; D> MEET A", None),  # D joins with a new ID.
+    ("A> FORGET B1; B1> RESET HARD", "B1 is NOT REMOVED"),  # B and C list its old ID.
+    (FORGET_B1 + "; B1> RESET SOFT; B1> MEET D", "B1 and D have NOT JOINED"),
+    # D does not know B yet, and so stays a master, but of nothing.
+    ("D> MEET A; D> REPLICATE B; D> FAILOVER", "D has NOT TAKEN OVER"),
+])
+def test_the_last_command_about_a_node_must_have_its_effect(slotlab, write_file, commands, problem):
+    steps = [{"step": number, "to": node.strip(), "send": "CLUSTER" + command,
+              "on-error": "continue"}
+             for number, (node, command) in enumerate(c.split(">") for c in commands.split(";"))]
+    path = write_file(f"""title: t
+cluster:
+  A: {{slots: [0-5460]}}
+  B: {{slots: [5461-10922]}}
+  C: {{slots: [10923-16383]}}
+  B1: {{replica-of: B}}
+  D: {{joined: false}}
+operator: {{steps: {json.dumps(steps)}}}
+""")
+    if problem:
+        assert problem in check_unfinished(slotlab, path)
+    else:
+        args = ("--dialect", "redis-7.0", "--delays", 0, "--runs", 1)
+        assert "the work gets done" in flatten(slotlab.run("check", path, *args).stdout)
 
 
 def test_a_new_replica_belongs_to_the_shard_of_its_crashed_master(slotlab, tmp_path):

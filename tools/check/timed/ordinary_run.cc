@@ -387,6 +387,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   execution.finish_work();
   const RunOutcome outcome = execution.judge(execution.observe_end());
   if (context.census) run.change = context.census->finish();
+  run.change.unmet = context.member_requests.find_unmet(context);
   for (const PlannedFault& fault : setup.request.ordinary->faults) {
     const std::string name = scenario::format_fault_name(fault.rule);
     if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;

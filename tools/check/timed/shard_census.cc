@@ -37,20 +37,6 @@ ShardState get_initial_shard(const run::RunContext& context, const scenario::Nod
   return shard;
 }
 
-// A node belongs to the cluster if a running node that was meant to stay in it lists the node.
-std::vector<NodeSnapshot> list_final_members(const run::RunContext& context) {
-  const std::set<std::string> outside = context.scenario.list_outside_nodes();
-  const std::vector<std::string> leaving = list_planned_members(context.scenario).leaving;
-  const std::vector<NodeSnapshot> all = context.cluster.snapshot().nodes;
-  return filter_to_vector(all, [&](const NodeSnapshot& node) {
-    const std::string& id = context.binding.find_node(node.name).id;
-    return std::ranges::any_of(all, [&](const NodeSnapshot& other) {
-      return other.status == sim::Status::up && other.view && other.view->find_node(id) &&
-             !outside.contains(other.name) && !contains(leaving, other.name);
-    });
-  });
-}
-
 // Returns the master that the shard has in the end, or null. One that is down counts only if no
 // other node has taken over.
 const NodeSnapshot* find_final_master(const scenario::Scenario& scenario, const std::string& shard,
@@ -69,10 +55,13 @@ const NodeSnapshot* find_final_master(const scenario::Scenario& scenario, const 
 }  // namespace
 
 bool changes_topology(const scenario::Scenario& scenario) {
-  const scenario::PlannedMembers planned = list_planned_members(scenario);
-  if (!planned.joining.empty() || !planned.leaving.empty() || !planned.promoted.empty() ||
-      !planned.demoted.empty())
-    return true;
+  const auto changes_members = [](const oper::PlanStep& step) {
+    return step.send && contains(std::array{"MEET", "FORGET", "FAILOVER", "REPLICATE"},
+                                 scenario::find_command_action(*step.send));
+  };
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    if (std::ranges::any_of(op.steps, changes_members)) return true;
+  }
   std::map<std::uint8_t, std::uint64_t> given;  // slots, by each master that gives or takes some
   for (const scenario::OperatorSpec& op : scenario.operators) {
     for (const oper::SlotMove& move : list_planned_moves(scenario, op)) {
@@ -122,7 +111,7 @@ void ShardCensus::record_crash(const std::string& node) {
 
 ClusterChange ShardCensus::finish() {
   const scenario::Scenario& scenario = context_.scenario;
-  const std::vector<NodeSnapshot> members = list_final_members(context_);
+  const std::vector<NodeSnapshot> members = context_.member_requests.list_members(context_);
   ClusterChange change;
   for (const std::string& name : scenario.master_names()) {
     ShardChange shard{name, get_initial_shard(context_, *scenario.node(name))};
@@ -137,14 +126,8 @@ ClusterChange ShardCensus::finish() {
     shard.most_keys = std::max(most_keys_[name], *shard.before.keys);
     if (!shard.before.nodes.empty() || !shard.after.nodes.empty()) change.shards.push_back(shard);
   }
-  const scenario::PlannedMembers planned = list_planned_members(scenario);
-  for (const std::string& name : scenario.node_names()) {
-    const bool is_member = contains(members, name, &NodeSnapshot::name);
-    if (!context_.is_up(name)) change.down_nodes.push_back(name);
-    if (contains(planned.leaving, name) == contains(planned.joining, name)) continue;
-    if (is_member == contains(planned.leaving, name))
-      (is_member ? change.unremoved_nodes : change.unjoined_nodes).push_back(name);
-  }
+  change.down_nodes = filter_to_vector(
+      scenario.node_names(), [&](const std::string& name) { return !context_.is_up(name); });
   return change;
 }
 

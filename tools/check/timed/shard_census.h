@@ -30,9 +30,8 @@ struct ShardChange {
 struct ClusterChange {
   std::vector<ShardChange> shards = {};  // empty unless changes_topology()
   std::vector<std::string> down_nodes = {};
-  std::vector<std::string> unremoved_nodes = {};  // that a step forgets, but a member still lists
-  std::vector<std::string> unjoined_nodes = {};   // that are still outside the cluster
-  auto members() { return std::tie(shards, down_nodes, unremoved_nodes, unjoined_nodes); }
+  run::UnmetMembers unmet = {};
+  auto members() { return std::tie(shards, down_nodes, unmet); }
 };
 
 // Whether the operators are to change roles or members, or to move slots between more than two

@@ -48,6 +48,10 @@ std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind)
 std::string describe_remaining_work(const OrdinaryRun& run) {
   if (!run.stop.empty()) return "the procedure stops " + run.stop;
   if (run.outcome.has_open_slot) return "a slot stays open";
+  const auto& [unremoved, unjoined, unpromoted] = run.change.unmet;
+  if (!unremoved.empty()) return "the cluster still lists " + join_with_and(unremoved);
+  if (!unjoined.empty()) return "the cluster does not list " + join_with_and(unjoined);
+  if (!unpromoted.empty()) return "no failover promotes " + join_with_and(unpromoted);
   return run.violation ? run.violation->detected_by() + " is violated" : "no step fails";
 }
 

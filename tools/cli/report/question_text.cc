@@ -154,7 +154,7 @@ std::string describe_other_steps(const scenario::Scenario& scenario,
   add(planned.joining, "joins", "join");
   add(planned.promoted, "takes over", "take over");
   add(planned.leaving, "is removed", "are removed");
-  return clauses.empty() ? "the scenario's steps run" : join(clauses, ", ");
+  return clauses.empty() ? "the scenario's steps run" : join(clauses, ", and ");
 }
 
 bool is_atomic(scenario::Scenario scenario, const scenario::OperatorSpec& op) {

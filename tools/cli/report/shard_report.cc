@@ -42,8 +42,9 @@ std::string describe_unplanned_nodes(const ClusterChange& change) {
     if (!nodes.empty())
       text += fmt::format(" {} {}.", join_with_and(nodes), nodes.size() == 1 ? one : more);
   };
-  add(change.unremoved_nodes, "is NOT REMOVED", "are NOT REMOVED");
-  add(change.unjoined_nodes, "has NOT JOINED", "have NOT JOINED");
+  add(change.unmet.unremoved, "is NOT REMOVED", "are NOT REMOVED");
+  add(change.unmet.unjoined, "has NOT JOINED", "have NOT JOINED");
+  add(change.unmet.unpromoted, "has NOT TAKEN OVER", "have NOT TAKEN OVER");
   add(change.down_nodes, "is down", "are down");
   return text;
 }
@@ -70,10 +71,11 @@ Json shard_state_to_json(const ShardState& shard) {
 ShardTable make_shard_table(const CheckResult& check) {
   const OrdinaryRun* const run = select_tabulated_run(check);
   if (run == nullptr) return {};
+  const bool has_stopped = !run->stop.empty() && run->outcome.kind() != OutcomeKind::done;
   ShardTable table{
       fmt::format("In {} (--seed {}), the shards end as follows.{}{}{}",
                   check.tells_timed_run() ? "that run" : "a typical run", run->seed,
-                  run->stop.empty() ? "" : " The operation has NOT FINISHED.",
+                  has_stopped ? " The operation has NOT FINISHED." : "",
                   describe_unplanned_nodes(run->change), describe_keys_of(*check.estimate)),
       {{"Nodes, master first", "Slots", "Keys", "Most keys"}}};
   for (const auto& [name, before, after, most_keys] : run->change.shards) {
@@ -97,8 +99,9 @@ Json shards_to_json(const CheckResult& check) {
   return {{"seed", run->seed},
           {"shards", map_to_vector(run->change.shards, to_json)},
           {"down", run->change.down_nodes},
-          {"not_removed", run->change.unremoved_nodes},
-          {"not_joined", run->change.unjoined_nodes}};
+          {"not_removed", run->change.unmet.unremoved},
+          {"not_joined", run->change.unmet.unjoined},
+          {"not_promoted", run->change.unmet.unpromoted}};
 }
 
 }  // namespace slotlab::cli

@@ -213,6 +213,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
     member.repeated_steps = 0;
   }
   longest_command_ = std::max(longest_command_, step_time_.total);
+  context_.member_requests.record(context_, name, command.args);
   context_.call(member.name, name, command.args, connection, std::move(on_result), step_time_);
 }
 

@@ -174,6 +174,7 @@ cluster::Evidence Participants::read_end_state(cluster::Evidence end) {
   }
   procedure.has_remaining_work = cluster::is_violated(
       evaluate(*properties::find_property(properties::kSlotsMoved), end.members));
+  procedure.has_remaining_work |= !context_.member_requests.find_unmet(context_).empty();
   for (std::size_t i = 0; i < roles_.operators.size(); ++i) {
     const auto& op = dynamic_cast<const oper::Operator&>(actors_.actor(roles_.operators[i]));
     procedure.has_remaining_work |=

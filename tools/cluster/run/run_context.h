@@ -14,6 +14,7 @@
 #include "models/operator/binding.h"
 #include "tools/cluster/monitor/checks.h"
 #include "tools/cluster/monitor/monitor.h"
+#include "tools/cluster/run/member_requests.h"
 #include "tools/cluster/run/run_request.h"
 #include "tools/cluster/run/sampling.h"
 
@@ -146,6 +147,7 @@ class RunContext {
   cluster::EventLoop loop;
   cluster::Monitor monitor;
   oper::Binding binding;  // the current ID and address of each node name
+  MemberRequests member_requests;
 
  protected:
   // These do nothing without a recorder.

@@ -530,6 +530,12 @@ def test_the_page_has_the_answer_and_the_run_of_the_terminal(browser, timed, tmp
     assert_has_the_story(browser, report)
 
 
+def test_the_page_has_the_shards_afterwards(browser, timed, tmp_path):
+    open_answer(browser, timed, tmp_path, *"operations/remove-a-shard --delays 0 --runs 1".split())
+    assert "D D1 -> none" in browser.text("#shards-afterwards")
+    assert browser.evaluate("document.querySelectorAll('[id=shards]').length") == 1
+
+
 @pytest.mark.parametrize("order, colour", [("1,2,3,4,5,6", "good"), ("1,2,3,5,4,6", "warn")])
 def test_all_clear_with_a_warning_is_not_green(browser, timed, tmp_path, order, colour):
     question = f"--order {order} --crash none --masters 3 --delays 0 --runs 20".split()

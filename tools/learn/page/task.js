@@ -127,7 +127,7 @@ function drawAnswer(answer, run, causes) {
     answer.is_of_run ? causes
       : story && [el("h3", {}, answer.story_heading.replace(/:$/, "")), story],
     answer.shards_heading && el("p", {}, answer.shards_heading),
-    drawRows("shards", "Shards", answer.shards),
+    drawRows("shards-afterwards", "Shards", answer.shards),
     drawTerms(answer.lines),
     !answer.is_of_run && [el("h3", {}, "Shown here"), el("p", {}, describeShownRun(run)), causes],
     answer.outcomes.length > 0 && el("h3", {}, "Outcomes"),

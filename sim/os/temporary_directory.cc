@@ -43,7 +43,10 @@ void remove_stale_directories(const std::filesystem::path& parent) {
 }  // namespace
 
 TemporaryDirectory::TemporaryDirectory() {
-  std::string pattern = (std::filesystem::temp_directory_path() / "slotlab-XXXXXX").string();
+  std::error_code error;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+  if (error) throw InputError("cannot use the directory that TMPDIR names: " + error.message());
+  std::string pattern = (parent / "slotlab-XXXXXX").string();
   if (mkdtemp(pattern.data()) == nullptr)
     throw InputError("cannot create temporary directory " + pattern);
   lock_ = lock_directory(pattern);

@@ -23,6 +23,8 @@ namespace slotlab::scenario {
 namespace {
 
 constexpr std::size_t kMaxListed = 5;  // longer lists are summarized
+// From this time per key on, a MIGRATE is taken to block its node for noticeably long.
+constexpr sim::Duration kSlowKey = sim::milliseconds(10);
 
 bool sends_migrate(const Scenario& scenario) {
   const auto moves_keys = [](const OperatorSpec& op) {
@@ -57,19 +59,29 @@ bool moves_slots_in_one_batch(const Scenario& scenario) {
   return batch && most <= *batch;
 }
 
-// Whether it can matter which keys of a slot move first: only some of them may have moved, and they
-// differ in more than their names.
-bool depends_on_key_order(const Scenario& scenario) {
-  const std::optional<std::size_t> batch = find_least_batch(scenario);
-  if (!batch) return false;
+// Whether the keys of a slot differ in more than their names: a command names some, or two masters
+// have some.
+bool are_keys_distinguishable(const Scenario& scenario) {
+  if (!scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
+      sends_command(scenario, {"MIGRATE"}))
+    return true;
+  std::set<protocol::Slot> filled;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const KeysInSlot& keys : node.keys) {
+      if (filled.contains(keys.slot.value) && !node.replica_of) return true;
+      if (!keys.names.empty()) filled.insert(keys.slot.value);
+    }
+  }
+  return false;
+}
+
+// Whether the initial keys and those of the clients are more than `limit` in some slot.
+bool has_slot_with_more_keys(const Scenario& scenario, std::size_t limit) {
   std::map<protocol::Slot, std::set<std::string>> slots;
-  bool keys_differ = !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
-                     sends_command(scenario, {"MIGRATE"});
   const auto add = [&](const std::string& key) { slots[protocol::key_slot(key)].insert(key); };
   for (const NodeSpec& node : scenario.nodes) {
     for (const KeysInSlot& keys : node.keys) {
-      keys_differ |= slots.contains(keys.slot.value) && !node.replica_of;  // Two masters have some.
-      for (const auto& key : keys.names | std::views::take(*batch + 1)) add(key.value);
+      for (const auto& key : keys.names | std::views::take(limit + 1)) add(key.value);
     }
   }
   for (const SessionSpec& session : scenario.clients.sessions) {
@@ -78,12 +90,17 @@ bool depends_on_key_order(const Scenario& scenario) {
         std::ranges::for_each(client::extract_keys(command), add);
     }
   }
+  return std::ranges::any_of(slots, [&](const auto& slot) { return slot.second.size() > limit; });
+}
+
+// Whether it can matter which keys of a slot move first, because only some of them may have moved.
+bool depends_on_key_order(const Scenario& scenario) {
+  const std::optional<std::size_t> batch = find_least_batch(scenario);
+  if (!batch) return false;
+  if (sends_data_commands(scenario) && *batch == 1) return true;  // An operator may add a key.
   const bool can_interrupt = !scenario.faults.empty() || scenario.servers.max_migrate_timeouts > 0;
-  const auto is_split = [&](const auto& slot) {
-    return slot.second.size() > (can_interrupt ? 1 : *batch);
-  };
-  return (keys_differ && std::ranges::any_of(slots, is_split)) ||
-         (sends_data_commands(scenario) && *batch == 1);
+  return are_keys_distinguishable(scenario) &&
+         has_slot_with_more_keys(scenario, can_interrupt ? 1 : *batch);
 }
 
 // Whether a master can start or leave a minority, and something could notice that it then replies
@@ -197,6 +214,7 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
 void add_versions(const SystemLayout& layout, const node::NodeSettings& settings,
                   std::vector<Assumption>& list) {
   if (!layout.version_note.empty()) list.push_back({"approximate-version", layout.version_note});
+  // The note about a version that is only approximated usually names the dialect already.
   if (!layout.version_note.starts_with(layout.dialect.name)) {
     list.push_back({"version", layout.dialect.name});
   }
@@ -209,25 +227,54 @@ void add_versions(const SystemLayout& layout, const node::NodeSettings& settings
   }
 }
 
-// Whether two operators that can run at the same time send keys in opposite directions.
-bool has_opposite_moves(const Scenario& scenario) {
-  std::map<std::pair<std::string, std::string>, const OperatorSpec*> senders;
-  for (const OperatorSpec& op : scenario.operators) {
-    if (op.wait_for) continue;
-    for (const oper::PlanStep& step : op.steps) {
-      if (!step.move) continue;
-      const auto opposite = senders.find({step.move->to.value, step.move->from.value});
-      if (opposite != senders.end() && opposite->second != &op) return true;
-      senders.try_emplace({step.move->from.value, step.move->to.value}, &op);
+// Whether `later` starts only after `earlier` has ended.
+bool is_after(const Scenario& scenario, const OperatorSpec& later, const OperatorSpec& earlier) {
+  const OperatorSpec* op = &later;
+  for (std::size_t i = 0; op && op->wait_for && i < scenario.operators.size(); ++i) {  // or a cycle
+    op = find_by(scenario.operators, &OperatorSpec::name, *op->wait_for);
+    if (op == &earlier) return true;
+  }
+  return false;
+}
+
+// Whether `matches(a, b)` holds for two operators that can run at the same time.
+bool has_concurrent_pair(const Scenario& scenario, const auto& matches) {
+  for (const OperatorSpec& a : scenario.operators) {
+    for (const OperatorSpec& b : scenario.operators) {
+      if (&a != &b && !is_after(scenario, a, b) && !is_after(scenario, b, a) && matches(a, b))
+        return true;
     }
   }
   return false;
 }
 
+bool move_in_opposite_directions(const OperatorSpec& a, const OperatorSpec& b) {
+  std::set<std::pair<std::string, std::string>> directions;
+  for (const oper::PlanStep& step : a.steps) {
+    if (step.move) directions.emplace(step.move->from.value, step.move->to.value);
+  }
+  return std::ranges::any_of(b.steps, [&](const oper::PlanStep& step) {
+    return step.move && directions.contains({step.move->to.value, step.move->from.value});
+  });
+}
+
+bool may_own_slots(const Scenario& scenario, const std::string& node) {
+  const auto adds_slots = [&](const oper::PlanStep& step) {
+    return step.send && step.to.value == node &&
+           find_command_action(*step.send).starts_with("ADDSLOTS");
+  };
+  return !scenario.node(node)->slots.empty() ||
+         std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
+           return std::ranges::any_of(op.steps, adds_slots);
+         });
+}
+
 // Adds what the search does not know about the tools and the lengths of commands.
 void add_limits_of_operators(const Scenario& scenario, std::vector<Assumption>& list) {
-  if (std::ranges::any_of(scenario.operators, &OperatorSpec::selects_slots) &&
-      std::ranges::count_if(scenario.operators, [](const auto& op) { return !op.wait_for; }) > 1) {
+  const auto selects_slots = [](const OperatorSpec& op, const OperatorSpec&) {
+    return op.selects_slots();
+  };
+  if (has_concurrent_pair(scenario, selects_slots)) {
     list.push_back({"predicted-moves", "keys only in the slots that each tool would move alone"});
   }
   std::size_t assigned = 0;
@@ -248,7 +295,8 @@ void add_limits_of_operators(const Scenario& scenario, std::vector<Assumption>& 
   };
   if (std::ranges::any_of(scenario.operators, fixes))
     list.push_back({"fix-model", "fix stops at an error, after which redis-cli can delete keys"});
-  if (has_opposite_moves(scenario) && scenario.servers.max_migrate_timeouts == 0) {
+  if (has_concurrent_pair(scenario, move_in_opposite_directions) &&
+      scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"opposite-moves",
                     "two nodes that wait for each other in MIGRATE never time out in the search"});
   }
@@ -257,7 +305,7 @@ void add_limits_of_operators(const Scenario& scenario, std::vector<Assumption>& 
     list.push_back({"initial-replicas", "the fault 'failover' promotes only an initial replica"});
   }
   if (sends_migrate(scenario) && scenario.servers.max_false_suspicions == 0 &&
-      (scenario.timing.get(Delay::key).max >= sim::milliseconds(10) ||
+      (scenario.timing.get(Delay::key).max >= kSlowKey ||
        contains(scenario.faults, sim::FaultKind::partition, &FaultSpec::kind))) {
     list.push_back({"busy-node", "the search never replaces a master that is blocked in MIGRATE"});
   }
@@ -364,16 +412,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   }
   add_limits_of_operators(scenario, list);
   add_limits_of_checks(scenario, list);
-  const auto may_have_slots = [&](const std::string& name) {
-    const auto adds_slots = [&](const oper::PlanStep& step) {
-      return step.send && step.to.value == name &&
-             find_command_action(*step.send).starts_with("ADDSLOTS");
-    };
-    return !scenario.node(name)->slots.empty() ||
-           std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
-             return std::ranges::any_of(op.steps, adds_slots);
-           });
-  };
+  const auto may_have_slots = [&](const auto& node) { return may_own_slots(scenario, node); };
   if (std::ranges::any_of(scenario.list_outside_nodes(), may_have_slots)) {
     list.push_back(
         {"other-cluster", "if a node joins with slots of its own, they are not checked"});

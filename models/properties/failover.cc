@@ -178,8 +178,7 @@ std::vector<PropertyInfo> list_failover_properties() {
        .defaults = kRunningCluster,
        .holds = state_ok,
        .find = find_fail_state,
-       .message = "{node} is in cluster state fail",
-       .needs_all_owners = true},
+       .message = "{node} is in cluster state fail"},
       {.name = kFailoverPossible,
        .description = "Every permanently down master has been replaced, has no live replica, or "
                       "has a replica that can win an election.",

@@ -92,8 +92,7 @@ struct PropertyInfo {
   FindFn find = nullptr;
   const char* message = "";  // of Violation::Kind::general; see violation_kinds.h
   std::string (*describe_approximation)(const sim::Actor&) = nullptr;  // see sim::Property
-  bool needs_all_owners = false;  // as a default check, it applies only while all owners serve
-  bool is_skippable = false;      // by `skip-checks`, because a release has an unrelated bug
+  bool is_skippable = false;  // by `skip-checks`, because a release has an unrelated bug
 
   bool has_predicate() const { return input != Input::run; }
   // Both REQUIRE has_predicate().

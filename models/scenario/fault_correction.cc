@@ -40,30 +40,43 @@ bool is_recovery_key(const FaultSyntax& syntax, std::string_view key) {
   return !key.empty() && (key == syntax.recovery_name || key == syntax.recovery_key);
 }
 
-// Accepts "--crash A,B" as well as {crash: A,B}, in which YAML takes B for a key without a value.
-FaultEntries read_fault_entries(const Tree& value) {
+FaultEntry make_entry(std::string_view key) {
+  return {to_lower(key.substr(key.starts_with("--") ? 2 : 0))};
+}
+
+void add_items(FaultEntry& entry, std::string_view list) {  // of "A,B"
+  for (const std::string_view item : split(list, ',')) entry.items.emplace_back(item);
+}
+
+// Reads options such as "--crash A,B --restart".
+FaultEntries read_option_entries(std::string_view text) {
   FaultEntries entries;
-  const auto add_key = [&](std::string_view key) {
-    entries.push_back({to_lower(key.substr(key.starts_with("--") ? 2 : 0))});
-  };
-  const auto add_items = [&](std::string_view text) {
-    for (const std::string_view item : split(text, ',')) entries.back().items.emplace_back(item);
-  };
-  for (const std::string_view word : split_whitespace(value.text))
-    entries.empty() || word.starts_with("--") ? add_key(word) : add_items(word);
-  for (std::size_t i = 0; i < value.keys.size(); ++i) {
-    const Tree& child = value.items[i];
-    if (child.kind == Tree::Kind::null && !entries.empty()) {
-      add_items(value.keys[i].text);
+  for (const std::string_view word : split_whitespace(text)) {
+    if (entries.empty() || word.starts_with("--")) {
+      entries.push_back(make_entry(word));
+    } else {
+      add_items(entries.back(), word);
+    }
+  }
+  return entries;
+}
+
+// In {crash: A,B}, YAML takes B for a key without a value.
+FaultEntries read_map_entries(const Tree& map) {
+  FaultEntries entries;
+  for (std::size_t i = 0; i < map.keys.size(); ++i) {
+    const Tree& value = map.items[i];
+    if (value.kind == Tree::Kind::null && !entries.empty()) {
+      add_items(entries.back(), map.keys[i].text);
       continue;
     }
-    add_key(value.keys[i].text);
-    if (child.kind == Tree::Kind::scalar) {
-      add_items(child.text);
-    } else if (child.kind != Tree::Kind::null) {
-      entries.back().items = {format_flow_tree(child)};
-      if (child.items.size() > 1)
-        entries.back().items = map_to_vector(child.items, format_flow_tree);
+    FaultEntry& entry = entries.emplace_back(make_entry(map.keys[i].text));
+    if (value.kind == Tree::Kind::scalar) {
+      add_items(entry, value.text);
+    } else if (value.kind != Tree::Kind::map && value.items.size() > 1) {
+      entry.items = map_to_vector(value.items, format_flow_tree);
+    } else if (value.kind != Tree::Kind::null) {
+      entry.items = {format_flow_tree(value)};
     }
   }
   return entries;
@@ -98,6 +111,8 @@ std::string format_correction(const FaultSyntax& syntax, FaultEntries entries,
   for (FaultEntry& entry : entries) {
     correct_window(entry);
     if (is_recovery_key(syntax, entry.key)) {
+      // In {crash: B, restart: B} and "--crash B --restart true", the restart may occur at any
+      // time.
       if (entry.items == target.items || entry.is("true")) entry.items = {"anytime"};
       if (entry.is("false")) entry.items = {"never"};
       if (!syntax.recovery_key.empty()) {
@@ -123,12 +138,14 @@ std::vector<std::string> list_faults_with_key(std::string_view key) {
 }
 
 std::vector<std::string> list_fault_corrections(const Tree& fault, const Scenario& scenario) {
-  FaultEntries entries = read_fault_entries(fault);
+  FaultEntries entries =
+      fault.kind == Tree::Kind::map ? read_map_entries(fault) : read_option_entries(fault.text);
   if (entries.empty()) return {};
   std::ranges::stable_partition(entries, [](auto& e) { return find_fault_kind(e.key) != nullptr; });
   if (const FaultSyntax* const syntax = find_fault_kind(entries.front().key))
     return {format_correction(*syntax, entries, scenario)};
 
+  // No key is a kind of fault, so try each kind that has one of the keys as an option.
   std::vector<std::string> forms;
   const auto add_form = [&](const FaultEntry& kind, FaultEntries options) {
     options.insert(options.begin(), kind);

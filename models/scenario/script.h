@@ -29,7 +29,7 @@ std::set<std::string> list_client_keys(const Scenario& scenario);
 // Returns a key of the clients that the script may write, with the position of that command.
 std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario);
 
-// Adds the checks that apply to a scenario with a script and without a `check` section.
+// Adds the checks for a scenario without a `check` section, and four more if it has a script.
 void add_default_script_checks(Scenario& scenario);
 
 // Gives each replica without a config epoch the next unused one, as `--cluster create` does.

@@ -13,18 +13,18 @@ namespace {
 // Indexed by Delay.
 // SOURCE: docs/reference/results.md, "Ordinary conditions", has the source of each value.
 constexpr std::array<TimeRange, kDelayNames.size()> kDefaultDelays = {{
-    {sim::microseconds(50), sim::microseconds(250)},
-    {sim::microseconds(30), sim::microseconds(30)},
-    {sim::microseconds(10), sim::microseconds(10)},
-    {sim::microseconds(280), sim::microseconds(390)},
-    {sim::microseconds(330), sim::microseconds(520)},
-    {sim::microseconds(10), sim::microseconds(20)},
-    {sim::microseconds(1300), sim::microseconds(1300)},
-    {sim::microseconds(2), sim::microseconds(2)},
-    {sim::milliseconds(100), sim::seconds(30)},
-    {sim::seconds(1), sim::seconds(30)},
-    {sim::seconds(1), sim::seconds(30)},
-    {sim::milliseconds(1), sim::milliseconds(1)},
+    {sim::microseconds(50), sim::microseconds(250)},     // latency
+    {sim::microseconds(30), sim::microseconds(30)},      // command
+    {sim::microseconds(10), sim::microseconds(10)},      // key
+    {sim::microseconds(280), sim::microseconds(390)},    // config-write
+    {sim::microseconds(330), sim::microseconds(520)},    // config-fsync
+    {sim::microseconds(10), sim::microseconds(20)},      // socket-write
+    {sim::microseconds(1300), sim::microseconds(1300)},  // reconnect
+    {sim::microseconds(2), sim::microseconds(2)},        // snapshot-key
+    {sim::milliseconds(100), sim::seconds(30)},          // restart
+    {sim::seconds(1), sim::seconds(30)},                 // pause
+    {sim::seconds(1), sim::seconds(30)},                 // partition
+    {sim::milliseconds(1), sim::milliseconds(1)},        // after-last-step
 }};
 
 TimeRange read_time_range(const Value& value) {

@@ -12,8 +12,6 @@ import pytest
 
 from harness import ROOT
 
-pytestmark = pytest.mark.check_options("--no-frequency")
-
 
 @pytest.fixture
 def download_dir(pytestconfig):

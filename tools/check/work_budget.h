@@ -1,4 +1,4 @@
-// The budget of a default `check`, from which check/plan.cc derives that of each job.
+// The budget of a default `check`, from which question/plan.cc derives that of each job.
 // See docs/internals/search.md.
 //
 // Work estimates CPU time, but is the same on every machine and for any number of threads. Its unit

@@ -143,10 +143,10 @@ void require_distinct_files(const CLI::App& command);
 
 // The options that vary the built-in migration or a given scenario.
 
-// Adds --crash, --restart, --pause, --partition, --abort and --between.
+// Adds --crash, --restart, --pause, --partition, --failover, --abort and --between.
 void add_fault_options(CLI::App& command, Variation& variation);
-// Adds --order, --masters, --replicas, --nodes, --slots, --keys, --traffic, --atomic and --out.
-// REQUIRES: the command has its positional argument, the scenario.
+// Adds --order, --masters, --replicas, --nodes, --shard, --slots, --keys, --traffic, --atomic and
+// --out. REQUIRES: the command has its positional argument, the scenario.
 void add_scenario_options(CLI::App& command, Variation& variation, std::optional<std::string>& out);
 
 // Writes the target's scenario to `out`, if that is set, with the bound of --delays.

@@ -1,4 +1,16 @@
-// Slot records: how they spread, and the slot table that follows from them.
+// Slot records: how they spread, and the slot table that follows from them. docs/handover.md has
+// the protocol. For a node of shard S, a SlotState is in one of these states:
+//
+//   record.shard  target  source
+//   S             -       -       S owns the slot.
+//   S             T       -       S is migrating it to T.
+//   S             S       -       S revokes the copy of a failed atomic migration.
+//   T             T       -       S has given it to T, but T has not announced that record yet.
+//   other         -       F       S is importing it from F.
+//   other         -       -       S has no part in it.
+//
+// Version 1 is the record of the initial owner, which every node has from the start. A node whose
+// initial view is wrong has version 0, so that the first gossip corrects it.
 
 #include <algorithm>
 
@@ -94,6 +106,8 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   const bool is_owner = is_ours(context, slot);
   const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
   const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
+  // The replicas of an importing shard expect its keys already. Otherwise they must learn that the
+  // shard now keeps the keys, or drops them.
   if (affects_keys) replicate(context, make_set(slot));
   if (!is_owner) delete_keys_in_slot(context, slot, Trigger::record);  // from a failed attempt
   context.todo.broadcast |= is_owner;
@@ -161,6 +175,7 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
   for (const auto& [slot, state] : update.slots) {
     if (!merge_record(context, slot, state.record)) continue;  // gossip has overtaken the stream
     SlotState& mine = own(context).slots[slot];
+    // For a slot that is given away, each node finds out by itself when the target has the record.
     const ShardId target = is_ours(context, slot) ? state.target : mine.target;
     mine = state;
     mine.target = target;

@@ -1,6 +1,5 @@
-// CLUSTER MIGRATESLOTS, CANCELSLOTMIGRATIONS and GETSLOTMIGRATIONS, and SYNCSLOTS when sent by an
-// ordinary client.
-// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
+// CLUSTER MIGRATESLOTS, CANCELSLOTMIGRATIONS, GETSLOTMIGRATIONS and FLUSHSLOT, and SYNCSLOTS when
+// sent by an ordinary client. SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -94,9 +94,6 @@ class Properties : public ::testing::Test, public sim::SystemView {
     return explanation.empty() ? "violated" : explanation;
   }
 
-  sim::Property make_invariant(std::string_view name) {
-    return make_property(name, sim::Modality::always, roles_);
-  }
   node::DurableState& config(NodeId id) { return states[index(id)].config; }
   void set_owner_in_all_views(std::size_t slot, NodeId owner) {
     for (NodeState& state : states) state.config.owner[slot] = owner;

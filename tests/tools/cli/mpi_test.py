@@ -8,8 +8,6 @@ import pytest
 
 from harness import ROOT
 
-pytestmark = pytest.mark.check_options("--no-frequency")
-
 MPIRUN = ["mpirun", "--quiet", "--oversubscribe", "--mca", "mpi_yield_when_idle", "1", "-n"]
 ALLOW_ROOT = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"}
 MEASURED = ("seconds", "bytes", "memory")

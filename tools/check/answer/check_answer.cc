@@ -85,7 +85,6 @@ std::vector<Finding> list_findings(const CheckTarget& target, const SearchResult
     finding.property = index;
     if (!result.origins.empty()) {
       finding.delays = result.origins[index].delays;
-      finding.may_need_more = !result.origins[index].has_exact_delays;
     }
     findings.push_back(std::move(finding));
   };

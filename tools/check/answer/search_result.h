@@ -1,5 +1,5 @@
 // What the jobs of a search have found together: the verdicts of the properties, their runs, and
-// how far the search went. check/summary.h makes it, and the reports read it.
+// how far the search went. question/summary.h makes it, and the reports read it.
 #pragma once
 
 #include <optional>

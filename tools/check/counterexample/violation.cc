@@ -351,7 +351,7 @@ std::optional<std::string> describe_lasting_damage(const CheckTarget& target,
   const Outcome& outcome = run.outcome;
   const bool is_sample =
       target.has_fewer_slots && outcome.down_master.empty() && outcome.damages_slots_or_keys();
-  const std::string prefix = is_sample ? "in a search of only a few of the slots, " : "";
+  const std::string prefix = is_sample ? "among the few slots that were searched, " : "";
   if (checks_outcome(target) && outcome.kind() >= OutcomeKind::outage)
     return prefix + describe_end(outcome, run.violation, target.has_fewer_keys);
   if (!outcome.damages_slots_or_keys()) return std::nullopt;

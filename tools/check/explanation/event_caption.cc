@@ -45,12 +45,24 @@ std::string shorten_row_command(const RunHistory& history, std::size_t position)
   return oper::format_args({args.begin() + 1, args.end()});
 }
 
+// An operator's event that is no command has its kind as the first argument.
+bool is_operator_event(const RunHistory::Event& event, std::string_view kind) {
+  return event.label.id.args.front() == kind;
+}
+
+// Whether the command changes nothing on a node.
+bool is_query_command(const protocol::Args& args) {
+  oper::PlanCommand command;
+  command.args = {args.begin(), args.end()};
+  return scenario::is_query(command);
+}
+
 // Returns the name of the client, or that of one of several operators, or else a step: "step 6".
 std::string name_row_caller(const RunHistory& history, std::size_t position) {
   const auto op = history.find_operator(position);
   if (!op) return history.event(position).label.instance;
   if (history.scenario().operators.size() > 1) return history.scenario().operators[*op].name.value;
-  if (history.event(position).label.id.args.front() == "prefer") return "fix";
+  if (is_operator_event(history.event(position), "prefer")) return "fix";  // It chooses an owner.
   const RunHistory::OperatorState& state = history.operator_before(position, *op);
   // The label of a step is free text, or numbered like "6 (C)", whose `step_name` is "6".
   const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
@@ -97,13 +109,11 @@ RowType classify_row(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
   const bool shows_replies = format_row_replies(history, position).has_value();
   if (!event.commands.empty()) {
-    const protocol::Args& args = event.commands.front();
-    const bool is_query =
-        scenario::is_query({{}, {args.begin(), args.end()}, {}}) && !shows_replies;
+    const bool is_query = is_query_command(event.commands.front()) && !shows_replies;
     return is_query ? RowType::query : RowType::command;
   }
   if (history.find_operator(position) || history.is_client(position))
-    return event.label.id.args.front() == "poll" ? RowType::query : RowType::timeout;
+    return is_operator_event(event, "poll") ? RowType::query : RowType::timeout;
   if (event.abandoned_at > 0) return RowType::abandoned;
   if (event.action.kind() == sim::ActionKind::fault) return RowType::fault;
   if (event.action.kind() == sim::ActionKind::recovery) return RowType::recovery;
@@ -132,6 +142,7 @@ RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) 
   const std::size_t position = row.positions.front();
   const RunHistory::Event& event = history.event(position);
   const std::string replies = format_row_replies(history, position).value_or("");
+  // A sync replaces the keys of a replica, which matters more than the event that has started it.
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     const protocol::Reason* sync = history.find_reason(position, node, protocol::Effect::sync);
     if (sync && row.type != RowType::command)

@@ -169,12 +169,12 @@ std::optional<std::string> find_step_in_progress(const RunHistory& history, std:
   return history.format_step(0, now.step_name);
 }
 
-// Likewise for the stretch with which the table begins, which says when the first cause occurs.
+// The stretch with which the table begins says when the first cause occurs: "during step 3".
 std::string describe_first_stretch(const RunHistory& history, Rows stretch,
                                    const RunTable::Row* cause) {
   const std::string text = describe_stretch(history, stretch, cause);
-  if (stretch.size() == 1) return text;
-  const auto step = cause ? find_step_in_progress(history, cause->events.front()) : std::nullopt;
+  if (stretch.size() == 1 || cause == nullptr) return text;
+  const auto step = find_step_in_progress(history, cause->events.front());
   return step ? "during " + *step : "after " + text;
 }
 
@@ -184,11 +184,17 @@ bool is_damage_visible_in_end(const RunHistory& history) {
          history.result().outcome.kind() >= OutcomeKind::outage;
 }
 
-std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunTable::Row> rows,
-                                     const Causes& causes) {
-  for (RunTable::Row& row : rows) row.kind = number_causes(row, causes);
-  const auto has_cause = [](const RunTable::Row& row) { return !row.kind.empty(); };
+// Keeps the rows with a cause, and numbers them. A stretch between them becomes one row with its
+// last cells, or none if it changes no cell. For example, with the causes X and Y:
+//   start, step 1, step 2, step 3, X, gossip, Y, vote, promotion
+//   after steps 1 to 3, 1. X, 2. Y, later promotion
+std::vector<RunTable::Row> fold_rows(const RunHistory& history,
+                                     const std::vector<RunTable::Row>& rows, const Causes& causes) {
+  const auto has_cause = [&](const RunTable::Row& row) {
+    return !number_causes(row, causes).empty();
+  };
   std::vector<RunTable::Row> folded = {rows.front()};
+  folded.front().kind = number_causes(rows.front(), causes);
   folded.front().event = "at the start";
   for (Rows rest = Rows(rows).subspan(1); !rest.empty();) {
     const Rows stretch(rest.begin(), std::ranges::find_if(rest, has_cause));
@@ -202,7 +208,7 @@ std::vector<RunTable::Row> fold_rows(const RunHistory& history, std::vector<RunT
       folded = {{"", describe_first_stretch(history, stretch, cause), stretch.back().cells}};
     }
     if (cause == nullptr) break;
-    folded.push_back(*cause);
+    folded.emplace_back(*cause).kind = number_causes(*cause, causes);
     rest = rest.subspan(stretch.size() + 1);
   }
   return folded;

@@ -9,7 +9,7 @@
 
 namespace slotlab {
 
-// Merges adjacent gossip, and omits events that change no cell, except commands and faults.
+// Omits routine events that change no cell, and joins an event with its effects in one row.
 // If there are `causes`, each has a row with its number, and the rows between them are folded.
 RunTable make_run_table(const RunHistory& history, const std::vector<Finding::Link>& causes);
 

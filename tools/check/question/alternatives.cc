@@ -55,16 +55,23 @@ bool can_finish(const timed::Estimate& estimate) {
   return !estimate.runs.empty() && estimate.unchecked.empty() && estimate.count(stops) == 0;
 }
 
-// REQUIRES: both have runs.
+// Whether `one` has less damage of the kind `least` or worse. REQUIRES: both have runs.
 bool has_less_damage(const timed::Estimate& one, const timed::Estimate& other, OutcomeKind least) {
-  const auto fails = [](const auto& run) { return run.failure != OutcomeKind::done; };
+  const bool is_rarer = bound_damage(one, least).high < bound_damage(other, least).low;
+  // A smaller share of a longer operation can still be more time in which a fault does damage.
   const auto measure_exposure = [&](const timed::Estimate& each) {
     return count_damage(each, least) * each.window().us / each.runs.size();
   };
-  return bound_damage(one, least).high < bound_damage(other, least).low &&
-         measure_exposure(one) <= measure_exposure(other) &&
-         (least == OutcomeKind::data_loss ||
-          one.count(fails) * other.runs.size() <= other.count(fails) * one.runs.size());
+  const bool is_exposed_longer = measure_exposure(one) > measure_exposure(other);
+  const auto fails = [](const auto& run) { return run.failure != OutcomeKind::done; };
+  const bool fails_more_often =
+      one.count(fails) * other.runs.size() > other.count(fails) * one.runs.size();
+  // Only less loss of data is worth more failures of other kinds.
+  return is_rarer && !is_exposed_longer && (least == OutcomeKind::data_loss || !fails_more_often);
+}
+
+OutcomeKind find_worst_outcome(const timed::Estimate& estimate) {
+  return estimate.count_outcomes().rbegin()->first;
 }
 
 // The worst kind of damage in which they differ decides.
@@ -72,12 +79,12 @@ void compare_damage(const timed::Estimate& own, Alternative& alternative) {
   const timed::Estimate& other = alternative.estimate;
   if (count_damage(own, OutcomeKind::unfinished) > count_damage(own, OutcomeKind::outage))
     alternative.measure = OutcomeKind::unfinished;
+  if (!can_finish(other)) return;
+  // To recommend another method or server, it must not have shown a worse outcome.
+  const bool is_worse =
+      !alternative.is_documented && find_worst_outcome(other) > find_worst_outcome(own);
   for (const OutcomeKind least :
        {OutcomeKind::data_loss, OutcomeKind::outage, OutcomeKind::unfinished}) {
-    if (!can_finish(other)) return;
-    // To recommend another method or server, it must not have shown a worse outcome.
-    const bool is_worse = !alternative.is_documented && other.count_outcomes().rbegin()->first >
-                                                            own.count_outcomes().rbegin()->first;
     alternative.is_safer = !is_worse && has_less_damage(other, own, least);
     alternative.is_riskier = can_finish(own) && has_less_damage(own, other, least);
     if (!alternative.is_safer && !alternative.is_riskier) continue;
@@ -86,6 +93,14 @@ void compare_damage(const timed::Estimate& own, Alternative& alternative) {
   }
 }
 
+// Returns `later` with the runs of `earlier` before its own. Both are of the same scenario.
+timed::Estimate merge_runs(const timed::Estimate& earlier, timed::Estimate later) {
+  later.runs.insert(later.runs.begin(), earlier.runs.begin(), earlier.runs.end());
+  append_range(later.other_runs, earlier.other_runs);
+  return later;
+}
+
+// The sample grows fourfold until it shows a difference, or is as large as `own`.
 // Returns nullopt if the procedure is the documented one, or if that cannot do its work.
 std::optional<Alternative> try_documented_steps(const CheckTarget& target,
                                                 const timed::Estimate& own,
@@ -105,11 +120,9 @@ std::optional<Alternative> try_documented_steps(const CheckTarget& target,
   const bool has_faults = !run::list_fault_rules(scenario).empty();
   for (std::uint64_t count = std::min<std::uint64_t>(kFirstRuns, own.runs.size()); count > 0;) {
     const std::uint64_t done = sample.runs.size() + sample.other_runs.size();
-    timed::Estimate more = timed::estimate_frequency(other, {count, request.seed + done}, search,
-                                                     context.with_prefix(alternative.name + ": "));
-    more.runs.insert(more.runs.begin(), sample.runs.begin(), sample.runs.end());
-    append_range(more.other_runs, sample.other_runs);
-    sample = std::move(more);
+    sample =
+        merge_runs(sample, timed::estimate_frequency(other, {count, request.seed + done}, search,
+                                                     context.with_prefix(alternative.name + ": ")));
     if (!can_finish(sample)) return sample.is_stopped ? std::optional(alternative) : std::nullopt;
     compare_damage(own, alternative);
     if (alternative.is_safer || alternative.is_riskier || !has_faults) break;

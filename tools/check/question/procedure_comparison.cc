@@ -75,8 +75,8 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
                                                         const SearchOptions& options) {
   const SearchResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
   const SearchResult other = check_variant(make_fault_free(documented), target, 0, options);
-  if (other.status != AnalysisStatus::passed)
-    return {};  // All violations of a pass are in `tolerated`.
+  // The comparison needs a baseline that passes. All its violations are then in `tolerated`.
+  if (other.status != AnalysisStatus::passed) return {};
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -89,16 +89,17 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
 // Follows the run without faults and delays. Returns nothing unless its loop ends with a step.
 std::vector<std::string> list_loop_steps(const CheckTarget& target) {
   std::vector<std::string> labels;
-  bool has_loop = false;
+  bool is_looping_now = false;
   Continuation run(target);
   run.finish(/*is_fair_only=*/false, [&](sim::Action) {
     run.visit([&](const sim::SystemView& view) {
       const oper::Operator& op = properties::get_operator(view, target.roles->operators.front());
-      has_loop = properties::find_redirection_loop(*target.roles, view).has_value();
-      if (has_loop && op.is_running()) append_if_absent(labels, op.plan()[op.phase()].base_label());
+      is_looping_now = properties::find_redirection_loop(*target.roles, view).has_value();
+      if (is_looping_now && op.is_running())
+        append_if_absent(labels, op.plan()[op.phase()].base_label());
     });
   });
-  return has_loop ? std::vector<std::string>() : labels;
+  return is_looping_now ? std::vector<std::string>() : labels;
 }
 
 // Returns the scenario in which the first operator has the plan of `change`.

@@ -17,7 +17,7 @@ struct ProcedureComparison {
   std::optional<sim::StopCause> cancelled_by = {};  // If set, an effect may have been missed.
 };
 
-// Compares the first operator's steps with the documented ones. The result is empty unless they
+// Compares the only operator's steps with the documented ones. The result is empty unless they
 // differ, and the scenario has the default properties.
 ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
                                             const SearchOptions& options);

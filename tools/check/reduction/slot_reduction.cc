@@ -287,10 +287,12 @@ class SlotSelector {
     }
   }
 
+  // Returns how many of the operators' batch sizes are too small to move `keys` keys at once.
   std::size_t count_exceeded_batches(std::uint32_t keys) const {
     return static_cast<std::size_t>(std::distance(batches_.begin(), batches_.lower_bound(keys)));
   }
 
+  // Keeps the first of the slots that agree in their class, in having keys, and in their amount.
   SlotMask find_representatives(const SlotMask& counted) const {
     SlotMask representatives = ends_;
     std::set<std::tuple<std::size_t, bool, std::size_t>> known;
@@ -422,7 +424,9 @@ Scenario apply_selection(const Scenario& whole, const References& references,
 // Returns the scenario with the keys of its timed runs, of which it lists those that are named.
 Scenario state_keys(const Scenario& given, const References& references) {
   Scenario whole = add_timed_keys(given);
-  if (std::exchange(whole.timing.keys, {})) {
+  const bool has_timed_keys = whole.timing.keys.has_value();
+  whole.timing.keys.reset();
+  if (has_timed_keys) {  // These move in the batches of the timed runs.
     visit_batches(whole, [&](std::uint16_t& batch, const auto&) {
       batch = std::min(batch, whole.timing.batch.value_or(oper::kDefaultBatch));
     });

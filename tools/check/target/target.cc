@@ -101,7 +101,11 @@ CheckTarget compile_target(const scenario::Scenario& whole,
     target.scenario = std::move(reduction->scenario);
     target.obstacle = reduction->obstacle;
   }
-  (target.scenario ? target.unreduced : target.scenario) = whole;
+  if (target.scenario) {
+    target.unreduced = whole;
+  } else {
+    target.scenario = whole;
+  }
   const scenario::Scenario& scenario = *target.scenario;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
   if (!listed) require_dialect(*dialect);  // The loader has validated the listed ones.

@@ -12,21 +12,12 @@
 #include "sim/base/quantities.h"
 #include "sim/os/memory.h"
 #include "sim/os/stopwatch.h"
-#include "sim/parallel/batch.h"
 #include "sim/parallel/budget.h"
+#include "sim/parallel/task_result.h"
 #include "tools/cluster/run/run_request.h"
 
 namespace slotlab::timed {
 namespace {
-
-// The result of a task on a thread or a rank. Errors are values, so that all ranks stop together.
-template <class Run>
-struct RunResult {
-  Run run = {};
-  std::optional<sim::StopCause> stopped_by = {};
-  std::string error = {};
-  auto members() { return std::tie(run, stopped_by, error); }
-};
 
 // A unit of OrdinaryRun::work takes the model as long as about five transitions of a search.
 constexpr std::uint64_t kWorkPerEvent = 5, kWorkPerBinaryEvent = 70;
@@ -86,14 +77,9 @@ std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, 
   const sim::Workers workers{limit_threads(sample.search, sample.timed),
                              sample.context.communicator, sample.is_pinned};
   const auto run_one = [&](std::uint64_t number) {
-    RunResult<decltype(make(number))> result{.stopped_by = sample.earlier_stop};
-    if (result.stopped_by) return result;
-    try {
-      result.stopped_by = sim::run_within(sample.search.budget, [&] { result.run = make(number); });
-    } catch (const InputError& error) {
-      result.error = error.what();
-    }
-    return result;
+    using Run = decltype(make(number));
+    if (sample.earlier_stop) return sim::TaskResult<Run>{.stopped_by = sample.earlier_stop};
+    return sim::run_task<Run>(sample.search.budget, [&](Run& run) { run = make(number); });
   };
   // Only the calling thread reports progress, so the runs are made in batches.
   const os::Stopwatch stopwatch;
@@ -112,7 +98,7 @@ std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, 
       if (!each.error.empty()) throw InputError(each.error);
       // The later runs that have ended are the short ones, and so no fair sample.
       if (each.stopped_by) return each.stopped_by;
-      add(each.run);
+      add(each.value);
     }
   }
   return std::nullopt;

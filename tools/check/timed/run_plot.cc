@@ -16,6 +16,7 @@ void add_bins(sim::Duration end, std::uint64_t max_count, std::uint64_t interval
 }
 
 // Counts the commands of a sample in the bins in which they were due. The last was due at `time`.
+// The loop goes back in time from there, and `due` counts all commands from its bin on.
 void spread_sample(const run::CommandSample& sample, sim::Duration time, std::uint64_t interval_us,
                    std::vector<RunPlot::Bin>& bins) {
   auto bin = std::ranges::lower_bound(bins, time, {}, &RunPlot::Bin::end);
@@ -89,6 +90,8 @@ void PlotContext::update_reasons() {
 
 void PlotContext::sample_slots() {
   if (elapsed() < next_sample_ || !request.ordinary->has_plot) return;
+  // The interval is 1 % of the time so far, and 5 % on binaries, which are slow to ask. The model
+  // is sampled at each call during its first 100 ms. A `next_sample_` of 0 means "at once".
   const bool is_early = is_model() && elapsed() < sim::milliseconds(100);
   next_sample_.us = is_early ? 0 : 1 + elapsed().us + elapsed().us / (is_model() ? 100 : 20);
   const std::uint64_t moved = count_moved_slots(*this, /*has_ended=*/false);
@@ -119,15 +122,19 @@ RunPlot PlotContext::make_plot(const run::Traffic& traffic, sim::Duration durati
   for (const RunPlot::Mark& each : plot.marks) end = std::max(end, each.time);
   plot.moved_slots.emplace_back(end, count_moved_slots(*this));
 
+  // An early fault would be squeezed against the axis, so the time up to it gets a scale of its
+  // own. That includes the rest of the procedure if it ends soon afterwards, and a margin of a
+  // quarter.
+  constexpr std::uint64_t kBinsToFault = 40, kBinsToBreak = 12, kBinsToEnd = 60;
   const auto is_short = [&](sim::Duration time) { return time.us > 0 && time.us < end.us / 6; };
   const sim::Duration fault = first_fault.value_or(duration), work = std::max(fault, duration);
   const std::uint64_t interval_us = sim::seconds(1).us / std::max(1u, request.ordinary->traffic);
-  add_bins(fault, 40, interval_us, plot.bins);
+  add_bins(fault, kBinsToFault, interval_us, plot.bins);
   if (is_short(fault)) {
     plot.scale_break.us = (is_short(work) && work.us < 20 * fault.us ? work : fault).us * 5 / 4;
-    add_bins(plot.scale_break, 12, interval_us, plot.bins);
+    add_bins(plot.scale_break, kBinsToBreak, interval_us, plot.bins);
   }
-  add_bins(end, 60, interval_us, plot.bins);
+  add_bins(end, kBinsToEnd, interval_us, plot.bins);
   plot.bins = join_sparse_bins(plot, samples, start);
   for (const run::CommandSample& each : samples)
     spread_sample(each, each.time - start, interval_us, plot.bins);

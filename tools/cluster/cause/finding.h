@@ -83,7 +83,6 @@ struct Finding {
   // What a run of the search needs, the least likely first. Unset if that is unknown.
   std::optional<std::vector<Need>> needs = {};
   std::uint32_t delays = 0;           // of the search; see RunOrigin
-  bool may_need_more = false;         // `delays` is only a lower bound.
   std::uint64_t faults = 0;           // that occur in the run
   bool occurs_without_fault = false;  // The search has a run without faults that ends like it.
   bool has_client = false;            // It was found in a scenario with a client.

@@ -1,3 +1,10 @@
+// A loss is excused only by a risk that is recorded when it arises, and that has not passed since.
+// The functions below are in this order:
+//   1. Observations and events add risks. A master that loses its memory risks what it has not
+//      saved. One that is replaced risks what its successor lacks, and what it accepts afterwards.
+//   2. dismiss_survivors() removes a risk once the value is seen to be safe.
+//   3. The ratings pass what remains to properties::classify().
+// A risk too many excuses a real loss. tests/properties/excuses_test.cc tests the excuses.
 #include "tools/cluster/judge/recorder.h"
 
 #include "sim/base/ranges.h"
@@ -74,21 +81,29 @@ void Recorder::record_view(NodeIndex index, const NodeView& view) {
   if (view.master && view.master != node.master) node.never_held.clear();
   if (view.master) record_new_master(index, *view.master);
   if (view.is_alone) std::tie(node.master, node.shard) = std::pair(std::nullopt, index);
-  if (node.is_stale() && (earlier != node.slots || node.replacement->contested.empty())) {
+  const bool has_other_slots = earlier != node.slots;
+  // A replaced master is stale until it has given up all the slots that its successor claims too.
+  // If there has never been one, its first observation ends that.
+  if (node.is_stale() && (has_other_slots || node.replacement->contested.empty())) {
     Replacement& own = *node.replacement;
     own.contested = intersect_ranges(own.contested, node.slots);
     own.is_stale = !own.contested.empty();
   }
-  // If a successor loses a slot to the master that has never given it up, that master has
-  // undone the failover.
-  for (NodeIndex i = 0; earlier != node.slots && i < nodes_.size(); ++i) {
-    std::optional<Replacement>& other = nodes_[i].replacement;
-    if (!nodes_[i].is_stale() || other->successor != index ||
-        intersect_ranges(intersect_ranges(other->contested, earlier), view.slots[i]).empty())
-      continue;
-    other.reset();
+  if (has_other_slots) detect_undone_failover(index, earlier, view);
+}
+
+// If a successor loses a slot to the master that has never given it up, that master has undone the
+// failover. `successor` has owned the slots `earlier`, and now has `view`.
+void Recorder::detect_undone_failover(NodeIndex successor, const SlotRanges& earlier,
+                                      const NodeView& view) {
+  for (NodeIndex i = 0; i < nodes_.size(); ++i) {
+    RecordedNode& master = nodes_[i];
+    if (!master.is_stale() || master.replacement->successor != successor) continue;
+    const SlotRanges taken_over = intersect_ranges(master.replacement->contested, earlier);
+    if (intersect_ranges(taken_over, view.slots[i]).empty()) continue;
+    master.replacement.reset();
     append_if_absent(past_violations_, {.property = properties::kNoUndoneFailover,
-                                        .nodes = {nodes_[i].name, node.name}});
+                                        .nodes = {master.name, nodes_[successor].name}});
   }
 }
 
@@ -173,9 +188,6 @@ void Recorder::record_restart(Observer& observer, NodeIndex node) {
   observe(observer, node, keys_->all());
 }
 
-// Two replicas of a failed master can each win an election. The later election then replaces the
-// winner of the earlier one too, whichever has ended first.
-// SOURCE: the Redis Cluster specification, "last failover wins".
 std::vector<std::pair<NodeIndex, NodeIndex>> Recorder::record_promotion(Observer& observer,
                                                                         NodeIndex index,
                                                                         bool was_forced) {
@@ -190,17 +202,31 @@ std::vector<std::pair<NodeIndex, NodeIndex>> Recorder::record_promotion(Observer
       view->failed.contains(master) || observer.status(master) != sim::Status::up;
   std::vector<std::pair<NodeIndex, NodeIndex>> failovers = {{master, index}};
   replace_master(master, {index, has_failed, was_forced && !has_failed}, replicated);
+  // A partition excuses only the later writes. Without a failure, the successor has caught up.
   nodes_[master].replacement->has_failed |= observer.is_partitioned(master);
-  if (has_failed) node.election = {master, view->epoch};
-  for (NodeIndex rival = 0; has_failed && rival < nodes_.size(); ++rival) {
-    const auto& other = nodes_[rival].election;
-    if (!other || other->first != master || other->second == view->epoch) continue;
+  if (has_failed) {
+    node.election = {master, view->epoch};
+    append_range(failovers, resolve_rival_elections(index, replicated));
+  }
+  if (has_risks()) dismiss_survivors(index, keys_->all(), observer.is_partitioned(index));
+  return failovers;
+}
+
+// Two replicas of a failed master can each win an election. The later election then replaces the
+// winner of the earlier one too, whichever has ended first. Returns each loser with its successor.
+// SOURCE: the Redis Cluster specification, "last failover wins".
+std::vector<std::pair<NodeIndex, NodeIndex>> Recorder::resolve_rival_elections(
+    NodeIndex index, const Keyspace& replicated) {
+  const WonElection own = nodes_[index].election.value();
+  std::vector<std::pair<NodeIndex, NodeIndex>> failovers;
+  for (NodeIndex rival = 0; rival < nodes_.size(); ++rival) {
+    const std::optional<WonElection>& other = nodes_[rival].election;
+    if (!other || other->master != own.master || other->epoch == own.epoch) continue;
     const auto [loser, winner] = failovers.emplace_back(
-        other->second < view->epoch ? std::pair(rival, index) : std::pair(index, rival));
+        other->epoch < own.epoch ? std::pair(rival, index) : std::pair(index, rival));
     replace_master(loser, {.successor = winner, .has_failed = true},
                    winner == index ? replicated : nodes_[winner].keys);
   }
-  if (has_risks()) dismiss_survivors(index, keys_->all(), observer.is_partitioned(index));
   return failovers;
 }
 
@@ -215,24 +241,39 @@ void Recorder::replace_master(NodeIndex master, Replacement replacement,
   if (!risk.has_failed && !risk.was_forced) return;  // The successor has first caught up.
   for (const KnownKey key : keys_->all()) {
     if (successor.unreadable.contains(key)) continue;
-    // At its promotion, a replica may itself delete the keys of a slot that its shard has lost.
-    const bool is_dropped = !successor.owns_or_imports(key) && !successor.keys.find(key);
-    for (const KeyContent& content : holder.list_losable_contents(key)) {
-      if (is_dropped && content != kKeyAbsent && replicated.holds(key, content)) {
-        if (!list_risks(key).empty()) risks_[key.index].erase(content);
-      } else if (!successor.keys.holds(key, content)) {
-        add_risk(key, content, risk);
-      }
+    add_unreplicated_risks(key, risk, replicated);
+    add_migrated_write_risks(key, risk);
+  }
+}
+
+// What the master has and its successor lacks is at risk.
+void Recorder::add_unreplicated_risks(KnownKey key, const Risk& failover,
+                                      const Keyspace& replicated) {
+  const RecordedNode& successor = nodes_[*failover.successor];
+  // At its promotion, a replica may itself delete the keys of a slot that its shard has lost. If it
+  // had received them, neither the failover nor the crash before it excuses their loss.
+  const bool is_dropped = !successor.owns_or_imports(key) && !successor.keys.find(key);
+  for (const KeyContent& content : nodes_[failover.holder].list_losable_contents(key)) {
+    if (is_dropped && content != kKeyAbsent && replicated.holds(key, content)) {
+      if (!list_risks(key).empty()) risks_[key.index].erase(content);
+    } else if (!successor.keys.holds(key, content)) {
+      add_risk(key, content, failover);
     }
-    // The master has migrated a write, which its successor has not received.
-    const KeyContents* const moved = holder.removed.find(key);
-    if (!moved || !(successor.keys.find(key) || successor.never_held.contains(key))) continue;
-    for (const KeyContent& content : *moved) {
-      const auto holds = [&](const RecordedNode& node) { return node.keys.holds(key, content); };
-      if (!holds(successor) && !list_risks(key).contains(content) &&
-          std::ranges::any_of(nodes_, holds))
-        add_risk(key, content, risk);
-    }
+  }
+}
+
+// A accepts SET k new, and migrates k to B. Its successor A1 has received neither, so it serves the
+// old value, or has never had the key. The new value is then at risk, although B has it.
+void Recorder::add_migrated_write_risks(KnownKey key, const Risk& failover) {
+  const RecordedNode& successor = nodes_[*failover.successor];
+  const KeyContents* const moved = nodes_[failover.holder].removed.find(key);
+  const bool is_behind = successor.keys.find(key) || successor.never_held.contains(key);
+  if (!moved || !is_behind) return;
+  for (const KeyContent& content : *moved) {
+    const auto holds = [&](const RecordedNode& node) { return node.keys.holds(key, content); };
+    if (!holds(successor) && !list_risks(key).contains(content) &&
+        std::ranges::any_of(nodes_, holds))
+      add_risk(key, content, failover);
   }
 }
 
@@ -243,7 +284,8 @@ Recorder::Risk Recorder::describe_failover(NodeIndex master) const {
 
 void Recorder::record_write(NodeIndex index, KnownKey key, const KeyContent& content) {
   const RecordedNode& node = nodes_[index];
-  if (!node.replacement || (!node.is_stale() && node.owns_or_imports(key))) return;
+  const bool serves_key_again = !node.is_stale() && node.owns_or_imports(key);
+  if (!node.replacement || serves_key_again) return;
   add_risk(key, content, describe_failover(index));
   if (content != kKeyAbsent && !nodes_[node.replacement->successor].keys.find(key))
     add_risk(key, kKeyExists, describe_failover(index));  // The whole key can be lost.
@@ -361,26 +403,36 @@ bool Recorder::is_destroyed(KnownKey key, const KeyContents& valid) const {
 Rating Recorder::rate_wrong_read(KnownKey key, const KeyContents& valid, bool is_nil,
                                  std::optional<NodeIndex> index,
                                  const std::set<NodeIndex>& gone) const {
-  for (const KeyContent& content : is_destroyed(key, valid) ? KeyContents() : valid) {
-    // A nil reply is excused only if the key itself was at risk, and not just its latest value.
-    Rating rating = rate_loss(key, is_nil ? KeyContent(kKeyExists) : content, gone);
-    if (!rating.excuse.empty()) return rating;
+  if (!is_destroyed(key, valid)) {
+    for (const KeyContent& content : valid) {
+      // A nil reply is excused only if the key itself was at risk, and not just its latest value.
+      Rating rating = rate_loss(key, is_nil ? KeyContent(kKeyExists) : content, gone);
+      if (!rating.excuse.empty()) return rating;
+    }
   }
-  // If another node has a valid value, the read was only stale. That can be excused if it went to a
-  // replaced master, or to a replica of that node.
-  for (NodeIndex i = 0; index && i < nodes_.size(); ++i) {
+  return index ? rate_stale_read(key, valid, is_nil, *index) : Rating();
+}
+
+// If another node has a valid value, the read was only stale. That can be excused if `reader`,
+// which has replied, is a replaced master or a replica of that node.
+Rating Recorder::rate_stale_read(KnownKey key, const KeyContents& valid, bool is_nil,
+                                 NodeIndex reader) const {
+  const RecordedNode& node = nodes_[reader];
+  for (NodeIndex i = 0; i < nodes_.size(); ++i) {
     const auto is_held = [&](const KeyContent& each) { return nodes_[i].keys.holds(key, each); };
-    const RecordedNode& node = nodes_[*index];
+    const bool is_its_replica = node.master == i;
+    const bool has_valid_value = nodes_[i].owns(key) && std::ranges::any_of(valid, is_held);
     // A replica that still has a key which its master has moved away is behind as well.
-    const bool has_moved = node.master == i && !is_nil && !nodes_[i].keys.find(key);
-    if (i == index || !((nodes_[i].owns(key) && std::ranges::any_of(valid, is_held)) || has_moved))
-      continue;
-    LossFacts facts{.key = keys_->name(key), .holder = node.name};
-    if (node.replacement && (node.is_stale() || (node.master != i && !node.owns_or_imports(key))))
-      facts = describe_risk(key, describe_failover(*index));
+    const bool has_moved_key = is_its_replica && !is_nil && !nodes_[i].keys.find(key);
+    if (i == reader || !(has_valid_value || has_moved_key)) continue;
+    // It may have learned of its replacement since its reply.
+    const bool was_replaced =
+        node.is_stale() || (node.replacement && !is_its_replica && !node.owns_or_imports(key));
+    LossFacts facts = was_replaced ? describe_risk(key, describe_failover(reader))
+                                   : LossFacts{.key = keys_->name(key), .holder = node.name};
     facts.was_unreplicated = false;
     facts.is_stale_read = true;
-    facts.replica_is_behind = node.master == i;
+    facts.replica_is_behind = is_its_replica;
     if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
   }
   return {};

@@ -67,6 +67,12 @@ struct Replacement {
   SlotRanges contested = {};  // claimed by both since the promotion
 };
 
+struct WonElection {
+  NodeIndex master = 0;       // the failed one that the winner has replaced
+  protocol::Epoch epoch = 0;  // the config epoch with which it has done so
+  auto members() const { return std::tie(master, epoch); }
+};
+
 // The last known state of a node, also after it has stopped, and its past.
 struct RecordedNode {
   std::string name;
@@ -89,8 +95,7 @@ struct RecordedNode {
   // such a copy, the crash is no excuse.
   std::map<NodeIndex, Keyspace> copies = {};
   std::optional<Replacement> replacement = {};
-  // The failed master that this one has replaced, and the config epoch with which it has done so.
-  std::optional<std::pair<NodeIndex, protocol::Epoch>> election = {};
+  std::optional<WonElection> election = {};  // that has made it a master
 
   void set_key(KnownKey key, const KeyContents* contents);  // null if it is missing
   bool is_stale() const { return replacement && replacement->is_stale; }
@@ -131,7 +136,9 @@ class Recorder {
   // Reads only the keys, and leaves the risks alone.
   void observe_keys(Observer& observer, NodeIndex node, const KnownKeys& keys);
 
-  // The events. Each takes the state that was last observed as the one before it.
+  // The events. Each takes the state that was last observed as the one before it. For a crash,
+  // call record_fault(), observe() of each replica, record_copies(), observe() of the node, and
+  // record_memory_loss(), in this order.
   void record_fault(NodeIndex node, bool is_crash);
   void record_copies(NodeIndex node);  // It crashes. Its replicas must have been observed.
   // The node loses its keys, except for those that it has `saved` and will load again.
@@ -181,7 +188,14 @@ class Recorder {
   using KeyRisks = boost::container::flat_map<KeyContent, Risk>;
 
   void record_view(NodeIndex node, const NodeView& view);
+  void detect_undone_failover(NodeIndex successor, const SlotRanges& earlier, const NodeView& view);
+  std::vector<std::pair<NodeIndex, NodeIndex>> resolve_rival_elections(NodeIndex node,
+                                                                       const Keyspace& replicated);
   void replace_master(NodeIndex master, Replacement replacement, const Keyspace& replicated);
+  void add_unreplicated_risks(KnownKey key, const Risk& failover, const Keyspace& replicated);
+  void add_migrated_write_risks(KnownKey key, const Risk& failover);
+  Rating rate_stale_read(KnownKey key, const KeyContents& valid, bool is_nil,
+                         NodeIndex reader) const;
   Risk describe_failover(NodeIndex master) const;
   LossFacts describe_risk(KnownKey key, const Risk& risk) const;
   const KeyRisks& list_risks(KnownKey key) const;

@@ -1,3 +1,14 @@
+// Tells the Recorder what happens on a running cluster. The Recorder knows only what it has been
+// asked to read, and reading is slow, so this file decides when a node is read.
+//
+// A *risk* is a crash or a failover that may have destroyed a value, and so can excuse its loss. It
+// passes once the owner of the key is seen to have the value. A master is *stale* if it has been
+// replaced, but still accepts writes. A node is read at three kinds of moment:
+//   1. Just before it becomes unreadable or drops its keys: a crash, a pause, a MIGRATE, a
+//   demotion.
+//   2. Before each command and fault while there are risks, so that a risk that has passed cannot
+//      excuse what they destroy.
+//   3. After it has acknowledged a write, to learn who has the value.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -52,7 +63,7 @@ void History::observe_keys(const KnownKeys& keys) {
     recorder_.observe_keys(observer_, node, keys);
 }
 
-// Precedes each command and fault, so that a risk that has passed cannot excuse what they destroy.
+// Dismisses the risks of `keys` that have passed. What a stale master has proves nothing.
 void History::recheck_risks(const KnownKeys& keys) {
   for (NodeIndex node = 0; recorder_.has_risks() && node < scenario.nodes.size(); ++node) {
     const KnownKeys at_risk = recorder_.list_keys_at_risk(node, keys);
@@ -110,6 +121,7 @@ void History::on_event(const NodeEvent& event) {
         recorder_.observe(observer_, node, all_keys());
         persistence_[node].rdb = {};  // A full sync replaces the file.
       }
+      // The observation above has updated its role, if it has replied.
       if (!event.master.empty() && !recorded(node).is_master)
         recorder_.record_new_master(node, index(event.master));
       return;
@@ -147,6 +159,32 @@ std::optional<KnownKeys> History::list_affected_keys(const protocol::Args& args)
   return std::nullopt;
 }
 
+// It is recorded before the reply, since the promotion may precede that.
+void History::record_failover_request(const std::string& node, bool is_forced) {
+  Request& request = requests_[index(node)];
+  // A paused node may not have executed an earlier forced failover yet, so that one still counts.
+  const bool is_pending = request.is_forced && cluster_.status(node) != sim::Status::up;
+  request = {.is_forced = is_forced || is_pending, .was_previous_forced = request.is_forced};
+  if (!is_forced) return;
+  was_disrupted_ = true;
+  recorder_.observe(observer_, index(node), all_keys());  // to know what is replicated
+}
+
+void History::observe_before_command(const std::string& node, const protocol::Args& args) {
+  const bool may_have_risks = recorded(index(node)).is_stale() || recorder_.has_risks();
+  // MIGRATE blocks a binary. If that crashes meanwhile, on_fault() cannot read its keys. Only a
+  // binary answers a query; a model node can be read at any time.
+  const bool will_block = is_call_of(args, "MIGRATE") && cluster_.query(node, {"PING"});
+  if (!may_have_risks && !will_block) return;
+  const std::optional<KnownKeys> affected = list_affected_keys(args);
+  // The keys of the previous command are read too, since its effect is visible only now.
+  KnownKeys of_both_commands = std::exchange(last_affected_, affected.value_or(KnownKeys()));
+  append_range(of_both_commands, last_affected_);
+  const KnownKeys& keys = affected ? of_both_commands : all_keys();
+  recorder_.observe(observer_, index(node), keys);
+  recheck_risks(keys);
+}
+
 void History::record_command(const std::string& node, const protocol::Args& args) {
   const std::string command = to_upper(args[0]);
   // SHUTDOWN loses what a crash would lose, unless the event `last_save` follows.
@@ -155,31 +193,11 @@ void History::record_command(const std::string& node, const protocol::Args& args
     return equals_ignore_case(arg, "maxmemory");
   };
   may_be_full_ |= command == "CONFIG" && std::ranges::any_of(args, names_limit);
-  if (is_call_of(args, "CLUSTER FAILOVER")) {
-    const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
-    // It is recorded now, since the promotion may precede the reply. A paused node may not have
-    // executed an earlier forced failover yet, so that one still counts.
-    Request& request = requests_[index(node)];
-    const bool is_pending = request.is_forced && cluster_.status(node) != sim::Status::up;
-    request = {.is_forced = is_forced || is_pending, .was_previous_forced = request.is_forced};
-    if (is_forced) was_disrupted_ = true;
-    if (is_forced) recorder_.observe(observer_, index(node), all_keys());  // as in on_fault()
-  }
+  if (is_call_of(args, "CLUSTER FAILOVER"))
+    record_failover_request(node, /*is_forced=*/args.size() > 2);  // by FORCE or TAKEOVER
   if (const SlotRanges added = list_added_slots(args); !added.empty())
     recorder_.record_repair(observer_, added);
-  // The command may remove keys, so the risks must be brought up to date before it executes.
-  const bool may_have_risks = recorded(index(node)).is_stale() || recorder_.has_risks();
-  // MIGRATE blocks the server. If it crashes in that time, on_fault() cannot read its keys.
-  // A model node, which answers no query, can be read at any time.
-  const bool will_block = command == "MIGRATE" && cluster_.query(node, {"PING"});
-  if (!may_have_risks && !will_block) return;
-  // What the previous command has done is visible only now.
-  const std::optional<KnownKeys> affected = list_affected_keys(args);
-  KnownKeys recent = std::exchange(last_affected_, affected.value_or(KnownKeys()));
-  append_range(recent, last_affected_);
-  const KnownKeys& keys = affected ? recent : all_keys();
-  recorder_.observe(observer_, index(node), keys);
-  recheck_risks(keys);
+  observe_before_command(node, args);
 }
 
 void History::record_reply(const Exchange& exchange) {
@@ -248,6 +266,7 @@ std::optional<Violation> History::check_read(const std::string& name,
   const auto rate = [&] {
     return recorder_.rate_wrong_read(key, read.valid, read.is_nil, read.node, /*gone=*/{});
   };
+  // Without an excuse so far, the rating depends on whether another node still has the value.
   if (rate().excuse.empty()) observe({key});
   read.violation.set_rating(rate());
   return read.violation;

@@ -101,6 +101,8 @@ class History final : private ClusterListener {
   const KnownKeys& all_keys() const { return values.keys.all(); }
   const RecordedNode& recorded(NodeIndex node) const { return recorder_.nodes()[node]; }
   std::optional<KnownKeys> list_affected_keys(const protocol::Args& args) const;
+  void record_failover_request(const std::string& node, bool is_forced);
+  void observe_before_command(const std::string& node, const protocol::Args& args);
   void recheck_risks(const KnownKeys& keys);
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;

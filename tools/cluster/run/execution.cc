@@ -95,6 +95,8 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
   const auto wait_until_idle = [&] {
     // Allows for a failover, and for one command that runs into its timeout of 70 s.
     const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
+    // A timed run, which is one with `traffic_`, may be a long reshard. It goes on as long as the
+    // second half of each wait has had a new command.
     const auto makes_progress = [&] {
       return traffic_ && !traffic_->has_exceeded_limit() && !actors_.is_idle() &&
              (context_.cluster.now() - actors_.last_new_command()).us <
@@ -173,7 +175,8 @@ std::optional<cluster::Evidence> Execution::observe_end(
   if (traffic_) traffic_->stop();
   if (context_.must_stop() || state == cluster::Quiescence::unknown) return std::nullopt;
   cluster::Evidence end = observe(interrupted_slots);
-  // A cluster that keeps changing can fail a check, but cannot pass one, and has no outcome.
+  // A cluster that keeps changing can fail a check, but cannot pass one. It has no outcome,
+  // which is all that a timed run is for.
   if (state == cluster::Quiescence::changing && (traffic_ || is_healthy(end))) return std::nullopt;
   sample(list_sampled_goals(history_, context_.request));
   return participants_.read_end_state(std::move(end));
@@ -201,7 +204,8 @@ RunOutcome Execution::summarize() const {
 
 RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end, const DamageNamer& name) {
   if (!end && context_.must_stop()) return summarize();
-  if (actors_.longest_command() > kSlowCommand && !context_.request.ordinary->is_model) {
+  const auto& timing = context_.request.ordinary;
+  if (timing && !timing->is_model && actors_.longest_command() > kSlowCommand) {
     RunOutcome outcome = summarize();
     outcome.unchecked = {"a command takes over " + sim::to_text(kSlowCommand) +
                          ", and only the model can keep a destination busy; omit --server"};
@@ -231,9 +235,10 @@ void Execution::record_phase(const std::string& actor) {
   const std::size_t phase = member.actor->phase();
   auto& last = phases_[actor];
   const bool is_running = static_cast<const oper::Operator&>(*member.actor).is_running();
-  const std::size_t position = is_running ? phase : SIZE_MAX;
-  if (last.first != position || (is_running && !member.sent.empty() && member.repeated_steps <= 1))
-    last = {position, context_.elapsed()};
+  const std::size_t position = is_running ? phase : SIZE_MAX;  // Its end is progress too.
+  const bool has_sent_new_command =
+      is_running && !member.sent.empty() && member.repeated_steps <= 1;
+  if (last.first != position || has_sent_new_command) last = {position, context_.elapsed()};
   if (phase >= times.size()) times.resize(phase + 1, context_.elapsed());
 }
 

@@ -11,9 +11,9 @@
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
 #include "sim/parallel/budget.h"
+#include "sim/parallel/task_result.h"
 #include "tools/servers/campaign/coverage.h"
 #include "tools/servers/campaign/failure.h"
-#include "tools/servers/campaign/task.h"
 
 namespace slotlab::run {
 namespace {
@@ -151,7 +151,7 @@ class Campaign {
   }
 
   template <class Value>
-  void propagate_error_or_stop(const TaskResult<Value>& task) {
+  void propagate_error_or_stop(const sim::TaskResult<Value>& task) {
     if (!task.error.empty()) throw InputError(task.error);
     if (task.stopped_by && !is_interrupted()) result_.stopped_by = task.stopped_by;
   }
@@ -199,7 +199,7 @@ class Campaign {
       const std::uint64_t size = std::min(wanted, groups - done);
       const sim::Budget budget =
           options_.budget.scale_time(failures_.size() > 0 ? kSearchShare : 1);
-      const auto batch = run_tasks<std::vector<RunSummary>>(
+      const auto batch = sim::run_tasks<std::vector<RunSummary>>(
           workers_, size, budget,
           [&](std::size_t i, auto& runs) { run_group(options_, first_group + done + i, runs); });
       for (const auto& task : batch) {
@@ -235,11 +235,11 @@ class Campaign {
       if (groups.empty()) return;
       context_.on_progress(fmt::format("shrinking, {} done",
                                        format_count(failures_.shrunk_runs().size(), "failure")));
-      const auto batch = run_tasks<ShrunkRun>(
+      const auto batch = sim::run_tasks<ShrunkRun>(
           workers_, groups.size(), /*budget=*/{},
           [&](std::size_t i, ShrunkRun& shrunk) { shrink(*groups[i], shrunk); });
       for (const auto& task : batch) propagate_error_or_stop(task);
-      failures_.add_shrunk_runs(map_to_vector(batch, &TaskResult<ShrunkRun>::value));
+      failures_.add_shrunk_runs(map_to_vector(batch, &sim::TaskResult<ShrunkRun>::value));
     }
   }
 

@@ -10,7 +10,7 @@
 
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
-#include "tools/servers/campaign/task.h"
+#include "sim/parallel/task_result.h"
 
 namespace slotlab::run {
 namespace {
@@ -160,7 +160,7 @@ template <class Value>
 std::vector<Value> DamageComparer::run_tasks(std::size_t count, const sim::Budget& budget,
                                              const auto& task) {
   const sim::Workers workers{options_.threads, context_.communicator, /*is_pinned=*/true};
-  return map_to_vector(run::run_tasks<Value>(workers, count, budget, task), [&](const auto& each) {
+  return map_to_vector(sim::run_tasks<Value>(workers, count, budget, task), [&](const auto& each) {
     if (!each.error.empty()) throw InputError(each.error);
     if (each.stopped_by && result_.stopped_by != sim::StopCause::interrupt)
       result_.stopped_by = each.stopped_by;

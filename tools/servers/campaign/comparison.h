@@ -52,6 +52,9 @@ struct DamageExample {
   std::map<std::string, std::string> logs = {};  // by node; untrusted
 };
 
+// The first part of the family of the runs that continue from a difference between the binaries.
+inline const std::string kContinuations = "after";
+
 // A source of runs that both binaries can execute. A seed selects the timing.
 // ERRORS: the functions throw InputError or sim::BudgetExceeded.
 class Experiment {

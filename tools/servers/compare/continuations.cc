@@ -211,8 +211,9 @@ std::vector<run::ExperimentPtr> make_continuations(const std::deque<ChangeGroup>
       const auto has_name = [&](const run::ExperimentPtr& each) { return each->plan.name == name; };
       if (std::ranges::any_of(experiments, has_name)) return;
       experiments.push_back(std::make_shared<ContinuedRun>(
-          run::Experiment::Plan{name, "after/" + group.primaries().front().mismatch.name(),
-                                runner.options().seed, /*runs=*/1, /*start=*/run->name},
+          run::Experiment::Plan{
+              name, run::kContinuations + "/" + group.primaries().front().mismatch.name(),
+              runner.options().seed, /*runs=*/1, /*start=*/run->name},
           run, event, continuation));
     };
     const scenario::Scenario cluster = make_continued_cluster(*run);

@@ -18,12 +18,14 @@ bool is_irreversible(const properties::Violation& damage) {
 }
 
 // A replay imposes these faults by withholding messages, so released servers need them injected.
+// A node that runs in the end gets a restart, which applies only if its server is still down.
 std::vector<sim::Fault> list_lasting_faults(const CheckTarget& target, const sim::SystemView& end) {
   std::vector<sim::Fault> faults;
   for (const sim::ActorId node : target.roles->nodes) {
     const std::string& name = end.system().name(node);
     const sim::Status status = end.environment().status[sim::index(node)];
-    if (status < sim::Status::down) faults.push_back({.actor = name, .recovery = true});
+    if (status == sim::Status::up || status == sim::Status::paused)
+      faults.push_back({.kind = sim::FaultKind::crash, .actor = name, .recovery = true});
     if (status == sim::Status::paused)
       faults.push_back({.kind = sim::FaultKind::pause, .actor = name});
     for (const sim::ActorId peer : target.roles->nodes) {
@@ -51,8 +53,11 @@ bool differs_in_known_nodes(const scenario::Scenario& scenario,
 
 }  // namespace
 
-// The model's continuation leaves no message in flight and no step to take, so that the servers can
-// then run by themselves.
+// How much is replayed depends on the damage:
+//   - If it is not permanent, only the run itself.
+//   - If it is a past event, also the model's continuation up to that event.
+//   - Otherwise the servers might repair it, so they must run by themselves afterwards. The whole
+//     continuation precedes that, since it leaves no message in flight and no step to take.
 Counterexample prepare_counterexample(const CheckTarget& target, std::optional<std::size_t> index,
                                       const sim::Run& run) {
   Counterexample result{target.system, run.actions, run.actions.size()};
@@ -65,10 +70,10 @@ Counterexample prepare_counterexample(const CheckTarget& target, std::optional<s
   const bool can_recover = !is_irreversible(classified->violation);
   result.system = classifier.continuation().system();
   result.actions = classified->actions;
-  result.required_events =
-      std::min(std::max(run.actions.size(), classified->shown_at), result.actions.size());
-  result.actions.resize(std::min(result.actions.size(),
-                                 result.required_events + (can_recover ? kMaxContinuedEvents : 0)));
+  const std::size_t until_damage = std::max(run.actions.size(), classified->shown_at);
+  const std::size_t wanted = until_damage + (can_recover ? kMaxContinuedEvents : 0);
+  if (result.actions.size() > wanted) result.actions.resize(wanted);
+  result.required_events = std::min(until_damage, result.actions.size());
   if (!can_recover) return result;
   // The damage may be that of another property than the violated one.
   const properties::PropertyInfo* row =

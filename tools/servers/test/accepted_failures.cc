@@ -36,25 +36,27 @@ std::string name_command(const ToolCommand& command) {
   return command.node + ":" + make_name_part(join(words, "-"));
 }
 
-// Returns "" for a trigger that only ends a pause. Unless the command `is_named`, it does not
-// matter whether it is executed.
-std::string name_trigger(serve::FaultTrigger trigger, bool is_named) {
+// Returns "" for a trigger that only ends a pause. A trigger at another command than the one in the
+// name is at one that changes nothing, so it does not matter whether that executes: its timing is
+// left out, and a dropped reply has the name of a rejected command.
+std::string name_trigger(serve::FaultTrigger trigger, bool is_at_named_command) {
   using enum serve::FaultTrigger::Timing;
   const auto* const inject = std::get_if<scenario::FaultAction>(&trigger.action);
   if (std::holds_alternative<scenario::AdvanceAction>(trigger.action) ||
       (inject && inject->fault.recovery && inject->fault.kind == sim::FaultKind::pause))
     return {};
   auto* const own = std::get_if<serve::CommandFault>(&trigger.action);
-  if (!is_named && own && own->kind == serve::CommandFault::Kind::drop_reply)
+  if (!is_at_named_command && own && own->kind == serve::CommandFault::Kind::drop_reply)
     own->kind = serve::CommandFault::Kind::reject;
   const std::string name = make_name_part(serve::format_action(trigger.action));
-  if (!is_named || trigger.timing == before) return name;
+  if (!is_at_named_command || trigger.timing == before) return name;
   return name + (trigger.timing == midway ? "-midway" : "-after");
 }
 
 std::string name_failure(const properties::Violation& violation, const TestRun& run,
                          const std::set<std::string>& earlier) {
-  // An accepted mild violation must not hide a permanent one, nor one of the protocol a bug.
+  // Accepting a mild violation must not accept a permanent one, and accepting a failure of the
+  // protocol must not accept a bug of the program. So the name has both facts.
   std::string prefix = violation.property + "/";
   if (violation.severity != sim::Severity::permanent)
     prefix.insert(0, std::string(severity_name(violation.severity)) + ":");
@@ -75,8 +77,8 @@ std::string name_fault(std::span<const serve::FaultTrigger> triggers,
   const auto rest =
       commands.subspan(std::min<std::size_t>(triggers[0].command - 1, commands.size()));
   const ToolCommand* const next = find_first_if(rest, changes_cluster);
-  auto parts =
-      map_to_vector(triggers, [&](auto& each) { return name_trigger(each, next == rest.data()); });
+  const bool is_at_next = next == rest.data();
+  auto parts = map_to_vector(triggers, [&](auto& each) { return name_trigger(each, is_at_next); });
   std::erase(parts, "");
   return join(parts, "+") + "/" + (next ? name_command(*next) : "end");
 }
@@ -87,9 +89,13 @@ std::vector<TestRun> accept_failures(std::vector<TestRun> runs, const ToolTestOp
     SIM_ASSERT(!run.plan.faults.empty());
     if (run.plan.faults.size() == 1 && !run.inapplicable.empty()) continue;  // It has had no fault.
     for (run::RunViolation& each : std::exchange(run.outcome.violations, {})) {
-      const bool fails = each.severity >= options.fail_on;
-      if (fails) run.names[each.property] = *names.insert(name_failure(each, run, names)).first;
-      const bool is_accepted = fails && contains(options.accepted, run.names.at(each.property));
+      bool is_accepted = false;
+      if (each.severity >= options.fail_on) {
+        const std::string name = name_failure(each, run, names);
+        names.insert(name);
+        run.names[each.property] = name;
+        is_accepted = contains(options.accepted, name);
+      }
       (is_accepted ? run.accepted : run.outcome.violations).push_back(std::move(each));
     }
   }

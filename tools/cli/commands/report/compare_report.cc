@@ -194,7 +194,25 @@ std::string describe_comparison_verdict(const Comparison& result) {
                      crashes == 0 ? "" : fmt::format("; both sides fail in {}", crashes));
 }
 
-// Returns the first word of the report, and the rest of its line. Damage comes before differences.
+// Adds to `differences` what the runs that judge the damage have found: nothing worse.
+std::string describe_equal_damage(const Comparison& result, const run::DamageComparison& damage,
+                                  const std::string& differences) {
+  if (damage.runs.empty()) return differences;
+  const auto is_continuation = [](const auto& family) {
+    return family.first.starts_with(run::kContinuations + "/");
+  };
+  if (std::ranges::all_of(damage.runs, is_continuation))
+    return differences + "; omit --only to learn whether the new build is worse";
+  const std::string judged =
+      fmt::format("no more damage in {}{}",
+                  format_count(damage.count_runs(), result.runs.empty() ? "run" : "further run"),
+                  damage.accepted.empty() ? "" : ", apart from the damage that you accept");
+  if (result.runs.empty()) return judged;
+  return differences + (result.status == AnalysisStatus::failed ? ", but " : ", and ") + judged;
+}
+
+// Returns the first word of the report, and the rest of its line. The first of these that applies
+// is the answer: more damage, no result, unknown damage, less damage, and then the differences.
 std::pair<std::string, std::string> describe_comparison_answer(const Comparison& result) {
   const run::DamageComparison damage = result.damage.value_or(run::DamageComparison());
   if (!damage.worse.empty()) return {"WORSE", describe_damage_finding(damage.worse.front(), true)};
@@ -212,19 +230,10 @@ std::pair<std::string, std::string> describe_comparison_answer(const Comparison&
                           (is_different ? "; " + differences + ", not yet accepted" : "")};
   }
   const bool is_same = !result.runs.empty() && damage.accepted.empty();
-  const std::string word = is_different ? "DIFFERENT" : is_same ? "SAME" : "NOT WORSE";
-  if (damage.runs.empty()) return {word, differences};
-  const auto is_continuation = [](const auto& family) {
-    return family.first.starts_with("after/");
-  };
-  if (std::ranges::all_of(damage.runs, is_continuation))
-    return {word, differences + "; omit --only to learn whether the new build is worse"};
-  const std::string judged =
-      fmt::format("no more damage in {}{}",
-                  format_count(damage.count_runs(), result.runs.empty() ? "run" : "further run"),
-                  damage.accepted.empty() ? "" : ", apart from the damage that you accept");
-  if (result.runs.empty()) return {word, judged};
-  return {word, differences + (is_different ? ", but " : ", and ") + judged};
+  return {is_different ? "DIFFERENT"
+          : is_same    ? "SAME"
+                       : "NOT WORSE",
+          describe_equal_damage(result, damage, differences)};
 }
 
 DamageInvocation describe_builds(const CompareInvocation& invocation) {
@@ -281,7 +290,8 @@ std::string format_coverage_hint(const Comparison& result) {
          "build of NEW\n";
 }
 
-std::string format_comparison_scope(const Comparison& result, const CompareInvocation& invocation) {
+// Says what each name of --accept has matched.
+std::string format_acceptances(const Comparison& result, const CompareInvocation& invocation) {
   std::string text;
   for (const Change& change : result.changes) {
     if (!change.is_accepted) continue;
@@ -301,6 +311,23 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
                       fmt::format("--accept {}{}", printable(name),
                                   lacks_checksum ? "; add the checksum, as shown above" : ""));
   }
+  return text;
+}
+
+std::string format_hint_for_incomplete_runs(const Comparison& result,
+                                            const CompareInvocation& invocation) {
+  std::vector<std::string> unaccepted;
+  for (const auto& [run, end] : result.incomplete_runs) {
+    if (!contains(invocation.accepted, run)) unaccepted.push_back(run);
+  }
+  if (result.damage) append_range(unaccepted, std::views::keys(result.damage->unchecked));
+  if (unaccepted.empty()) return "";
+  return fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
+                     printable(shell_quote(join(unaccepted, ","))));
+}
+
+std::string format_comparison_scope(const Comparison& result, const CompareInvocation& invocation) {
+  std::string text = format_acceptances(result, invocation);
   std::vector<std::string> groups;
   for (const auto& [group, count] : result.runs) {
     groups.push_back(fmt::format("{} {}", format_number(count), printable(group)));
@@ -323,15 +350,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   text += format_early_ends("Step fails: ", result.own_errors, invocation.verbose);
   text += format_early_ends("Both fail:  ", result.shared_crashes, invocation.verbose);
   text += format_early_ends("Incomplete: ", result.incomplete_runs, invocation.verbose);
-  text += format_coverage_hint(result);
-  std::vector<std::string> unaccepted;
-  for (const auto& [run, end] : result.incomplete_runs) {
-    if (!contains(invocation.accepted, run)) unaccepted.push_back(run);
-  }
-  if (result.damage) append_range(unaccepted, std::views::keys(result.damage->unchecked));
-  if (unaccepted.empty()) return text;
-  return text + fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
-                            printable(shell_quote(join(unaccepted, ","))));
+  return text + format_coverage_hint(result) + format_hint_for_incomplete_runs(result, invocation);
 }
 
 Json side_to_json(const compare::Side& side) {
@@ -392,7 +411,8 @@ std::string format_entries(const Comparison& result, const CompareInvocation& in
                                             result.new_side.binary.has_value()) +
                               "\n";
     const std::size_t later = std::min(changes.size() - shown - 1, kMaxShortEntries);
-    const std::size_t lines = count_lines(text + entry) + (later == 0 ? 0 : later + 2);
+    constexpr std::size_t kHintLines = 2;  // of "--verbose shows all", below
+    const std::size_t lines = count_lines(text + entry) + (later == 0 ? 0 : later + kHintLines);
     if (shown > 0 && !invocation.verbose && lines > max_lines) break;
     text += entry;
   }

@@ -130,7 +130,7 @@ std::string format_damage_scope(const DamageComparison& result) {
   for (const auto& [family, runs] : result.runs) groups[family.substr(0, family.find('/'))] += runs;
   const auto format_group = [](const auto& each) {
     return format_number(each.second) + " " +
-           (each.first == "after" ? "from differences" : each.first);
+           (each.first == run::kContinuations ? "from differences" : each.first);
   };
   std::string text;
   for (const auto& [name, runs] : result.accepted)

@@ -45,7 +45,7 @@ if(SLOTLAB_SANITIZE)
 endif()
 
 # Most of the time to compile a source goes into headers that all sources share. Each target is
-# therefore one translation unit, except in the preset `debug`.
+# therefore one translation unit, except in the preset `lint`.
 set(CMAKE_UNITY_BUILD ${SLOTLAB_UNITY})
 # A unit needs up to 3 GiB.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)

@@ -1,5 +1,14 @@
 # What the checker explores. tests/lint/rules.py defines the layers within each library.
 slotlab_library(slotlab_node OPTIMIZE -O2 SOURCES protocol/*.cc node/*.cc LINKS slotlab_sim)
+# The node is edited most, so in daily work an edit recompiles only its directory.
+if(CMAKE_BUILD_TYPE STREQUAL Debug)
+  get_target_property(sources slotlab_node SOURCES)
+  foreach(source IN LISTS sources)
+    cmake_path(GET source PARENT_PATH directory)
+    cmake_path(GET directory FILENAME group)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
+endif()
 slotlab_library(slotlab_actors OPTIMIZE -O2
   SOURCES operator/*.cc client/*.cc properties/*.cc textbook/*.cc
   LINKS slotlab_node)

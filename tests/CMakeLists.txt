@@ -70,7 +70,7 @@ function(slotlab_pytest name)
     --slotlab=$<TARGET_FILE:slotlab> ${ARG_ARGS})
   if(ARG_SPLIT AND NOT SLOTLAB_SANITIZE)  # The sanitizers select by another mark.
     string(REGEX REPLACE "_test$" _long_test long_name ${name})
-    slotlab_test(${long_name} "slow;long" ${command} -m long)
+    slotlab_test(${long_name} long ${command} -m long)
     list(APPEND command -m "not long")
   endif()
   slotlab_test(${name} "${ARG_LABELS}" ${command})
@@ -116,41 +116,40 @@ slotlab_test_program(stories_test UNITS story_tests
 set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories.*)
 slotlab_gtest(stories_test stories_test * LABELS sanitize)
 slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
-slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
+slotlab_gtest(sim_slow_test sim_test ${slow})
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
-slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS slow long)
-slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABELS slow long)
+slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS long)
+slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABELS long)
 # live/ registers Soak.* for each server.
 slotlab_gtest(tools_test tools_test -${slow}:Soak.* LABELS sanitize)
-slotlab_gtest(tools_slow_test tools_test ${slow} LABELS slow)
+slotlab_gtest(tools_slow_test tools_test ${slow})
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
   slotlab_gtest(sim_threads_test sim_test -${slow}:Guest*:Coordinator.*)
 endif()
-slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
-slotlab_gtest(ownership_test properties_test SlotOwnership.*
-  LABELS slow ENVIRONMENT SLOTLAB_CASES=250)
-slotlab_gtest(ownership_controls_test properties_test OwnershipControls.* LABELS slow)
+slotlab_gtest(published_counts_test models_test *Huge* LABELS huge)
+slotlab_gtest(ownership_test properties_test SlotOwnership.* ENVIRONMENT SLOTLAB_CASES=250)
+slotlab_gtest(ownership_controls_test properties_test OwnershipControls.*)
 slotlab_gtest(excuses_test properties_test Excuses*)
-slotlab_gtest(judges_test properties_test Judges.* LABELS slow ENVIRONMENT SLOTLAB_CASES=500)
+slotlab_gtest(judges_test properties_test Judges.* ENVIRONMENT SLOTLAB_CASES=500)
 slotlab_gtest(judges_huge_test properties_test Judges.*
-  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=10000)
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=10000)
 slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
-  LABELS slow long ENVIRONMENT SLOTLAB_CASES=30)
+  LABELS long ENVIRONMENT SLOTLAB_CASES=30)
 slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
-  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=500)
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=500)
 slotlab_gtest(outcomes_test properties_test Outcomes.*
-  LABELS slow long ENVIRONMENT SLOTLAB_CASES=400)
+  LABELS long ENVIRONMENT SLOTLAB_CASES=400)
 slotlab_gtest(worst_outcome_test properties_test WorstOutcome.*
-  LABELS slow long ENVIRONMENT SLOTLAB_CASES=10)
+  LABELS long ENVIRONMENT SLOTLAB_CASES=10)
 slotlab_gtest(worst_outcome_huge_test properties_test WorstOutcome.*
-  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=200)
-slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS slow long)
-slotlab_gtest(recovery_search_huge_test properties_test RecoveryHuge.* LABELS slow huge)
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=200)
+slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS long)
+slotlab_gtest(recovery_search_huge_test properties_test RecoveryHuge.* LABELS huge)
 slotlab_gtest(soundness_test properties_test
   -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*:Recovery.*
-  LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
+  LABELS long ENVIRONMENT SLOTLAB_CASES=40)
 slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*-Recovery*
-  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=100)
 
 add_subdirectory(lint)
 add_subdirectory(tools/cli)

@@ -1,10 +1,10 @@
 # Tests of the installed files. ./dev nightly release runs download_test.py.
-slotlab_pytest(install_test SPLIT LABELS slow
+slotlab_pytest(install_test SPLIT
   ARGS --build-dir=${PROJECT_BINARY_DIR} -k "not debian_package")
-slotlab_pytest(callers_sample_test FILE install_test.py LABELS slow huge
+slotlab_pytest(callers_sample_test FILE install_test.py LABELS huge
   ARGS --build-dir=${PROJECT_BINARY_DIR} -k callers_agree --scenarios=50)
 find_program(DPKG_DEB dpkg-deb)
 if(DPKG_DEB)
-  slotlab_pytest(deb_test FILE install_test.py LABELS slow long debian
+  slotlab_pytest(deb_test FILE install_test.py LABELS long debian
     ARGS --build-dir=${PROJECT_BINARY_DIR} -k debian_package)
 endif()

@@ -14,7 +14,7 @@ endif()
 # Registers a pytest file, with any further options, for the current `server`. It runs in real time,
 # and alone: servers that are starved of CPU time flag each other as failing.
 function(live_test name file)
-  slotlab_pytest(live_${name}_${release} FILE ${file} LABELS slow live realtime
+  slotlab_pytest(live_${name}_${release} FILE ${file} LABELS live realtime
     ARGS --server=${server} --tool=${tool} ${ARGN})
   set_tests_properties(live_${name}_${release} PROPERTIES RUN_SERIAL ON)
 endfunction()
@@ -23,7 +23,7 @@ endfunction()
 function(simulated_test name suite)
   if(SLOTLAB_SIMULATES_PROCESSES)
     slotlab_gtest(${name}_${release} tools_test ${suite}.*
-      LABELS slow live ${ARGN} ENVIRONMENT SLOTLAB_SERVER=${server})
+      LABELS live ${ARGN} ENVIRONMENT SLOTLAB_SERVER=${server})
   endif()
 endfunction()
 
@@ -43,12 +43,12 @@ foreach(server IN LISTS servers)
 
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")
     slotlab_gtest(live_stories_${release} stories_test *
-      LABELS slow live ENVIRONMENT SLOTLAB_SERVER=${server})
+      LABELS live ENVIRONMENT SLOTLAB_SERVER=${server})
     slotlab_gtest(live_outcomes_${release} properties_test Outcomes.*
-      LABELS slow live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
+      LABELS live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
     live_test(serve ../tools/cli/serve_server_test.py)
     slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}
-      LABELS slow live)
+      LABELS live)
   endif()
   live_test(reshard reshard_test.py)
   if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
@@ -56,9 +56,9 @@ foreach(server IN LISTS servers)
     live_test(resume_advice resume_advice_test.py)
     if(SLOTLAB_SIMULATES_PROCESSES)
       set(states FILE resume_states_test.py ARGS --server=${server} --tool=${tool})
-      slotlab_pytest(live_resume_states_${release} ${states} -k "not planted" LABELS slow live)
+      slotlab_pytest(live_resume_states_${release} ${states} -k "not planted" LABELS live)
       slotlab_pytest(live_resume_all_states_${release} ${states} --exhaustive --scenarios=200
-        LABELS slow live exhaustive)
+        LABELS live exhaustive)
     endif()
   endif()
   if(release MATCHES "^(redis-6.2.6|redis-8.8.0|valkey-9.1.0)$")
@@ -70,52 +70,52 @@ foreach(server IN LISTS servers)
 
   # Directed replay uses virtual time, so it tolerates load.
   set(replay FILE replay_test.py ARGS --server=${server} -k)
-  slotlab_pytest(live_replay_${release} ${replay} "events or dialect" LABELS slow live)
+  slotlab_pytest(live_replay_${release} ${replay} "events or dialect" LABELS live)
   if(version VERSION_GREATER_EQUAL 8.4)
-    slotlab_pytest(live_replay_atomic_${release} ${replay} atomic LABELS slow live)
+    slotlab_pytest(live_replay_atomic_${release} ${replay} atomic LABELS live)
   endif()
   if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
-    slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live exhaustive)
+    slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS live exhaustive)
   endif()
   if(SLOTLAB_SIMULATES_PROCESSES)
     set(compare FILE compare_server_test.py ARGS --server=${server} -k)
-    slotlab_pytest(live_compare_${release} ${compare} "table or sample" LABELS slow live)
-    slotlab_pytest(live_walks_${release} ${compare} thousand LABELS slow live exhaustive)
+    slotlab_pytest(live_compare_${release} ${compare} "table or sample" LABELS live)
+    slotlab_pytest(live_walks_${release} ${compare} thousand LABELS live exhaustive)
   endif()
 endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(compare_server_test ARGS -k command LABELS slow live)
-  slotlab_pytest(live_damage FILE damage_test.py LABELS slow live)
-  slotlab_pytest(live_field FILE field_test.py LABELS slow live)
-  slotlab_pytest(live_incidents FILE incidents_test.py LABELS slow live)
-  slotlab_pytest(live_needs FILE needs_test.py LABELS slow live)
-  slotlab_pytest(live_ownership FILE ownership_test.py LABELS slow live)
-  slotlab_pytest(live_docs FILE ../tools/cli/docs_test.py ARGS -k on_server LABELS slow live)
+  slotlab_pytest(compare_server_test ARGS -k command LABELS live)
+  slotlab_pytest(live_damage FILE damage_test.py LABELS live)
+  slotlab_pytest(live_field FILE field_test.py LABELS live)
+  slotlab_pytest(live_incidents FILE incidents_test.py LABELS live)
+  slotlab_pytest(live_needs FILE needs_test.py LABELS live)
+  slotlab_pytest(live_ownership FILE ownership_test.py LABELS live)
+  slotlab_pytest(live_docs FILE ../tools/cli/docs_test.py ARGS -k on_server LABELS live)
   slotlab_pytest(live_backport FILE compare_server_test.py ARGS -k backport
-    LABELS slow live exhaustive)
+    LABELS live exhaustive)
 endif()
 
 slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults"
-  LABELS slow live realtime)
+  LABELS live realtime)
 slotlab_pytest(live_runtime_faults FILE runtimes_test.py ARGS -k all_faults
-  LABELS slow live exhaustive)
+  LABELS live exhaustive)
 
 # Installs the releases that it needs.
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live exhaustive)
+  slotlab_pytest(live_regressions FILE regressions_test.py LABELS live exhaustive)
 endif()
 
 # docs/findings.md. These tests also install their releases.
 set(findings FILE findings_test.py ARGS -k)
 slotlab_pytest(findings_page_test ${findings} page_is_current)
-slotlab_pytest(live_findings_standalone ${findings} standalone LABELS slow live exhaustive)
+slotlab_pytest(live_findings_standalone ${findings} standalone LABELS live exhaustive)
 set_tests_properties(live_findings_standalone PROPERTIES RUN_SERIAL ON)
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_findings ${findings}
     "affected and (8.8.0 and (deletes or old or two-resh or step-4 or first) or 9.1.0 and resync)"
-    LABELS slow live)
-  slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
+    LABELS live)
+  slotlab_pytest(live_findings_campaign ${findings} campaign LABELS live)
   slotlab_pytest(live_findings_all ${findings} "affected or workaround or same_finding" --exhaustive
-    LABELS slow live exhaustive)
+    LABELS live exhaustive)
 endif()

@@ -467,7 +467,7 @@ operator:
         ("--crash B --between 3,4 --keys 50", ["all its keys are unreadable"]),
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
-        ("--order 1,2,3,5 --crash none --slots 0-99", ["a few of the slots, slots 0, 99"]),
+        ("--order 1,2,3,5 --crash none --slots 0-99", ["that were searched, slots 0, 99"]),
         ("--failover A --atomic --dialect valkey-9", ["data loss: an acknowledged write"]),
         ("--pause A --atomic --masters 3 --replicas 0 --verbose", ["only on A", "a reply reaches"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),

@@ -88,11 +88,19 @@ def compare_with_servers(program, server):
         yield Row(f"move {slots:,} slots of {keys} keys", "s", own.seconds, real["seconds"], 1)
 
 
+def write_six_nodes():
+    """Names the number of streams, since the two programs differ in its default."""
+    scenario = next(ROOT.glob("tests/data/ladder/4-*")).read_text()
+    path = pathlib.Path("six-nodes.yaml")
+    path.write_text(scenario + "network: {streams: 1}\n")
+    return path
+
+
 def compare_searches(program, baseline):
     for name, *args in (
         ("exhaustive, minimal model", "textbook:migrate-core/3-right-1-1-all-equal-safety"),
         ("exhaustive, full model", "network/two-streams", "--max-states", "20M"),
-        ("one delay, six nodes", next(ROOT.glob("tests/data/ladder/4-*")), "--delays", "1"),
+        ("one delay, six nodes", write_six_nodes(), "--delays", "1"),
     ):
         own, old = measure_pair(*(make_check(each, *args) for each in (program, baseline)))
         reports = [json.loads(each.output) for each in (own, old)]

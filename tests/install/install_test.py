@@ -127,11 +127,13 @@ def programs(tmp_path_factory, build_dir):
     return tmp_path / "build"
 
 
+@pytest.mark.long
 def test_consumer_finds_the_package(tmp_path, programs):
     check_api_example(tmp_path, programs / "migration_test")
     assert call(programs / "lost_update") == find_api_blocks("text")[-1]
 
 
+@pytest.mark.long
 def test_story_and_property_of_the_api_page_pass(programs):
     environment = {**os.environ, "RC_PARAMS": f"seed={SEED}"}
     assert "[  PASSED  ] 2 tests" in call(programs / "cluster_test", env=environment)

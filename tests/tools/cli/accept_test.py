@@ -77,6 +77,7 @@ def test_a_failure_without_a_fault_cannot_be_accepted(run):
     assert "cannot be accepted" in run(never_migrates, "--accept", names, status=1)
 
 
+@pytest.mark.long
 def test_a_bug_of_the_program_is_not_blamed_on_the_protocol(run):
     report = " ".join(run(IGNORES_ERROR, "--inject", "5 close", status=1).split())
     assert report.startswith("FAIL Data loss: 120 keys are lost")

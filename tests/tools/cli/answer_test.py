@@ -21,6 +21,7 @@ max-delays: 0
 
 
 # SOURCE: the documentation of CLUSTER SETSLOT; Valkey 8 replicates the command (valkey#445).
+@pytest.mark.long
 def test_crash_between_steps_4_and_5(slotlab):
     report = slotlab.json("check", *BETWEEN, status=1)
     assert (report["answer"], report["outcome"]) == ("FAIL", "outage")
@@ -28,6 +29,7 @@ def test_crash_between_steps_4_and_5(slotlab):
     assert find_violation(report)["min_delays"] == 1
 
 
+@pytest.mark.long
 def test_failure_without_a_fault_is_preferred(slotlab):
     report = slotlab.json("check", "--order", "1,2,4,5,6", status=1)
     assert report["trace"] and not any("crashes" in event for event in report["trace"])

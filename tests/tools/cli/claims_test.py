@@ -34,11 +34,13 @@ def read_coverage(slotlab, *args):
     return parts["Not proof"], parts["Method"]
 
 
+@pytest.mark.long
 def test_a_partition_can_heal_between_two_suspicions(slotlab):
     question = "--dialect valkey-9 --masters 7 --partition A --between start,1 --delays 1"
     assert check(slotlab, *question.split(), NO_TIMED_RUNS)["answer"] == "FAIL"
 
 
+@pytest.mark.long
 def test_a_proof_needs_the_nodes_that_the_reduction_drops(slotlab):
     report = check(slotlab, COLLISION, NO_TIMED_RUNS)
     assert (report["answer"], report["pruned_nodes"]) == ("FAIL", [])
@@ -127,6 +129,7 @@ def test_an_order_that_is_not_varied_rules_out_a_proof(slotlab, write_file, scen
     assert "only some orders" in default["Not proof"] or omission in default["Assumes"]
 
 
+@pytest.mark.long
 def test_two_masters_can_share_the_greatest_epoch(slotlab):
     """B then takes the slot without a new epoch, but only if the open epoch of C is lower."""
     assert check(slotlab, "tests/data/claims/shared-greatest-epoch.yaml")["answer"] == "FAIL"
@@ -165,6 +168,7 @@ check: {eventually-always: [procedure-done]}
     assert check(slotlab, path)["answer"] == "FAIL"
 
 
+@pytest.mark.long
 def test_an_added_client_can_fail_in_a_documented_way(slotlab, write_file):
     args = (write_file("""title: t
 cluster: {A: {slots: [7, anchor], keys: {7: 0}}, B: {slots: [anchor]}, C: {slots: [anchor]}}

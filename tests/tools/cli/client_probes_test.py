@@ -39,6 +39,7 @@ def make_scenario(steps, cluster="{masters: 3}"):
     ),
     ids="cancel no-MIGRATING flush keys-elsewhere steal last-slot reader DEL".split(),
 )
+@pytest.mark.long
 def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file, tmp_path, text):
     path, trace = write_file(text), tmp_path / "run.trace"
     report = slotlab.json("check", path, "--trace", trace, status=1)
@@ -84,6 +85,7 @@ def test_slot_of_an_atomic_migration_has_a_key(slotlab, write_file, step, dialec
 
 @pytest.mark.parametrize("operator", ("tool: rebalance 7.0, weights: {A: 1, B: 3}",
                                       "tool: reshard 7.0, from: [A], to: B, slots: 50"))
+@pytest.mark.long
 def test_keys_of_the_timed_runs_are_searched_too(slotlab, write_file, operator):
     """Redis does not replicate the importing state, so B1 does not serve the moved keys."""
     nodes = "A: {slots: [0-99]}, B: {slots: [100-199]}, C: {slots: [200-299]}, B1: {replica-of: B}"
@@ -104,6 +106,7 @@ def test_keys_of_a_slot_that_is_taken_without_a_migration_are_searched(slotlab, 
     assert (report["outcome"], find_violation(report)["name"]) == ("data loss", "no-key-loss")
 
 
+@pytest.mark.long
 def test_command_to_a_bystander_does_not_change_the_destination(slotlab, write_file):
     text = make_scenario([*DOCUMENTED[:-1], "to: C, send: CLUSTER SETSLOT 7 NODE A"])
     assert "B still owns" not in slotlab.output("check", write_file(text))
@@ -125,6 +128,7 @@ def test_probes_beside_other_clients_are_named_as_a_sample(slotlab, write_file):
     assert "sample" in report["assumptions"]["no-clients"]
 
 
+@pytest.mark.long
 def test_the_sample_with_a_fault_and_a_delay_reaches_a_write_after_a_failover(slotlab):
     """A1 accepts a write while the restarted A still hands the slot over. With the same command
     as a client of the scenario, a whole level finds that."""

@@ -19,6 +19,7 @@ def check(slotlab, *args):
     return json.loads(slotlab.run("check", *args, "--json").stdout)
 
 
+@pytest.mark.long
 def test_failure_on_five_masters_is_found_and_saved(slotlab, tmp_path):
     scenario, trace = tmp_path / "a.yaml", tmp_path / "a.trace"
     files = ("--out", scenario, "--trace", trace)
@@ -35,6 +36,7 @@ def test_all_clear_names_its_sizes_and_saves_the_smaller(slotlab, tmp_path):
     assert (report["answer"], report["masters"]) == ("NO FAILURE FOUND", [3])
 
 
+@pytest.mark.long
 def test_larger_cluster_moves_the_same_slots(slotlab):
     """Of five equal shares, slot 5000 would be in that of B."""
     report = slotlab.json("check", *SOURCE_CRASH, "--slots", 5000, status=1)
@@ -42,6 +44,7 @@ def test_larger_cluster_moves_the_same_slots(slotlab):
     assert "operator -> B: CLUSTER SETSLOT 5000 IMPORTING A" in report["trace"]
 
 
+@pytest.mark.long
 def test_timed_runs_have_all_nodes(timed):
     small, large = (check(timed, *HARMLESS, "--masters", n, "--runs", 1) for n in (8, 30))
     assert small["states"] == large["states"]
@@ -53,6 +56,7 @@ def test_timed_runs_have_all_nodes(timed):
     assert windows[1]["window_us"] > 2 * windows[0]["window_us"]
 
 
+@pytest.mark.long
 def test_control_with_too_few_shards_misses_the_failure(slotlab):
     """With one shard less than the reduction keeps, the bystanders are no majority."""
     reduced = check(slotlab, *SOURCE_CRASH, "--masters", 6)

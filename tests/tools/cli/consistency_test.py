@@ -228,7 +228,6 @@ def test_parts_of_each_kind_of_report_agree(slotlab, tmp_path, question):
     assert not found, "\n".join(found)
 
 
-@pytest.mark.long
 def test_parts_of_generated_reports_agree(slotlab, pytestconfig, tmp_path):
     found = []
     for seed in range(SEED, SEED + (pytestconfig.getoption("scenarios") or 4)):

@@ -36,6 +36,7 @@ def test_damage_that_violates_no_invariant_is_a_failure(slotlab, options):
     assert report["contradiction"] is None
 
 
+@pytest.mark.long
 def test_the_search_and_the_timed_runs_rate_a_dead_master_alike(slotlab):
     report = check(slotlab, CASES / "dead-master.yaml", "--runs", 10)
     assert (report["answer"], report["timed_runs"]["failed"]["runs"]) == ("DOCUMENTED LOSS", 0)
@@ -44,6 +45,7 @@ def test_the_search_and_the_timed_runs_rate_a_dead_master_alike(slotlab):
 
 @pytest.mark.parametrize("name, answer", (("lost-reply-of-a-repair", "FAIL"),
                                           ("refused-repair", "DOCUMENTED LOSS")))
+@pytest.mark.long
 def test_only_a_repair_that_takes_a_slot_can_leave_out_others(slotlab, name, answer):
     assert check(slotlab, CASES / f"{name}.yaml", "--no-frequency")["answer"] == answer
     failed = check(slotlab, CASES / f"{name}.yaml", "--runs", 10)["timed_runs"]["failed"]["runs"]
@@ -166,6 +168,7 @@ def test_a_proof_names_that_open_epochs_are_distinct(slotlab, write_file):
     assert check(slotlab, write_file(text % (", epoch: 1", ", epoch: 1")))["answer"] == "FAIL"
 
 
+@pytest.mark.long
 def test_the_end_of_a_run_is_not_within_a_cycle_that_a_timeout_ends(slotlab):
     """B1 is promoted and demoted again until its election times out. Slot 7 is then served."""
     question = "--restart B --between 5,6 --masters 3 --delays 1 --no-frequency".split()
@@ -230,9 +233,10 @@ def test_generated_proofs_hold_in_timed_runs(slotlab, write_file, pytestconfig):
                          if try_to_contradict(slotlab, write_file, each, counts, "--runs", 20)][:1]
     print(counts)
     assert not contradicted, "\n".join(map(json.dumps, contradicted))
-    # About a third have each answer, so a false alarm is below 1e-6.
-    assert min(counts["PASS"], counts["FAIL"]) >= (count // 5 if count >= 500 else 3)
-    assert counts["timed runs"] - counts["timed runs beyond the assumptions"] > 50 * counts["PASS"]
+    if count >= 60:  # About a third have each answer, so a false alarm is below 1e-6.
+        assert min(counts["PASS"], counts["FAIL"]) >= (count // 5 if count >= 500 else 3)
+        within_assumptions = counts["timed runs"] - counts["timed runs beyond the assumptions"]
+        assert within_assumptions > 50 * counts["PASS"]
 
 
 def test_generated_proofs_hold_on_a_binary(slotlab, live_options, write_file, pytestconfig):

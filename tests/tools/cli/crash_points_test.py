@@ -44,6 +44,7 @@ def list_failures(slotlab, *args):
 # SOURCE: the documentation of CLUSTER SETSLOT. Only SETSLOT NODE closes the slot on a node.
 @pytest.mark.parametrize("step, open_on", [(1, "B"), (2, "AB"), (3, "AB"), (4, "A"), (5, "")])
 @pytest.mark.no_sanitize
+@pytest.mark.long
 def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open_on):
     closed = "violated" if open_on else "holds"
     path = write_file(ABORTED_MIGRATION.format(step=step, next_step=step + 1, closed=closed))
@@ -52,6 +53,7 @@ def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open
     assert (f"stops {step},{step + 1}" in failures) == bool(open_on)
 
 
+@pytest.mark.long
 def test_a_finding_names_the_property_as_the_scenario_does(slotlab, write_file):
     path = write_file("""title: An abort leaves the slot open
 cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}}
@@ -165,6 +167,7 @@ def test_invalid_input_and_truncated_search(slotlab):
 
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
 @pytest.mark.no_sanitize
+@pytest.mark.long
 def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     """Observed on Redis 8.6.2 and 8.8.0, Valkey 9.0.3 and 9.1.0: docs/findings.md."""
     path = tmp_path / "mine.yaml"

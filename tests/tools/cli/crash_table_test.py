@@ -54,6 +54,7 @@ def test_whole_table(slotlab, args):
 
 
 @pytest.mark.no_sanitize
+@pytest.mark.long
 def test_another_outage_does_not_hide_a_slot_without_an_owner(slotlab):
     """B is a replica after its failover, so it refuses step 4. A has then given the slot up."""
     args = ("check", *WRONG_ORDER, "--failover", "B", "--between", "2,3", "--masters", 3)
@@ -76,6 +77,7 @@ def test_atomic_migration_has_a_source_and_a_destination(slotlab):
 
 
 @pytest.mark.no_sanitize
+@pytest.mark.long
 def test_the_table_explains_rarely_where_it_has_that_word(slotlab):
     def run(process):
         args = ("crash-points", "--process", process, "--delays", 0, "--runs", 20)

@@ -29,6 +29,7 @@ def default(slotlab):
     ],
     ids=lambda args: " ".join(map(str, args[:2])),
 )
+@pytest.mark.long
 def test_report_names_the_default(slotlab, default, args):
     report = json.loads(slotlab.run(args[0], "--json", *args[1:]).stdout)
     assert (report.get("dialect") or report["assumptions"]["version"]) == default

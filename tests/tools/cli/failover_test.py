@@ -124,6 +124,7 @@ def test_refused_sync_does_not_starve_gossip(slotlab, write_file):
     assert report["properties"][0]["severity"] == "transient"
 
 
+@pytest.mark.long
 def test_disabled_elections_are_not_hidden(slotlab, write_file):
     text = FOUR_NODES + A_FAILS + "servers: {max-elections: 0}\n"
     text += make_operator("to: B, send: CLUSTER SETSLOT 7 IMPORTING A")

@@ -35,6 +35,7 @@ def test_reduction_keeps_the_nodes_and_the_majority(slotlab, write_fault, target
 
 
 @pytest.mark.parametrize("option", ["--crash", "--restart", "--pause"])
+@pytest.mark.long
 def test_saved_scenario_and_trace_have_one_fault(slotlab, tmp_path, option):
     out, trace = tmp_path / "out.yaml", tmp_path / "run.trace"
     args = ["--delays", 0, "--no-frequency"]

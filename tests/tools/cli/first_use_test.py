@@ -15,6 +15,7 @@ def read_report(slotlab, *args, status):
     return split_report(slotlab.output("check", *args, "--delays", 0, status=status))
 
 
+@pytest.mark.long
 def test_story_is_that_of_a_counted_run(slotlab):
     """Over a fifth of the runs have an outage, so a false alarm is below 1e-6."""
     args = ("--restart", "B", "--keys", 50, "--runs", 60, "--seed", SEED)
@@ -102,6 +103,7 @@ def test_search_that_is_cut_off_does_not_refute_an_expected_loss(slotlab, write_
     slotlab.output("check", path, "--no-frequency", "--max-states", 2000, status=3)
 
 
+@pytest.mark.long
 def test_known_risk_is_not_hidden_by_a_milder_failure(slotlab):
     """SOURCE: the cluster specification. Replication is asynchronous, also that of MIGRATE."""
     args = ("check", "--crash", "B", "--between", "3,5", "--masters", 3, "--runs", 20)

@@ -310,6 +310,7 @@ def test_runs_that_stop_early_are_counted(slotlab):
 
 
 @pytest.mark.parametrize("server", [(), ("--server", "redis-server")], ids=["model", "on_a_binary"])
+@pytest.mark.long
 def test_a_seed_names_one_run(slotlab, tmp_path, server):
     """A sample is the sum of the runs of its seeds, and `show` displays each of them."""
     path, seeds = tmp_path / "question.yaml", range(SEED, SEED + 6)
@@ -379,6 +380,7 @@ def test_every_slot_and_key_moves(slotlab, write_file):
 
 
 @pytest.mark.parametrize("dialect", ["redis-8", "valkey-9"])
+@pytest.mark.long
 def test_an_unrelated_fault_leaves_the_window_of_another_as_it_is(slotlab, write_file, dialect):
     """On Valkey, the loss needs a crash while B waits for its replica in step 4. On Redis, a crash
     that came after the reply to that step would leave the move done."""

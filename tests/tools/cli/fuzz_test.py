@@ -81,6 +81,7 @@ def test_default_dialect_is_that_of_check(slotlab):
 
 @pytest.mark.parametrize("dialect", ("redis-3.0", "redis-8", "valkey-9"))
 @pytest.mark.no_sanitize
+@pytest.mark.long
 def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, dialect):
     args = ("fuzz", "--dialect", dialect, "--count", "200", "--runs", "1", "--events", "1")
     report = slotlab.json(*args, "--out", tmp_path, status=1)

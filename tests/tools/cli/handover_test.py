@@ -121,6 +121,7 @@ def test_only_a_node_that_has_stopped_permanently_may_be_forgotten(
 
 
 @pytest.mark.parametrize("views, status", [("", 0), ("views: {B: {unknown: [A1]}}\n", 3)])
+@pytest.mark.long
 def test_single_runs_need_fixed_members(slotlab, write_scenario, views, status):
     path = write_scenario(views, A1="replica-of: A")
     slotlab.output("show", path, "--seed", 1, status=status)

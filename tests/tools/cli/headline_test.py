@@ -32,6 +32,7 @@ def test_first_example(timed):
         ("--atomic --crash none --dialect handover", "NO FAILURE FOUND", "done"),
     ],
 )
+@pytest.mark.long
 def test_search_and_timed_runs_have_the_answer(timed, question, answer, outcome):
     args, status = ("check", *question.split(), "--masters", 3, "--delays", 0), answer == "FAIL"
     assert timed.json(*args, "--no-frequency", status=status)["answer"] == answer

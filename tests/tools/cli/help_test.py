@@ -133,6 +133,7 @@ def test_value_names_are_complete(slotlab):
     assert "--format FORMAT " in slotlab.run("show", "--help").stdout
 
 
+@pytest.mark.long
 def test_commands_with_default_options(slotlab, write_file):
     """The examples of the other commands run without added options, and learn_test has `learn`."""
     small = write_file("""title: t

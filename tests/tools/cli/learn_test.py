@@ -426,6 +426,7 @@ def test_random_requests_get_an_answer(server):
         assert "internal" not in json.loads(text).get("error", {}).get("text", ""), body
 
 
+@pytest.mark.long
 def test_learn_and_show_open_a_browser(slotlab, tmp_path):
     opened = tmp_path / "opened"
     os.mkfifo(opened)

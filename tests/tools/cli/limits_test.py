@@ -43,6 +43,7 @@ def signal_at_progress(slotlab, pattern, number, *args):
     return process.returncode, json.loads(output)
 
 
+@pytest.mark.long
 def test_time_limit_ends_a_timed_run(timed, write_file):
     path = write_file(ENDLESS_RUN)
     report = timed.json("check", path, *SHORT_SEARCH, "--max-time", "2s", status=3)

@@ -101,6 +101,7 @@ def test_an_atomic_migration_has_a_fixed_cost(slotlab, dialect, least, most):
     assert least <= runs["extent"]["duration_us"]["median"] / 1000 <= most
 
 
+@pytest.mark.long
 def test_a_paused_source_sends_no_snapshot(slotlab):
     """Otherwise it hands over when it resumes, in a fifth of the runs. Redis 8.8.0 seldom does."""
     args = "--atomic --pause A --masters 3 --delays 0 --runs 400 --traffic 100 --json".split()
@@ -184,6 +185,7 @@ def test_an_operation_ends_as_on_the_real_cluster(slotlab, name, slots):
     assert not change["not_removed"] and not change["not_joined"]
 
 
+@pytest.mark.long
 def test_a_new_shard_gets_the_slots_that_are_asked_for(slotlab, tmp_path):
     args = ("operations/add-a-shard", *THREE_SHARDS, "--slots", "5459-5462")
     change, shards = check_shards(slotlab, *args, "--out", tmp_path / "mine.yaml")
@@ -257,6 +259,7 @@ operator: {{steps: {json.dumps(steps)}}}
         assert "the work gets done" in flatten(slotlab.run("check", path, *args).stdout)
 
 
+@pytest.mark.long
 def test_a_new_replica_belongs_to_the_shard_of_its_crashed_master(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     check_shards(slotlab, "operations/add-a-shard", *THREE_SHARDS, "--slots", "0-9", "--out", path)

@@ -253,6 +253,7 @@ def test_wait_for_one_fault_opens_the_window_of_another(slotlab, write_file):
     assert '"runs_without_fault": 0' in result.stdout
 
 
+@pytest.mark.long
 def test_forget_blocks_the_election_until_its_ban_ends(slotlab, write_file):
     path = write_file(FORGET + CRASH_OF_B)
     timed = time_runs(slotlab, path)
@@ -265,6 +266,7 @@ def test_forget_blocks_the_election_until_its_ban_ends(slotlab, write_file):
     assert "forgets B1, and so cannot vote for it" in report
 
 
+@pytest.mark.long
 def test_fix_after_forget_destroys_the_shard(slotlab, write_file):
     path = write_file(FORGET + "  repair: {tool: fix 7.0, wait-for: forget}\n" + CRASH_OF_B)
     assert time_runs(slotlab, path, runs=3, status=1)["outcomes"]["data loss"]["failed"] == 3
@@ -288,6 +290,7 @@ faults: [{crash: D, restart: never, between-steps: [3, 4]}]
     assert "D1 starts no election: the master owns no slots" in report
 
 
+@pytest.mark.long
 def test_sizes_are_those_of_the_keys(slotlab, write_file, tmp_path):
     drain = "operator: {tool: rebalance 7.0, weights: {C: 0}}\n"
     saved = []

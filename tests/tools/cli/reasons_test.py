@@ -98,6 +98,7 @@ def test_finding_is_not_named_for_a_similar_failure(slotlab):
 
 
 # SOURCE: redis/redis#11312 and valkey-io/valkey#495.
+@pytest.mark.long
 def test_nil_read_is_blamed_on_a_missing_redirection(slotlab, write_file):
     path = write_file("""title: t
 cluster: {masters: 3, replicas: 1, keys: {3300: ["{b}1"]}}

@@ -185,6 +185,7 @@ timed-runs: {traffic: 0}
     assert check(slotlab, path)["timed_runs"]["outcomes"]["done"]["runs"] == 10
 
 
+@pytest.mark.long
 def test_a_second_attempt_finishes_the_procedure(slotlab, write_file):
     tool = "tool: reshard 7.0, from: A, to: B, slots: 3"
     path = write_file(f"""title: t

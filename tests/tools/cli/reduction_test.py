@@ -43,6 +43,7 @@ def test_the_whole_scenario_is_tried_if_it_may_fit(timed, write_file, keys, slot
 
 
 @pytest.mark.parametrize("keys, slots", [("0-69: 1", "0-69"), ("0-0: 2100", "0")])
+@pytest.mark.long
 def test_only_the_whole_scenario_passes(timed, write_file, keys, slots):
     path = write_file(SAFE % (keys, slots))
     report = timed.json("check", path)
@@ -161,6 +162,7 @@ def test_tool_that_moves_nothing_is_inconclusive(slotlab, write_file, text, reas
     slotlab.output("check", write_file(text + "expect: {slot-has-owner: holds}\n"))
 
 
+@pytest.mark.long
 def test_second_attempt_has_work_if_the_first_can_fail(slotlab, write_file):
     tool = "tool: rebalance 7.0, weights: {A: 2}"
     path = write_file(SIZED + f"operators: {{one: {{{tool}}}, two: {{{tool}, wait-for: one}}}}\n")

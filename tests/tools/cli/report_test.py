@@ -161,6 +161,7 @@ def test_goal_is_never_ignored(slotlab, message, args):
 # Layout.
 
 
+@pytest.mark.long
 def test_first_example_without_timed_runs(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
     assert_readable(text, 30)
@@ -210,6 +211,7 @@ def test_report_has_the_width_of_the_terminal(slotlab, columns):
     assert columns - 20 < max(map(len, text.splitlines())) <= columns
 
 
+@pytest.mark.long
 def test_summary_of_fuzz_leads_to_the_details(slotlab):
     text = slotlab.output("fuzz", "--count", 40, status=1)
     assert count_rows(text) <= 30
@@ -272,6 +274,7 @@ def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
     assert "this failure too" not in flatten(swapped) and "Found with 0 delays" in swapped
 
 
+@pytest.mark.long
 def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
     text = slotlab.output("check", "tests/data/field/new-master-not-ready.yaml").split("\n\n")[0]
     assert "can stop at step 3" in text and "CLUSTERDOWN" in text and "slot 7 open" in flatten(text)
@@ -280,6 +283,7 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
     slotlab.expect(3, "stops at step 1 with \"ERR I'm not the owner", "check", path)
 
 
+@pytest.mark.long
 def test_list_of_dialects_states_the_severity(slotlab):
     args = ("check", "--crash", "B", "--between", "4,5", "--dialect", "redis-8,redis-7.0")
     assert re.search(r"FAIL +redis-8 +outage: slot 7", slotlab.output(*args, status=1))
@@ -537,6 +541,7 @@ def test_unfinished_runs_have_a_reason(timed):
     assert re.search("unfinished 3 of 3 runs; .* a slot stays open", flatten(text))
 
 
+@pytest.mark.long
 def test_report_names_the_saved_scenario(slotlab, tmp_path):
     text = slotlab.output("check", "--crash", "B", "--out", tmp_path / "mine.yaml", status=1)
     assert text.endswith(f"To check the file, run: slotlab check {tmp_path}/mine.yaml\n")
@@ -560,6 +565,7 @@ def test_the_table_has_the_epochs_only_if_a_cause_names_them(slotlab):
 # Timed runs.
 
 
+@pytest.mark.long
 def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")

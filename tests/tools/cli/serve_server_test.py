@@ -203,6 +203,7 @@ def test_session_replays_on_the_same_binary(slotlab, serve, pytestconfig, tmp_pa
     slotlab.expect_error("not on model nodes", "show", path)
 
 
+@pytest.mark.long
 def test_delay_holds_back_replication_until_it_ends(cluster, connect):
     master = connect("A")
     cluster.clock("manual")

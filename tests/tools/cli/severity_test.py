@@ -178,6 +178,7 @@ def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotla
     assert check(slotlab, write_file(OVERFLOW_AND_CRASH))["severity"] == "permanent"
 
 
+@pytest.mark.long
 def test_stated_capacity_that_hides_a_permanent_violation_is_inconclusive(slotlab, write_file):
     text = OVERFLOW_AND_CRASH.split("check:")[0] + "network: {max-messages-in-flight: 3}\n"
     assert is_unchecked(slotlab.json("check", write_file(text), status=3), "overflows a link")

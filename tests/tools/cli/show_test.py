@@ -47,6 +47,7 @@ def test_counterexample_replays(slotlab, tmp_path):
     assert re.search(r"slot-has-owner +VIOLATED after event \d", replay.stdout)
 
 
+@pytest.mark.long
 def test_permanent_violation_is_that_of_check(slotlab, tmp_path):
     """B's other slots lack an owner only until B1 is promoted."""
     trace, fault = tmp_path / "run.trace", ("--crash", "B", "--between", "4,5")
@@ -89,7 +90,7 @@ def test_corrupt_trace_is_rejected(slotlab, tmp_path):
         [WRONG_ORDER, "--property", "views-agree"],
         [WRONG_ORDER, "--property", "crashed"],
         ["demo/wrong-order"],
-        ["order/steps-4-and-5-swapped-but-finished"],
+        pytest.param(["order/steps-4-and-5-swapped-but-finished"], marks=pytest.mark.long),
         ["redirections/moved-ask-tryagain"],
     ],
     ids=" ".join,

@@ -147,7 +147,7 @@ Result run_test(const std::string& kind, const Json& test, Progress& progress) {
     const std::string run = test;
     const compare::Comparison result = compare::compare_sides(
         {.old_side = {.recordings = {load_cached(run)}}, .new_side = {}, .only = run});
-    return result.status == Status::passed ? kPassed : kFailed;
+    return result.status == AnalysisStatus::passed ? kPassed : kFailed;
   }
   testing::GTEST_FLAG(filter) = test.get<std::string>();
   testing::GTEST_FLAG(catch_exceptions) = false;

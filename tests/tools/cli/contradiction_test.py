@@ -225,6 +225,22 @@ def try_to_contradict(slotlab, write_file, scenario, counts, *options):
     return report["answer"] == "FAIL" and (not contradiction or contradiction["within_assumptions"])
 
 
+def count_runs_within_assumptions(counts):
+    return counts["timed runs"] - counts["timed runs beyond the assumptions"]
+
+
+def test_a_few_proofs_hold(slotlab, write_file):
+    """The start of the next test's sample, up to the fewest timed runs which that test accepts."""
+    counts = collections.Counter()
+    for variants in itertools.islice(generate_proofs(slotlab, write_file, counts), 60):
+        for each in variants:
+            assert not try_to_contradict(slotlab, write_file, each, counts, "--runs", 20), each
+        if count_runs_within_assumptions(counts) > 150:
+            return
+    pytest.fail(f"too few timed runs have tested a proof: {counts}")
+
+
+@pytest.mark.long
 def test_generated_proofs_hold_in_timed_runs(slotlab, write_file, pytestconfig):
     count, counts = pytestconfig.getoption("scenarios") or 60, collections.Counter()
     contradicted = []
@@ -233,10 +249,9 @@ def test_generated_proofs_hold_in_timed_runs(slotlab, write_file, pytestconfig):
                          if try_to_contradict(slotlab, write_file, each, counts, "--runs", 20)][:1]
     print(counts)
     assert not contradicted, "\n".join(map(json.dumps, contradicted))
-    if count >= 60:  # About a third have each answer, so a false alarm is below 1e-6.
-        assert min(counts["PASS"], counts["FAIL"]) >= (count // 5 if count >= 500 else 3)
-        within_assumptions = counts["timed runs"] - counts["timed runs beyond the assumptions"]
-        assert within_assumptions > 50 * counts["PASS"]
+    # About a third have each answer, so a false alarm is below 1e-6.
+    assert min(counts["PASS"], counts["FAIL"]) >= (count // 5 if count >= 500 else 3)
+    assert count_runs_within_assumptions(counts) > 50 * counts["PASS"]
 
 
 def test_generated_proofs_hold_on_a_binary(slotlab, live_options, write_file, pytestconfig):

@@ -153,11 +153,18 @@ def check_worst_outcome(reports):
 
 
 def check_needs(reports):
-    """A failure that only the search has found says what it needs."""
+    """A failure that only the search has found says what it needs. It may leave races to
+    --verbose, and then says how many."""
     for each in reports.examples:
         assert each["source"] != "search" or each["needs"] is not None or not each["failure"]
     if reports.told and reports.told["source"] == "search" and reports.told["failure"]:
-        assert all(need["text"] in reports.parts["Needs"] for need in reports.told["needs"])
+        needs, text = reports.told["needs"], reports.parts["Needs"]
+        shown = len(needs) - add_numbers(r"--verbose has (\d+) more races", text)
+        assert all(need["text"] in text for need in needs[:shown])
+        if omitted := needs[shown:]:
+            assert text.count("A race:") == [need["kind"] for need in needs[:shown]].count("race")
+            verbose = flatten(reports.slotlab.run("check", *reports.args, "--verbose").stdout)
+            assert all(need["kind"] == "race" and need["text"] in verbose for need in omitted)
     else:
         assert "Needs" not in reports.parts
 
@@ -218,6 +225,7 @@ def list_disagreements(slotlab, args, directory):
 @pytest.mark.parametrize("question", (
     "--crash B --delays 0",  # several outcomes, and a safer method
     "--crash B --between 4,5 --delays 1 --runs 2 --max-states 30k",  # a run of the search
+    "--restart A --between 1,2 --dialect valkey-9 --delays 1",  # one with many races
     "--abort --delays 0",
     "--crash A --replicas 0 --delays 0",
     "--crash C --max-depth 2",

@@ -162,7 +162,8 @@ def check_needs(reports):
         shown = len(needs) - add_numbers(r"--verbose has (\d+) more races", text)
         assert all(need["text"] in text for need in needs[:shown])
         if omitted := needs[shown:]:
-            assert text.count("A race:") == [need["kind"] for need in needs[:shown]].count("race")
+            races = [need["kind"] for need in needs[:shown]].count("race")
+            assert text.count("A race:") == races > 0
             verbose = flatten(reports.slotlab.run("check", *reports.args, "--verbose").stdout)
             assert all(need["kind"] == "race" and need["text"] in verbose for need in omitted)
     else:

@@ -11,6 +11,12 @@
 namespace slotlab::generators {
 namespace {
 
+// A delay makes messages late. After half the node timeout of 15 s, a server drops a silent link,
+// and that would be a partition: a second fault.
+constexpr std::size_t kLongestDelayMs = 7'000;
+// A command that takes longer during a delay is waiting for the held messages, as MIGRATE does.
+constexpr std::size_t kPromptReplyMs = 100;
+
 class ScheduledRun {
  public:
   ScheduledRun(const ClusterCase& input, bool permits_delays)
@@ -53,8 +59,15 @@ class ScheduledRun {
     return name_target(fault) + " " + name_node(case_, fault.node + 1);
   }
 
+  // A delay that reaches its limit ends on the way.
   void advance(std::size_t ms) {
+    if (!held_nodes_.empty() && ms >= delay_left_ms_) {
+      ms -= delay_left_ms_;
+      nodes_.run(fmt::format("advance {}ms", delay_left_ms_));
+      while (!held_nodes_.empty()) end_delay(held_nodes_.back());
+    }
     if (ms > 0) nodes_.run(fmt::format("advance {}ms", ms));
+    charge_delay(ms);
   }
 
   // Executes a command, a fault or the end of one. This is the meaning of "no delay".
@@ -63,20 +76,34 @@ class ScheduledRun {
     return nodes_.run(permits_delays_ ? step : "drain; " + step);
   }
 
-  bool is_delayed(const FaultCase& fault) const {
-    return permits_delays_ && fault.timing.follows_delay;
-  }
   void begin_delay(const FaultCase& fault) {
-    if (!is_delayed(fault)) return;
+    if (!permits_delays_ || !fault.timing.follows_delay) return;
     nodes_.run("hold " + name_target(fault) + " any");
+    held_nodes_.push_back(name_target(fault));
+    delay_left_ms_ = kLongestDelayMs;
     result_.has_delay = true;
+  }
+  void charge_delay(std::size_t ms) { delay_left_ms_ -= std::min(ms, delay_left_ms_); }
+  void end_delay(std::string node) {
+    if (std::erase(held_nodes_, node) > 0) nodes_.run("release " + node + " any");
+  }
+
+  // Returns the reply, or "" if none comes.
+  std::string call(const std::string& node, const std::string& command) {
+    if (held_nodes_.empty()) return act(fmt::format("try {}> {}", node, command));
+    act(fmt::format("try {}/&late> {}", node, command));
+    const std::string reply =
+        nodes_.run(fmt::format("try reply &late within {}ms", kPromptReplyMs));
+    charge_delay(kPromptReplyMs);
+    if (!reply.empty()) return reply;
+    advance(delay_left_ms_);
+    return nodes_.run(fmt::format("try reply &late within {}ms", oper::MigrateKeys{}.timeout_ms));
   }
 
   void inject(const FaultCase& fault) {
     const std::string node = name_target(fault);
     // The messages of a node that never returns stay held, as if they were lost with its host.
-    if (is_delayed(fault) && fault.kind != Kind::permanent_crash)
-      nodes_.run("release " + node + " any");
+    if (fault.kind != Kind::permanent_crash) end_delay(node);
     if (!has_stopped_.empty() && !has_stopped_[0] && list_steps(case_, 0).size() > 1)
       result_.steps_before_faults.insert(fault.timing.after_step);
     switch (fault.kind) {
@@ -87,6 +114,7 @@ class ScheduledRun {
         break;
       case Kind::permanent_crash:
         act("crash " + node + " forever");
+        std::erase(held_nodes_, node);
         lost_nodes_.push_back(node);
         break;
       case Kind::pause:
@@ -140,7 +168,7 @@ class ScheduledRun {
                             name_node(case_, case_.destination(case_.migrations[migration])),
                             oper::MigrateKeys{}.timeout_ms, key);
     }
-    const std::string reply = act(fmt::format("try {}> {}", step.receiver, command));
+    const std::string reply = call(step.receiver, command);
     if (reply.empty()) throw Error("a running node has not replied\n" + nodes_.story());
     return reply == "OK" || reply == "NOKEY";
   }
@@ -173,6 +201,8 @@ class ScheduledRun {
   std::vector<bool> has_stopped_;  // by migration
   std::vector<ActiveFault> active_faults_;
   std::vector<std::string> lost_nodes_;
+  std::vector<std::string> held_nodes_;  // running nodes whose messages are delayed
+  std::size_t delay_left_ms_ = 0;
   int replies_to_drop_ = 0;  // to the first operator
   CaseResult result_;
 };

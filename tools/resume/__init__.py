@@ -12,7 +12,10 @@ is deleted only while it is unchanged since its value was saved.
   repair                 one run, and its exit status
   inspection             collects the nodes' replies in a Snapshot
   moves, plan            pure functions that find the moves, their obstacles and their steps
+  former_masters         finds the replaced destinations that can undo their failover
+  transfer               finds the port for MIGRATE, and the keys that a destination cannot read
   steps, keys            execute the plan
+  backup                 the files of saved keys
   verification           decides whether the repair is complete
   dead_masters           advice for a shard whose master is down
   stray_keys             finds keys outside a master's slots, with advice

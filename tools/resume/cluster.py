@@ -8,7 +8,7 @@ import time
 
 import redis
 
-from .text import Stop, report_paragraphs
+from .text import Stop, describe_error, report_paragraphs
 from .views import (ELECTION_SECONDS, RUNNING, Absence, Snapshot, View, find_instability,
                     parse_info, parse_view)
 
@@ -66,10 +66,14 @@ def format_name(command):
 
 
 class CommandError(Stop):
-    """A node has replied an error, or nothing. `error` is the exception of redis-py."""
+    """A node has replied an error, or nothing. `error` is the exception of redis-py.
 
-    def __init__(self, name, command, error):
-        super().__init__(f"{name} has failed at {format_name(command)}: {error}",
+    That can have the password, so it is neither printed nor chained, which a traceback would show.
+    """
+
+    def __init__(self, cluster, node, command, error):
+        text = describe_error(error, cluster.options.password)
+        super().__init__(f"{cluster.name(node)} has failed at {format_name(command)}: {text}",
                          "Remove the cause.")
         self.error = error
         # Newer versions of redis-py turn these two codes into classes.
@@ -112,18 +116,18 @@ class Cluster:
         try:
             return connection, connection.read_view()
         except redis.RedisError as error:
-            raise Stop(f"Cannot read CLUSTER NODES from {host}:{port}: {error}",
+            raise Stop(f"Cannot read CLUSTER NODES from {host}:{port}: "
+                       + describe_error(error, self.options.password),
                        "Check the address, the credentials and the TLS options. If that node is "
-                       "down, name another.") from error
+                       "down, name another.") from None
 
     def name(self, node):
         return "%s:%d" % self.addresses[node]
 
     def call_all(self, node, commands, database=None, seconds=None, may_fail=False):
         """Raises CommandError if the node does not reply or, without may_fail, replies an error."""
-        name = self.name(node)
         if not (connection := self.connections.get(node)):
-            raise Stop(f"{name} {self.absent[node].value}.")
+            raise Stop(f"{self.name(node)} {self.absent[node].value}.")
         if database not in (None, connection.selected):
             self.call(node, "SELECT", database)
             connection.selected = database
@@ -134,10 +138,10 @@ class Cluster:
             self.absent[node] = Absence.SILENT
             if isinstance(error, Stop):
                 raise
-            raise CommandError(name, commands[-1], error) from error
+            raise CommandError(self, node, commands[-1], error) from None
         for command, reply in zip(commands, replies):
             if isinstance(reply, Exception) and not may_fail:
-                raise CommandError(name, command, reply)
+                raise CommandError(self, node, command, reply)
         return replies
 
     def call(self, node, *command, **options):
@@ -148,7 +152,7 @@ class Cluster:
         replies = self.call_all(node, [("MULTI",), *commands, ("EXEC",)], database)[-1]
         for command, reply in zip(commands, replies):
             if isinstance(reply, Exception):
-                raise CommandError(self.name(node), command, reply)
+                raise CommandError(self, node, command, reply)
         return replies
 
     def read_info(self, node, section):

@@ -9,8 +9,9 @@ from dataclasses import dataclass
 
 from redis.crc import key_slot
 
-from .inspection import read_infos, read_shards
+from .inspection import read_infos
 from .text import GUIDE
+from .transfer import read_shards
 from .views import CHECK_LINKS, Absence, count_keys, get_product, was_promoted
 
 CLOCK_TOLERANCE = 1  # s. A replica reports whole seconds since it lost its link.
@@ -212,7 +213,7 @@ def advise_promotion(snapshot, master, replicas, heir):
         f"an offset above {get_offset(info)}:",
         [f"$ {get_product(info)}-check-rdb COPY/SNAPSHOT.rdb | grep repl-offset"],
         f"4. If it has saved no later writes, promote {snapshot.name(heir)}, and run this program "
-        "again. Do not start the old master with its files afterwards.",
+        f"again with --gone {snapshot.address(master)}. Never start that node with its files.",
         [snapshot.format_command(heir, "CLUSTER FAILOVER TAKEOVER")],
         *following * bool(others),
         *advise_start(snapshot, master, "Only if it has saved later writes")]
@@ -231,7 +232,7 @@ def advise_comparison(snapshot, master):
         + " Repeat --scan with -n for each other database." * (product == "valkey"),
         [f'$ {product}-server --port 7777 --bind 127.0.0.1 --save "" --dir COPY --appendonly yes &',
          f"$ {cli} INFO keyspace",
-         f"$ {cli} --scan | sort | tee COPY.keys | wc -l",
+         f"$ {cli} --no-raw --scan | sort | tee COPY.keys | wc -l",
          f"$ {cli} SHUTDOWN NOSAVE"],
         "4. Check that each list has as many keys as you expect from INFO and from the size of the "
         "files. Compare the lists, and the values of some keys that clients write often. If the "

@@ -9,17 +9,10 @@ from .keys import read_sizes
 from .moves import check_failed_shards, find_free_memory
 from .options import parse_address
 from .text import Stop
-from .views import SlotSize, count_keys, hides_keys, is_at_least, parse_map
+from .transfer import read_ports, read_shards, read_size_limits
+from .views import RUNNING, SlotSize, Snapshot, count_keys, hides_keys, is_at_least
 
 MAX_LISTED_KEYS = 100_000  # per node, slot and database; more would block the server
-
-
-def read_shards(cluster, node):
-    """Returns the fields of each node of each shard, or None before Redis 7.0."""
-    reply = cluster.call(node, "CLUSTER", "SHARDS", may_fail=True)
-    if isinstance(reply, Exception):
-        return None
-    return [[*map(parse_map, parse_map(shard)["nodes"])] for shard in reply]
 
 
 def read_infos(cluster, snapshot):
@@ -37,12 +30,15 @@ def read_infos(cluster, snapshot):
 
 
 def read_settings(cluster, snapshot):
-    """Sets Snapshot.node_timeout and Snapshot.min_replicas."""
-    if timeout := cluster.read_setting(next(iter(snapshot.views)), "cluster-node-timeout"):
-        snapshot.node_timeout = int(timeout)
+    """Sets the members of a Snapshot that come from CONFIG GET."""
+    masters = snapshot.list_masters()
+    timeouts = [cluster.read_setting(master, "cluster-node-timeout") for master in masters]
+    snapshot.node_timeout = min(map(int, filter(None, timeouts)), default=None)
+    snapshot.size_limits = {master: read_size_limits(cluster, master) for master in masters}
+    snapshot.ports = {master: read_ports(cluster, snapshot, master) for master in masters}
     snapshot.min_replicas = {
         master: int(cluster.read_setting(master, "min-replicas-to-write") or 1)
-        for master in snapshot.list_masters() if "min_slaves_good_slaves" in snapshot.infos[master]}
+        for master in masters if "min_slaves_good_slaves" in snapshot.infos[master]}
 
 
 def read_keys(cluster, snapshot, slots):
@@ -82,12 +78,19 @@ def read_hidden_keys(cluster, snapshot):
     return keys
 
 
+def may_exceed_limit(snapshot: Snapshot, owner: str, master: str) -> bool:
+    """Returns whether the size of the owner's keys can matter to another master."""
+    used = int(snapshot.infos[owner].get("used_memory", 0))
+    return (find_free_memory(snapshot.infos[master]) is not None
+            or any(limit < used for limit in snapshot.size_limits[master].values()))
+
+
 def read_slot_sizes(cluster, snapshot, slots):
     """Returns Snapshot.sizes. Keys of unknown size count only when they move."""
     sizes = {}
     for slot in slots:
-        if not (owner := snapshot.find_claimant(slot)) or all(
-                find_free_memory(snapshot.infos[master]) is None
+        if not (owner := snapshot.find_claimant(slot)) or not any(
+                may_exceed_limit(snapshot, owner, master)
                 for master in snapshot.list_masters() if master != owner):
             continue
         size = sizes[slot] = SlotSize()
@@ -119,6 +122,16 @@ def find_requests(cluster, snapshot):
     return requests
 
 
+def find_gone_nodes(snapshot: Snapshot, texts: list) -> set:
+    """Returns the IDs of the nodes that --gone names."""
+    down = {node for node, absence in snapshot.absent.items() if absence not in RUNNING}
+    named = [{node for node in down if text in (node, snapshot.address(node))} for text in texts]
+    if not all(named):
+        raise Stop("--gone must name a node that is down.",
+                   f"Those are {snapshot.names(down)}." if down else "No node is down, so omit it.")
+    return set().union(*named)
+
+
 def inspect(cluster):
     """Returns a Snapshot with the keys of the interrupted and the requested slots, and requests."""
 
@@ -132,6 +145,7 @@ def inspect(cluster):
         read_settings(cluster, snapshot)
         check_failed_shards(snapshot)
         requests = find_requests(cluster, snapshot)
+        snapshot.gone = find_gone_nodes(snapshot, cluster.options.gone)
         slots = sorted({*snapshot.list_interrupted_slots(), *requests})
         snapshot.keys = read_keys(cluster, snapshot, slots)
         snapshot.sizes = read_slot_sizes(cluster, snapshot, slots)

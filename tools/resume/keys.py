@@ -5,29 +5,37 @@ change a value that is newer than the checks before it. MIGRATE is sent without 
 is deleted in a transaction that fails if the key has changed since it was saved.
 """
 
+from __future__ import annotations
+
 import collections
-import os
-import tempfile
 import time
 from dataclasses import dataclass
 
-from .cluster import REPLY_SECONDS, TRANSFER_SECONDS, CommandError
+from .backup import Backup, KeyFile
+from .cluster import TRANSFER_SECONDS, Cluster, CommandError
 from .moves import BYTES_PER_MIGRATE, Move, advise_on_maxmemory, estimate_memory, find_free_memory
-from .text import Stop, format_count, format_key, quote, report
+from .text import Stop, format_count, format_key, report
 from .views import Node, SlotSize, count_keys
 
 KEYS_PER_BATCH = 1000  # listed at a time
+EXPIRY_TOLERANCE = 0.5  # s. MIGRATE sends a relative TTL, so the expiry of a copy is a bit later.
 
-Copy = collections.namedtuple("Copy", "ttl payload")  # the replies to PTTL and DUMP
+# The replies to PTTL and DUMP, and the time of the request on this program's clock.
+Copy = collections.namedtuple("Copy", "ttl payload time")
 
+# The first byte of a payload is its RDB type. A command shows all of a value only for the types
+# listed here, and not for a stream, a module's type or one that a later server adds, such as a set
+# whose members expire. SOURCE: src/rdb.h of Redis 8.8 and Valkey 9.1.
+HASHES_WITH_EXPIRIES = (22, 24, 25)
 # By type: a command that reads a value, its further arguments, and the result in a fixed order.
-READERS = {
-    b"string": ("GET", (), bytes),
-    b"list": ("LRANGE", (0, -1), list),
-    b"set": ("SMEMBERS", (), set),
-    b"zset": ("ZRANGE", (0, -1, "WITHSCORES"), list),
-    b"hash": ("HGETALL", (), lambda reply: dict(zip(reply[::2], reply[1::2]))),
-}
+READERS = {rdb_type: reader for rdb_types, reader in [
+    ((0,), ("GET", (), bytes)),
+    ((1, 10, 14, 18), ("LRANGE", (0, -1), list)),
+    ((2, 11, 20), ("SMEMBERS", (), set)),
+    ((3, 5, 12, 17), ("ZRANGE", (0, -1, "WITHSCORES"), list)),
+    ((4, 13, 16, *HASHES_WITH_EXPIRIES),
+     ("HGETALL", (), lambda reply: dict(zip(reply[::2], reply[1::2])))),
+] for rdb_type in rdb_types}
 
 
 def ask(cluster, node, database, commands, may_fail=False):
@@ -39,7 +47,7 @@ def ask(cluster, node, database, commands, may_fail=False):
     replies = cluster.call_all(node, pipeline, database, TRANSFER_SECONDS, may_fail=True)
     for command, reply in zip(pipeline, replies):
         if isinstance(reply, Exception):
-            failure = CommandError(cluster.name(node), command, reply)
+            failure = CommandError(cluster, node, command, reply)
             if may_fail or failure.code == "ASK":
                 return None
             raise failure
@@ -52,23 +60,37 @@ def has_key(cluster, node, database, key):
 
 def read_copy(cluster, node, database, key, may_fail=False):
     """Returns None if the node lacks the key."""
+    now = time.monotonic()
     replies = ask(cluster, node, database, [("PTTL", key), ("DUMP", key)], may_fail)
-    return Copy(*replies) if replies and replies[1] is not None else None
+    return Copy(*replies, now) if replies and replies[1] is not None else None
 
 
-def read_value(cluster, node, database, key):
-    """Returns the type and the value, or None if they cannot be read."""
-    (kind,) = ask(cluster, node, database, [("TYPE", key)], may_fail=True) or [None]
-    if kind not in READERS:
+def read_value(cluster, node, database, key, rdb_type):
+    """Returns all that a key has except for its TTL, or None if some of that cannot be read."""
+    if rdb_type not in READERS:
         return None
-    name, arguments, normalize = READERS[kind]
+    name, arguments, normalize = READERS[rdb_type]
     (reply,) = ask(cluster, node, database, [(name, key, *arguments)], may_fail=True) or [None]
-    return None if reply is None else (kind, normalize(reply))
+    if reply is None:
+        return None
+    value, expiries = normalize(reply), {}
+    if rdb_type in HASHES_WITH_EXPIRIES:
+        command = ("HPEXPIRETIME", key, b"FIELDS", len(value), *value)
+        if not (replies := ask(cluster, node, database, [command], may_fail=True)):
+            return None
+        expiries = {field: ms for field, ms in zip(value, replies[0]) if ms != -1}
+    return name, value, expiries
+
+
+def expire_together(first: Copy, second: Copy) -> bool:
+    if first.ttl < 0 or second.ttl < 0:
+        return first.ttl == second.ttl
+    return abs((first.ttl - second.ttl) / 1000 + first.time - second.time) <= EXPIRY_TOLERANCE
 
 
 def are_equal(cluster, move, database, key, first, second):
-    """Returns whether the two copies of a key are known to have the same value and expiry."""
-    if (first.ttl < 0) != (second.ttl < 0) or abs(first.ttl - second.ttl) > 1000 * REPLY_SECONDS:
+    """Returns whether the source's copy of a key and the destination's are known to be the same."""
+    if not expire_together(first, second):
         return False
     if first.payload == second.payload:
         return True
@@ -76,8 +98,9 @@ def are_equal(cluster, move, database, key, first, second):
     shorter, longer = sorted([len(first.payload), len(second.payload)])
     if longer > max(2 * shorter, BYTES_PER_MIGRATE):
         return False
-    value = read_value(cluster, move.source, database, key)
-    return value is not None and value == read_value(cluster, move.destination, database, key)
+    value = read_value(cluster, move.source, database, key, first.payload[0])
+    return value is not None and value == read_value(cluster, move.destination, database, key,
+                                                     second.payload[0])
 
 
 def measure(key):
@@ -129,68 +152,21 @@ def group_by_size(keys, sizes):
     return groups
 
 
-class KeyFile:
-    """A new file in the working directory, with redis-cli commands that restore keys."""
-
-    def __init__(self, prefix, purpose):
-        self.prefix, self.purpose = prefix, purpose
-        self.path, self.file, self.database = None, None, None
-        self.keys = set()  # of the database and the name
-
-    def create(self):
-        # mkstemp() opens no existing file, and only its owner can read the new one.
-        prefix = self.prefix + time.strftime("-%Y%m%d-%H%M%S-")
-        descriptor, self.path = tempfile.mkstemp(prefix=prefix, suffix=".redis", dir=os.getcwd())
-        self.file = open(descriptor, "w", encoding="ascii")
-        directory = os.open(".", os.O_RDONLY)
-        os.fsync(directory)
-        os.close(directory)
-        report(f"    saving {self.purpose} in {self.path}")
-
-    def add(self, database, key, copy):
-        if not self.file:
-            self.create()
-        if database != self.database:
-            self.file.write(f"SELECT {database}\n")
-            self.database = database
-        ttl = 0 if copy.ttl == -1 else max(copy.ttl, 1)  # For RESTORE, 0 means no expiry.
-        self.file.write(f"RESTORE {quote(key)} {ttl} {quote(copy.payload)} REPLACE\n")
-        self.keys.add((database, key))
-
-    def sync(self):
-        if self.file:
-            self.file.flush()
-            os.fsync(self.file.fileno())
-
-    def remove(self):
-        if self.file:
-            self.file.close()
-            os.remove(self.path)
-            self.path, self.file = None, None
-
-
-class Backup:
-    """The destination's copies that were deleted."""
-
-    def __init__(self):
-        self.replaced = KeyFile("replaced-keys", "the destination's values")
-        # These are needed only if the source fails before it has sent its own copy.
-        self.duplicates = KeyFile("duplicate-keys", "equal copies, until the repair is verified,")
-
-
 @dataclass
 class MoveKeys:
     """A step of the plan; see steps.py."""
 
     move: Move
     target: Node  # the destination in the view of the source, which has to connect to it
+    ports: list  # its port for MIGRATE, or both of its ports if the source hides tls-cluster
     timeout: int  # ms
     evictions: int = None  # the destination's count when this step began
     is_change = True
 
     def describe(self, snapshot):
-        return (snapshot.format_command(self.move.source, "MIGRATE", self.target.host,
-                                        self.target.port, '"" 0', self.timeout, "KEYS ...")
+        port = "-OR-".join(map(str, self.ports or [self.target.port]))
+        return (snapshot.format_command(self.move.source, "MIGRATE", self.target.host, port,
+                                        '"" 0', self.timeout, "KEYS ...")
                 + f"  # all of slot {self.move.slot}, in each database")
 
     def run(self, cluster, backup):
@@ -217,22 +193,32 @@ class MoveKeys:
 
     def migrate(self, cluster, database, keys):
         """Returns the keys of each MIGRATE that has left a key because the destination has it."""
-        source, user, password = self.move.source, cluster.options.user, cluster.options.password
-        auth = () if password is None else (b"AUTH2", user, password) if user else (
-            b"AUTH", password)
-        refused, has_limit = [], True
+        source, refused, has_limit = self.move.source, [], True
         for group, size in group_by_size(keys, read_sizes(cluster, source, database, keys)):
             has_limit = has_limit and self.check_memory(cluster, size)
-            try:
-                cluster.call(source, "MIGRATE", self.target.host, self.target.port, b"", database,
-                             self.timeout, *auth, b"KEYS", *group, seconds=TRANSFER_SECONDS)
-            except CommandError as failure:
-                if failure.code == "IOERR":
-                    raise failure.advise(*self.advise_on_timeout()) from failure
-                if "BUSYKEY" not in str(failure.error):
-                    raise
+            if not self.send(cluster, database, group):
                 refused += group
         return refused
+
+    def send(self, cluster: Cluster, database: int, keys: list) -> bool:
+        """Sends MIGRATE. Returns False if the destination has one of the keys."""
+        user, password = cluster.options.user, cluster.options.password
+        auth = () if password is None else (b"AUTH2", user, password) if user else (
+            b"AUTH", password)
+        while True:
+            port, *others = self.ports or [self.target.port]
+            try:
+                cluster.call(self.move.source, "MIGRATE", self.target.host, port, b"", database,
+                             self.timeout, *auth, b"KEYS", *keys, seconds=TRANSFER_SECONDS)
+                return True
+            except CommandError as failure:
+                if "BUSYKEY" in str(failure.error):
+                    return False
+                if failure.code != "IOERR":
+                    raise
+                if not others:
+                    raise failure.advise(*self.advise_on_timeout()) from failure
+                self.ports = others
 
     def advise_on_timeout(self):
         return [f"Check that it can connect to that address. If so, a key needs more than "
@@ -262,32 +248,36 @@ class MoveKeys:
 
     def delete_copies(self, cluster, backup, database, keys):
         """Deletes the destination's copy of those keys that both sides have, unless one changes."""
-        source, destination, saved = self.move.source, self.move.destination, []
-        for key in keys:
-            if not has_key(cluster, source, database, key):
-                continue  # It has moved, and clients may be writing to it.
-            if advice := find_shortage(cluster, destination, database, key):
-                raise Stop(f"{self.target.address} is too close to its maxmemory to send its copy "
-                           f"of {format_key(database, key)}.", *advice)
-            ask(cluster, destination, database, [("WATCH", key)])
-            copy = read_copy(cluster, destination, database, key)
-            # A source never regains a key of an open slot. If it still has this one, no client has
-            # reached the copy before WATCH.
-            if not copy or not has_key(cluster, source, database, key):
-                continue
-            kept = (not find_shortage(cluster, source, database, key)
-                    and read_copy(cluster, source, database, key))
-            if kept and are_equal(cluster, self.move, database, key, kept, copy):
-                backup.duplicates.add(database, key, copy)
-            else:
-                backup.replaced.add(database, key, copy)
-                report(f"    saved, to be replaced: {format_key(database, key)}")
-            saved.append(key)
-        backup.replaced.sync()
-        backup.duplicates.sync()
+        with backup.save():
+            files = {key: self.save_copy(cluster, backup, database, key) for key in keys}
+        saved = [key for key, file in files.items() if file]
+        for key in (key for key in saved if files[key] is backup.replaced):
+            report(f"    saved, to be replaced: {format_key(database, key)}")
         commands = [("ASKING",), ("MULTI",), *(("UNLINK", key) for key in saved), ("EXEC",)]
         try:
-            cluster.call_all(destination, commands, database)
+            cluster.call_all(self.move.destination, commands, database)
         except CommandError as failure:
             if failure.code != "TRYAGAIN":  # One of the copies has expired.
                 raise
+
+    def save_copy(self, cluster: Cluster, backup: Backup, database: int,
+                  key: bytes) -> KeyFile | None:
+        """Watches the destination's copy. Returns the file that has it, if both sides have one."""
+        source, destination = self.move.source, self.move.destination
+        if not has_key(cluster, source, database, key):
+            return None  # It has moved, and clients may be writing to it.
+        if advice := find_shortage(cluster, destination, database, key):
+            raise Stop(f"{self.target.address} is too close to its maxmemory to send its copy "
+                       f"of {format_key(database, key)}.", *advice)
+        ask(cluster, destination, database, [("WATCH", key)])
+        copy = read_copy(cluster, destination, database, key)
+        # A source never regains a key of an open slot. If it still has this one, no client has
+        # reached the copy before WATCH.
+        if not copy or not has_key(cluster, source, database, key):
+            return None
+        kept = (not find_shortage(cluster, source, database, key)
+                and read_copy(cluster, source, database, key))
+        is_equal = kept and are_equal(cluster, self.move, database, key, kept, copy)
+        file = backup.duplicates if is_equal else backup.replaced
+        file.add(database, key, copy.ttl, copy.payload)
+        return file

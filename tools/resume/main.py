@@ -1,5 +1,6 @@
 """The entry point. It checks for redis-py before it imports a module that needs that."""
 
+import os
 import signal
 import sys
 
@@ -20,8 +21,8 @@ def main(version):
     options = parse_options(version)
     if not has_redis_py():
         report_paragraphs(
-            f"This program needs redis-py 4.1 or later, which {sys.executable} lacks. Install it:",
-            [f"{sys.executable} -m pip install --upgrade redis"],
+            "This program needs redis-py 4.1 or later, which this Python lacks. Install it:",
+            os.fsencode(f"{sys.executable} -m pip install --upgrade redis"),
             "On Debian and Ubuntu, use this instead:", ["sudo apt install python3-redis"],
             file=sys.stderr)
         return 2

@@ -6,9 +6,12 @@ These are pure functions. `requests` maps each slot of --slot to the master of i
 import collections
 from dataclasses import dataclass
 
+from .former_masters import advise_on_return, list_former_destinations
 from .stray_keys import advise_on_stray_keys
 from .text import Stop, format_slots
-from .views import SlotSize, hides_keys, is_valkey_8, was_promoted
+from .transfer import advise_on_barrier
+from .views import (SlotSize, get_version, has_received_keys, hides_keys, is_valkey_8,
+                    may_have_replaced, was_promoted)
 
 BYTES_PER_MIGRATE = 100_000  # The source is blocked meanwhile, so a larger key moves alone.
 MEGABYTE = 2**20
@@ -38,11 +41,11 @@ def must_reopen(snapshot, move):
             and snapshot.has_keys(move.destination, move.slot) is not False)
 
 
-def find_moves(snapshot, requests):
+def find_moves(snapshot, requests, find_barrier):
     """Returns the moves of the slots in snapshot.keys, and a Stop if no key may move, or None.
 
-    Raises Stop if even service must not be restored: if the arguments may be wrong, or if it is
-    unknown who should get a slot without an owner.
+    Raises Stop if even service must not be restored: if the arguments may be wrong, or if a slot
+    without an owner has no known or no safe destination. `find_barrier` takes a Move.
     """
     moves, obstacles, is_refused = [], {}, False
     interrupted = set(snapshot.list_interrupted_slots())
@@ -62,16 +65,23 @@ def find_moves(snapshot, requests):
         try:
             check_databases(snapshot, move)
             check_replicas(snapshot, move)
+            if barrier := find_barrier(move):
+                raise Obstacle(*advise_on_barrier(snapshot, move.slot, move.source, barrier))
             check_memory(snapshot, move.destination, migrations)
             check_other_masters(snapshot, move)  # Its advice moves keys, and so needs the others.
         except Obstacle as obstacle:
             obstacles[move.slot] = obstacle
-    return moves, combine_obstacles(obstacles) if obstacles else None
+    former = list_former_destinations(snapshot, moves)
+    stop = combine_obstacles(obstacles, [paragraph for each in former
+                                         for paragraph in advise_on_return(snapshot, each)])
+    if any(not move.owner for each in former for move in each.moves):
+        raise stop
+    return moves, stop if stop.args else None
 
 
-def combine_obstacles(obstacles):
+def combine_obstacles(obstacles, preface=()):
     """Returns a Stop that has each reason once, with the advice for its first slot."""
-    groups, paragraphs = collections.defaultdict(list), []
+    groups, paragraphs = collections.defaultdict(list), list(preface)
     for slot in sorted(obstacles):
         groups[obstacles[slot].args[0]].append(slot)
     for reason, slots in groups.items():
@@ -103,16 +113,6 @@ def check_failed_shards(snapshot):
                              for master in snapshot.list_masters()):
             raise Stop(f"{snapshot.name(node)} is the owner of {format_slots(slots)}, and no "
                        "running master has replaced it.", is_master_down=True)
-
-
-def may_have_replaced(snapshot, master, failed):
-    if snapshot.shards is not None or snapshot.find_master(failed):
-        return snapshot.find_master(failed) == master
-    # A promoted replica has a new config epoch, and claims all slots that it lists for its master.
-    epoch = max((listed.epoch for listed in snapshot.list_entries(failed)), default=0)
-    owners = snapshot.views[master].owners
-    return snapshot.own(master).epoch >= epoch and all(
-        owners[slot] != failed for slot in snapshot.list_unclaimed_slots(failed))
 
 
 def ask_for_move(slot):
@@ -231,9 +231,7 @@ def may_have_marked_itself(snapshot, move):
     SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
     """
     info = snapshot.infos[move.destination]
-    if hides_keys(info) or is_valkey_8(info):
-        return False
-    if "cmdstat_restore-asking" in info:  # It has received keys since its start.
+    if hides_keys(info) or is_valkey_8(info) or has_received_keys(info):
         return False
     slots = set(snapshot.views[move.destination].importing)
     slots -= {slot for view in snapshot.views.values() for slot in view.migrating}
@@ -277,17 +275,13 @@ def check_databases(snapshot, move):
 
 def check_replicas(snapshot, move):
     """Raises Obstacle if a replica would drop the moved keys, or a side has too few for a write."""
-
-    def get_version(node):
-        return snapshot.infos[node].get("valkey_version") or snapshot.infos[node]["redis_version"]
-
     for master in (move.source, move.destination):
-        name = snapshot.name(master)
+        name, version = snapshot.name(master), get_version(snapshot.infos[master])
         replicas = [node for node in snapshot.list_replicas(master) if not snapshot.is_down(node)]
         for node in replicas:
-            if node in snapshot.views and get_version(node) != get_version(master):
-                raise Obstacle(f"{snapshot.name(node)} has version {get_version(node)}, and its "
-                               f"master {name} has {get_version(master)}.",
+            if node in snapshot.views and (own := get_version(snapshot.infos[node])) != version:
+                raise Obstacle(f"{snapshot.name(node)} has version {own}, and its master {name} "
+                               f"has {version}.",
                                "Upgrade the replicas first, because an older one drops moved keys. "
                                "Do not restart a master: let an upgraded replica replace it.")
         if len(replicas) < (needed := snapshot.min_replicas.get(master, 0)):

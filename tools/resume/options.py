@@ -24,9 +24,10 @@ exit status:
 
 
 def parse_address(text):
-    match = re.fullmatch(r"\[?(.+?)]?:(\d+)", text)
+    """The error does not repeat the text, which can be a URL with a password."""
+    match = re.fullmatch(r"\[?([^@/]+?)]?:(\d+)", text)
     if not match or not 0 < int(match[2]) < 65536:
-        raise ValueError(f"'{text}' is not HOST:PORT")
+        raise ValueError("the address of a node must be HOST:PORT")
     return match[1], int(match[2])
 
 
@@ -64,6 +65,9 @@ def parse_options(version):
         help="a slot or a range whose move the views do not determine")
     add("--to", action="append", default=[], metavar="NODE",
         help="address or ID of its destination's present master; the pair can be repeated")
+    add("--gone", action="append", default=[], metavar="NODE",
+        help="address or ID of a replaced master whose process has ended, and that will never "
+             "start again with its nodes.conf; can be repeated")
     add("--timeout", type=parse_timeout, metavar="MS",
         help="milliseconds for which MIGRATE waits for the destination (default: half of "
              "cluster-node-timeout, or 1000 if CONFIG GET is not available)")
@@ -79,13 +83,17 @@ def parse_options(version):
     add("--key", metavar="FILE", help="its private key")
     add("--sni", metavar="HOST", help="server name indication")
     add("--insecure", action="store_true", help="do not verify the servers' certificates")
-    options = parser.parse_args()
+    options, unknown = parser.parse_known_args()
+    if unknown:  # Only the name of an option is certain not to be a password.
+        names = re.findall(r"(?<!\S)--[a-z-]+", unknown[0])
+        parser.error(f"unrecognized argument {''.join(names)}".strip())
     if len(options.slot) != len(options.to):
         parser.error("each --slot needs one --to")
     if options.askpass:
         options.password = getpass.getpass()
     if options.user and options.password is None:
         parser.error("--user needs a password")
+    options.password = options.password and os.fsencode(options.password)  # It need not be UTF-8.
     for name in ("cacert", "cacertdir", "cert", "key", "sni", "insecure"):
         if getattr(options, name) and not options.tls:
             parser.error(f"--{name} needs --tls")

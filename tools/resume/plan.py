@@ -104,7 +104,7 @@ def plan_migration(snapshot, moves, timeout):
         opening = [] if must_reopen(snapshot, move) else open_slot(snapshot, move)
         target = snapshot.views[move.source].nodes[move.destination]
         steps += [AwaitUp([move.source, move.destination]), *opening]
-        steps += [MoveKeys(move, target, timeout)]
+        steps += [MoveKeys(move, target, snapshot.ports[move.source][move.destination], timeout)]
         steps += [AwaitReplicas([move.destination])] * (move.destination in masters)
         steps += hand_over(snapshot, move)
     return steps

@@ -1,18 +1,23 @@
 """One run of the program: inspect, plan, apply and verify, and the exit status that results."""
 
+from __future__ import annotations
+
 import enum
 import os
 import sys
 
 from . import report as reports
+from .backup import Backup
 from .cluster import Cluster, FailoverWatch
 from .dead_masters import advise_on_dead_masters
 from .inspection import inspect, read_hidden_keys
-from .keys import Backup, compare_small_copies
-from .moves import find_moves, list_conflicts
+from .keys import compare_small_copies
+from .moves import Move, find_moves, list_conflicts
 from .plan import make_plan
 from .text import Stop, format_slots, report, report_paragraphs
+from .transfer import Barrier, find_barrier
 from .verification import check_failed_masters, verify
+from .views import Snapshot
 
 MAX_COMPARED_KEYS = 10_000  # without --apply; each takes a few round trips
 
@@ -26,16 +31,33 @@ class Status(enum.IntEnum):
     REPLACED = 3
 
 
+def find_local_obstacle(snapshot: Snapshot, moves: list, timeout: int | None) -> Stop | None:
+    """Returns why no key may move with this working directory and --timeout."""
+    sources = {move.source for move in moves if move.needs_migration}
+    if sources and not os.access(".", os.W_OK | os.R_OK):
+        return Stop("The working directory is not writable.",
+                    "Run this program in one in which it can save keys.")
+    outlasts_node_timeout = timeout and snapshot.node_timeout and timeout > snapshot.safe_delay
+    if outlasts_node_timeout and any(map(snapshot.list_replicas, sources)):
+        return Stop("--timeout is more than half of cluster-node-timeout, so a source could be "
+                    "replaced while it waits.", "Omit it, or raise that setting on all nodes:",
+                    [snapshot.format_command(node, "CONFIG SET cluster-node-timeout", 2 * timeout)
+                     for node in sorted(snapshot.views, key=snapshot.name)])
+    return None
+
+
 def prepare(cluster):
     """Returns the Plan. It leaves the cluster as it is."""
     snapshot, requests = inspect(cluster)
-    moves, obstacle = find_moves(snapshot, requests)
+
+    def read_barrier(move: Move) -> Barrier | None:
+        return find_barrier(cluster, snapshot, move.slot, move.source, move.destination)
+
     if cluster.options.apply:
+        find_moves(snapshot, requests, lambda move: None)  # It may refuse before anything is sent.
         snapshot.keys.update(read_hidden_keys(cluster, snapshot))
-        moves, obstacle = find_moves(snapshot, requests)
-        if any(move.needs_migration for move in moves) and not os.access(".", os.W_OK | os.R_OK):
-            obstacle = obstacle or Stop("The working directory is not writable.", "Run this "
-                                        "program in one in which it can save keys.")
+    moves, obstacle = find_moves(snapshot, requests, read_barrier)
+    obstacle = obstacle or find_local_obstacle(snapshot, moves, cluster.options.timeout)
     return make_plan(snapshot, moves, obstacle, cluster.options.timeout)
 
 
@@ -63,10 +85,11 @@ class Repair:
                 reasons = [*stop.args, *self.advise(stop)]
         except KeyboardInterrupt:
             reasons = ["This program was interrupted."]
-        except (OSError, ValueError) as error:  # The disk is full, or a reply is malformed.
+        except (OSError, ValueError) as error:  # The output is closed, or a reply is malformed.
             reasons = [str(error)]
         if self.status == Status.HALFWAY:
-            reasons += [reports.describe_next_run(self.plan), *reports.describe_backup(self.backup)]
+            reasons += [reports.describe_next_run(self.plan), *reports.describe_backup(self.backup),
+                        *reports.advise_snapshots(self.plan, self.cluster.connections)]
         report_paragraphs(self.headline, *reasons, file=sys.stderr)
         return self.status
 
@@ -98,7 +121,7 @@ class Repair:
                 result = self.apply()
             finally:
                 report()
-            reports.report_result(result, self.backup)
+            reports.report_result(plan, result, self.backup)
         return Status.REPLACED if self.backup.replaced.keys else Status.OK
 
     def apply(self):

@@ -1,12 +1,13 @@
 """Prints what was found, the plan and the result."""
 
 import collections
+from typing import Container
 
 from .dead_masters import list_unaccounted_masters
 from .inspection import MAX_LISTED_KEYS
 from .moves import list_conflicts
+from .plan import Plan
 from .text import GUIDE, format_count, format_key, format_slots, report, report_paragraphs
-from .views import get_product
 
 
 def report_move(snapshot, move):
@@ -57,14 +58,6 @@ def list_notes(plan, options):
         notes.append(f"CONFIG GET does not show cluster-node-timeout, so MIGRATE gets only "
                      f"{snapshot.safe_delay} ms. For large keys, give --timeout half of that "
                      "setting.")
-    is_valkey = any(get_product(info) == "valkey" for info in snapshot.infos.values())
-    destinations = {move.destination for move in plan.moves}
-    failed = [node for node in snapshot.list_failed_masters()
-              if snapshot.find_master(node) in destinations]
-    if is_valkey and failed:
-        notes.append(f"Let the former destination {snapshot.names(failed)} rejoin as a replica "
-                     "before --apply, or never start it again with its nodes.conf. It could undo "
-                     "its failover.")
     return notes
 
 
@@ -95,8 +88,8 @@ def report_plan(plan, conflicts, options):
         for step in steps:
             report("  " + step.describe(plan.snapshot))
     for result, text in [
-            (False, "The two copies of these keys differ. It would save the destination's value, "
-                    "and keep the source's:"),
+            (False, "The two copies of these keys differ, or may. It would save the destination's "
+                    "value, and keep the source's:"),
             (None, "The two copies of these keys could not be compared yet. If they differ, it "
                    "would save the destination's value, and keep the source's:")]:
         if keys := [format_key(*key) for key, is_equal in conflicts.items() if is_equal is result]:
@@ -133,19 +126,31 @@ def describe_backup(backup):
     if replaced.path:
         paragraphs += [f"The destination had another value for "
                        f"{format_count(len(replaced.keys), 'key')}. Its values are saved in",
-                       [replaced.path],
+                       replaced.path,
                        f'To decide about them, see "Keys that both sides have" in {GUIDE}.']
     if duplicates.path:
         paragraphs += [f"Both sides had the same value for "
                        f"{format_count(len(duplicates.keys), 'key')}. Until the repair is "
-                       "complete, keep the copies in", [duplicates.path]]
+                       "complete, keep the copies in", duplicates.path]
     return paragraphs
 
 
-def report_result(result, backup):
+def advise_snapshots(plan: Plan, running: Container[str]) -> list:
+    """Returns paragraphs for the destinations that would restart without the moved keys."""
+    snapshot, destinations = plan.snapshot, {move.destination for move in plan.moves}
+    commands = [snapshot.format_command(node, "BGSAVE") for node in snapshot.list_masters()
+                if node in destinations and node in running
+                and snapshot.infos[node].get("aof_enabled") != "1"]
+    return ["A destination without an append-only file loses the moved keys if it restarts before "
+            "its next snapshot, and its replicas do too. So make one now, after any that is "
+            "already in progress:", commands] if commands else []
+
+
+def report_result(plan, result, backup):
     count = len(backup.replaced.keys)
     report_paragraphs(f"Done, but {format_count(count, 'value')} had to be replaced." if count
-                      else "Done.", *describe_health(result), *describe_backup(backup))
+                      else "Done.", *describe_health(result), *describe_backup(backup),
+                      *advise_snapshots(plan, result.views))
 
 
 def describe_next_run(plan):

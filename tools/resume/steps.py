@@ -33,7 +33,7 @@ class SetSlot:
         guard = self.make_guard(cluster) if self.lifetime else []
         *results, reply = cluster.call_all(self.node, [*guard, command], may_fail=True)
         if isinstance(reply, Exception):
-            raise CommandError(cluster.name(self.node), command, reply)
+            raise CommandError(cluster, self.node, command, reply)
         for error in (result for result in results if isinstance(result, Exception)):
             report(f"    It had no deadline, because CLIENT KILL has failed: {error}")
 

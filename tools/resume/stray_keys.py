@@ -11,6 +11,7 @@ from redis.crc import key_slot
 
 from .hidden_keys import query_hidden_slots
 from .text import Stop, format_count, format_slots
+from .transfer import read_ports
 from .views import SLOTS, count_keys, get_product, hides_keys, parse_info, parse_map
 
 MAX_SCANNED_KEYS = 1000  # Up to this size, listing a database is cheaper than counting its slots.
@@ -88,6 +89,7 @@ def check_stray_keys(cluster, snapshot, masters):
         paragraphs[-1] += f" They are in {format_slots(slots)}."
         first = slots[0]
         databases = sorted(database for slot, database in counts if slot == first)
+        snapshot.ports[master] = read_ports(cluster, snapshot, master)
         paragraphs += advise_on_stray_keys(snapshot, master, info, first, databases)
         paragraphs += ["Do the same for the other slots."] * (len(slots) > 1)
     if paragraphs:
@@ -112,11 +114,13 @@ def advise_on_stray_keys(snapshot, holder, info, slot, databases, destination=No
     commands = [(holder, "CLUSTER SETSLOT", slot, "IMPORTING", owner)]
     if target != owner and not is_reopened and slot not in snapshot.views[target].importing:
         commands.insert(0, (target, "CLUSTER SETSLOT", slot, "IMPORTING", owner))
+    # Where the port is in doubt, the user gets a choice. A wrong one moves no key.
+    port = "-OR-".join(map(str, snapshot.ports[holder][target])) or "PORT-FOR-TLS-CLUSTER"
     for database in databases:
         commands += [(holder, "SELECT", database)] * (databases != [0]) + [
             (holder, "CLUSTER GETKEYSINSLOT", slot, 1000),
-            (holder, "MIGRATE", view.nodes[target].host, view.nodes[target].port, '""', database,
-             5000, "KEYS KEY-THAT-YOU-NEED"),
+            (holder, "MIGRATE", view.nodes[target].host, port, '""', database, 5000,
+             "KEYS KEY-THAT-YOU-NEED"),
             (holder, "ASKING"), (holder, "DEL KEY-THAT-YOU-DO-NOT-NEED")]
     commands.append((holder, "CLUSTER SETSLOT", slot, "STABLE"))
     host, _, port = snapshot.address(holder).rpartition(":")

@@ -1,7 +1,11 @@
 """The reasons for stopping, and the formatting of all output."""
 
+from __future__ import annotations
+
 import itertools
+import os
 import re
+import sys
 import textwrap
 
 GUIDE = "interrupted-reshard.md"
@@ -12,7 +16,8 @@ ESCAPES = {byte: f"\\x{byte:02x}" for byte in range(256)
 class Stop(Exception):
     """The program cannot continue safely. The arguments are paragraphs that say why.
 
-    A paragraph is a string, or a list of lines that must not be wrapped, such as commands.
+    A paragraph is a string, or a list of lines that must not be wrapped, such as commands, or the
+    bytes of a line with a path, which are printed as they are.
     """
 
     def __init__(self, *paragraphs, is_master_down=False):
@@ -42,9 +47,25 @@ def format_slots(slots):
     return ("slot " if len(slots) == 1 else "slots ") + ", ".join(ranges)
 
 
-def report(text="", file=None):
-    """Prints a line. Text from the servers must not control the terminal."""
-    print(re.sub(r"[^\n -~]", "?", text), file=file, flush=True)
+def describe_error(error: Exception, password: bytes | None) -> str:
+    """Returns the text of a server's error, up to the first word that may come from the password.
+
+    An error can repeat the arguments of AUTH or MIGRATE, and may cut, escape or recode them.
+    """
+    text, secret = str(error), os.fsdecode(password or b"")
+    if not secret:
+        return text
+    pieces = [secret[start : start + 4] for start in range(max(len(secret) - 3, 1))]
+    suspects = ["with args", r"\bAUTH2?\W*['\"`]", r"[^ -~]|\\", *map(re.escape, pieces)]
+    match = re.search(rf"\S*?(?:{'|'.join(suspects)})", text)
+    return text[: match.start()] + "..." if match else text
+
+
+def report(text="", file=None, path=b""):
+    """Prints a line, which can end with a path. Text from servers must not control the terminal."""
+    stream = (file or sys.stdout).buffer
+    stream.write(re.sub(r"[^\n -~]", "?", text).encode() + path + b"\n")
+    stream.flush()
 
 
 def format_paragraph(paragraph):
@@ -56,4 +77,9 @@ def format_paragraph(paragraph):
 
 
 def report_paragraphs(*paragraphs, file=None):
-    report("\n\n".join(map(format_paragraph, paragraphs)), file)
+    for number, paragraph in enumerate(paragraphs):
+        gap = "\n" if number else ""
+        if isinstance(paragraph, bytes):
+            report(gap + "    ", file, paragraph)
+        else:
+            report(gap + format_paragraph(paragraph), file)

@@ -115,6 +115,15 @@ def was_promoted(info):
     return bool(info.get("master_replid2", "").strip("0"))
 
 
+def has_received_keys(info: dict) -> bool:
+    """Returns whether a MIGRATE has reached a node since its start, or its master of that time."""
+    return "cmdstat_restore-asking" in info
+
+
+def get_version(info: dict) -> str:
+    return info.get("valkey_version") or info["redis_version"]
+
+
 def get_product(info):
     """Returns the first part of the names of the server and its command-line client."""
     return "valkey" if "valkey_version" in info else "redis"
@@ -152,9 +161,12 @@ class Snapshot:
     # (master, slot) -> database -> set of key names. A database is absent if the master cannot
     # select it, and an entry is None if the master hides its keys.
     keys: dict = field(default_factory=dict)
-    node_timeout: int = None  # ms; None if CONFIG GET is not available
+    node_timeout: int = None  # the least of the masters, in ms; None if CONFIG GET is not available
     min_replicas: dict = field(default_factory=dict)  # master -> min-replicas-to-write, if not 0
-    sizes: dict = field(default_factory=dict)  # slot -> SlotSize, if some master has a maxmemory
+    sizes: dict = field(default_factory=dict)  # slot -> SlotSize, if they can exceed a limit
+    size_limits: dict = field(default_factory=dict)  # master -> setting -> bytes of a payload
+    ports: dict = field(default_factory=dict)  # master -> the result of read_ports()
+    gone: set = field(default_factory=set)  # the nodes of --gone
 
     @property
     def safe_delay(self):
@@ -262,6 +274,16 @@ class Snapshot:
         """Returns None if the master hides them."""
         keys = self.keys[master, slot]
         return None if keys is None else any(keys.values())
+
+
+def may_have_replaced(snapshot, master, failed):
+    if snapshot.shards is not None or snapshot.find_master(failed):
+        return snapshot.find_master(failed) == master
+    # A promoted replica has a new config epoch, and claims all slots that it lists for its master.
+    epoch = max((listed.epoch for listed in snapshot.list_entries(failed)), default=0)
+    owners = snapshot.views[master].owners
+    return snapshot.own(master).epoch >= epoch and all(
+        owners[slot] != failed for slot in snapshot.list_unclaimed_slots(failed))
 
 
 @dataclass

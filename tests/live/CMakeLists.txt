@@ -57,6 +57,9 @@ foreach(server IN LISTS servers)
     if(SLOTLAB_SIMULATES_PROCESSES)
       set(states FILE resume_states_test.py ARGS --server=${server} --tool=${tool})
       slotlab_pytest(live_resume_states_${release} ${states} -k "not planted" LABELS live)
+      # The label puts it in a shard that runs every night, with a new seed.
+      slotlab_pytest(live_resume_new_states_${release} ${states} -k generated --scenarios=100
+        LABELS live realtime)
       slotlab_pytest(live_resume_all_states_${release} ${states} --exhaustive --scenarios=200
         LABELS live exhaustive)
     endif()

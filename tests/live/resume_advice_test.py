@@ -13,7 +13,7 @@ import pytest
 
 import servers
 from harness import HANG_SECONDS, wait_until
-from resume_cluster import GUIDE, KEYS, Relay, get_field, name_move, setslot, start
+from resume_cluster import GUIDE, KEYS, SLOT, Relay, get_field, name_gone, name_move, setslot, start
 
 APPEND_ONLY = "--appendonly yes --appendfsync always"
 NO_FAILOVER = " --cluster-replica-no-failover yes"  # Valkey also replaces a master without slots.
@@ -24,7 +24,7 @@ def read_recipe(cluster, marker, node):
     blocks = re.findall(r"(?ms)^```\w*\n(.*?)^```$", GUIDE.read_text(encoding="utf-8"))
     (block,) = [block for block in blocks if marker in block]
     block = re.sub(r"-h \S+ -p 6379", f"-p {node.port}", re.sub(r" +#.*", "", block))
-    block = block.replace("10.0.0.5 6379", f"127.0.0.1 {node.port}").replace("\\\n", "")
+    block = block.replace("10.0.0.5 6379", f"127.0.0.1 {node.port}").replace("|\n", "|")
     product = cluster.options.dialect.split("-")[0]
     return re.sub(r"redis(?=-cli|-server)", product, block).splitlines()
 
@@ -79,15 +79,16 @@ def crash_with_restarted_replica(start):
 
 @pytest.mark.parametrize("replicas", [1, 2])
 def test_a_current_replica_is_promoted(start, replicas):
-    cluster, _, heirs = crash_new_destination(start, replicas)
+    cluster, d, heirs = crash_new_destination(start, replicas)
     with cluster.keep_values():
         text = cluster.resume("--apply", status=2)
         assert find_row(cluster, heirs[0]) == (
             str(20 * len(cluster.databases)), f"{int(get_field(heirs[0], 'master_repl_offset')):,}",
             "yes")
         heir = cluster.find_node(re.search(r"(\S+) is current", text)[1])
+        assert f"again with --gone {d.address}" in text
         cluster.follow()
-        cluster.resume("--apply", *name_move(heir))
+        cluster.resume("--apply", *name_move(heir), *name_gone(d))
     cluster.assert_moved(heir)
 
 
@@ -97,16 +98,16 @@ def test_the_master_is_started_if_its_copy_lacks_nothing(start):
         text = cluster.resume("--apply", status=2)
         assert find_row(cluster, b1)[::2] == ("1", "no") and "TAKEOVER" not in text
         cluster.follow()
-        assert cluster.list_copied_keys(b) > cluster.list_copied_keys(b1) == {b"c"}
+        assert cluster.list_copied_keys(b) > cluster.list_copied_keys(b1) == {b'"c"'}
         b = cluster.start_master(b)
-        cluster.resume("--apply")
+        assert "BGSAVE" not in cluster.resume("--apply")
     cluster.assert_moved(b)
 
 
-def crash_promoted_destination(start):
+def crash_promoted_destination(start, moved=KEYS[:20]):
     """Both nodes of the destination are down. On Redis, the later master has no mark."""
     cluster = start(replicas=2, settings=APPEND_ONLY)
-    _, b, _, _, b1 = cluster.interrupt(KEYS[:20])
+    _, b, _, _, b1 = cluster.interrupt(moved)
     wait_until(lambda: get_field(b1, "aof_rewrite_in_progress") == "0")
     cluster.kill(b)
     cluster.wait_for_promotion(b1)
@@ -123,22 +124,22 @@ def test_a_promoted_master_keeps_the_moved_keys_at_its_start(start, live_options
         assert text.count("1. Copy") == 1 and f"({b1.address}, {b.address})" in text
         cluster.follow()
         b1 = cluster.start_master(b1)
-    cluster.resume("--apply", *name_move(b1))
+    cluster.resume("--apply", *name_move(b1), *name_gone(b))
     cluster.assert_moved(b1)
 
 
 def test_keys_are_put_back_from_a_copy(start):
-    cluster, _, b1 = crash_promoted_destination(start)
+    cluster, b, b1 = crash_promoted_destination(start, KEYS)
     cluster.resume("--apply", status=2)
     advice = cluster.output
     cluster.follow()
     b1 = cluster.start_master(b1)
-    cluster.resume("--apply", *name_move(b1))
-    assert b1("DEL", *KEYS[1:20]) == "19" and b1("SET", KEYS[0], KEYS[1]) == "OK"
+    cluster.resume("--apply", *name_move(b1), *name_gone(b))
+    assert b1("DEL", *KEYS[1:]) == str(len(KEYS) - 1) and b1("SET", KEYS[0], KEYS[1]) == "OK"
     with cluster.keep_values():
         load = re.search(r"\$ (.*&)", advice)[1].replace("COPY", f"copy-{b1.port}-0")
-        cluster.run_shell([load, *read_recipe(cluster, "xargs", b1)])
-    assert b1("MGET", *KEYS[:20]) == [KEYS[1].decode(), *(key.hex() for key in KEYS[1:20])]
+        cluster.run_shell([load, *read_recipe(cluster, "--scan", b1)])
+    assert b1("MGET", *KEYS) == [KEYS[1].decode(), *(key.hex() for key in KEYS[1:])]
 
 
 @pytest.mark.parametrize("state", ["new destination", "restarted replica"])
@@ -223,12 +224,12 @@ def test_a_replica_of_another_shard_is_not_promoted(start, source_fails):
 
 
 def test_a_replica_that_serves_no_stale_data_is_saved(start):
-    cluster, _, (heir,) = crash_new_destination(start)
+    cluster, d, (heir,) = crash_new_destination(start)
     assert heir("CONFIG", "SET", "replica-serve-stale-data", "no") == "OK"
     cluster.resume("--apply", status=2)
     cluster.follow()
     assert len(cluster.read_data_file(cluster.directory / f"copy-{heir.port}-1/dump.rdb")) >= 20
-    cluster.resume("--apply", *name_move(heir))
+    cluster.resume("--apply", *name_move(heir), *name_gone(d))
     cluster.assert_moved(heir)
 
 
@@ -261,7 +262,7 @@ def test_only_the_file_of_a_stopped_replica_has_the_keys(start):
         cluster.follow()
         assert cluster.list_copied_keys(b1) > cluster.list_copied_keys(b)
         promote_as_the_guide_says(cluster, b1 := cluster.restart(b1))
-        cluster.resume("--apply", *name_move(b1))
+        cluster.resume("--apply", *name_move(b1), *name_gone(b))
     cluster.assert_moved(b1)
 
 
@@ -275,7 +276,7 @@ def test_most_masters_are_down(start):
     with cluster.keep_values():
         assert cluster.resume("--apply", status=2).count("is current") == 2
         cluster.follow()
-        cluster.resume("--apply", *name_move(b1))
+        cluster.resume("--apply", *name_move(b1), *name_gone(a), *name_gone(b))
     cluster.assert_moved(b1)
 
 
@@ -297,9 +298,29 @@ def test_a_remaining_replica_follows_the_new_master(start, live_options):
         if live_options.dialect.startswith("redis"):  # On Valkey, it follows by itself.
             assert f"{heir.address} has already replaced" in cluster.resume("--apply", status=2)
             cluster.follow()
-        cluster.resume("--apply", *name_move(heir))
+        cluster.resume("--apply", *name_move(heir), *name_gone(d))
     assert other.local_view()[other.id][3] == heir.id
     cluster.assert_moved(heir)
+
+
+@pytest.mark.parametrize("fault", ["kill", "freeze"])
+def test_a_former_destination_rejoins_first(start, live_options, fault):
+    cluster = start(replicas=2)
+    a, b, _, _, b1 = cluster.interrupt()
+    wait_until(lambda: cluster.read_values(b1) == cluster.read_values(b))
+    getattr(cluster, fault)(b)
+    cluster.wait_for_promotion(b1)
+    assert "is down" in cluster.resume("--apply", *name_gone(a), status=2)
+    if live_options.dialect.startswith("valkey"):
+        for args in ([], ["--apply"], ["--apply", *name_move(b1)]):
+            assert f"except for slot {SLOT}, you can start it" in cluster.resume(*args, status=2)
+            assert read_arguments(cluster) == [*name_gone(b)]
+    else:
+        cluster.resume("--apply", *name_move(b1))
+    cluster.restart(b) if fault == "kill" else cluster.thaw(b)
+    wait_until(lambda: cluster.nodes[-1]("ROLE")[0] == "slave")
+    cluster.resume("--apply")
+    cluster.assert_moved(b1)
 
 
 # ---- Keys on the wrong master
@@ -554,6 +575,39 @@ def test_a_key_needs_a_longer_timeout(start):
         assert "MIGRATE gets only 1000 ms" in cluster.resume()
         assert "IOERR" in resume_with_delay(status=1)
         assert '"" 0 4000 KEYS' in resume_with_delay(*read_arguments(cluster), status=0)
+    cluster.assert_moved(b)
+
+
+def test_a_timeout_that_could_cause_a_failover(start):
+    cluster = start(replicas=1)
+    _, b, *_ = cluster.interrupt()
+    assert "more than half" in cluster.resume("--apply", "--timeout", 4000, status=2)
+    cluster.follow()
+    cluster.resume("--apply", "--timeout", 4000)
+    cluster.assert_moved(b)
+
+
+@pytest.mark.parametrize("setting", ["proto-max-bulk-len", "client-query-buffer-limit"])
+def test_a_key_is_too_large_for_the_destination(start, setting):
+    cluster = start()
+    a, b, _ = cluster.nodes
+    assert a("SET", "b", os.urandom(3 * 10**6)) == b("CONFIG", "SET", setting, "1mb") == "OK"
+    cluster.interrupt()
+    assert "may be too large" in cluster.resume(status=2)
+    assert cluster.follow() == ["OK"]
+    cluster.resume("--apply")
+    assert b("STRLEN", "b") == str(3 * 10**6)
+
+
+def test_the_moved_keys_survive_a_restart_of_the_destination(start):
+    cluster = start()
+    _, b, _ = cluster.interrupt()
+    assert cluster.resume("--apply").endswith(f" {b.address}> BGSAVE")
+    b("BGSAVE")
+    wait_until(lambda: get_field(b, "rdb_bgsave_in_progress") == "0")
+    cluster.kill(b)
+    b = cluster.restart(b)
+    wait_until(lambda: b.info("cluster_state") == "ok")
     cluster.assert_moved(b)
 
 

@@ -52,6 +52,10 @@ def name_move(node, slot=SLOT):
     return "--slot", slot, "--to", node.address
 
 
+def name_gone(node):
+    return "--gone", node.address
+
+
 def read_digests(node, database, keys):
     """Returns the database, name and digest of those of the keys that the node has."""
     assert node("SELECT", database) == "OK"
@@ -233,10 +237,10 @@ class Cluster(servers.Cluster):
 
     # ---- The operator
 
-    def start_program(self, *args, address=None):
+    def start_program(self, *args, address=None, **options):
         command = [*make_command(self.options), address or self.nodes[-1].address, *map(str, args)]
         return subprocess.Popen(command, cwd=self.directory, text=True, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT)
+                                stderr=subprocess.STDOUT, **options)
 
     def finish_program(self, process, status):
         """Sets self.output, and returns it in one line."""
@@ -293,6 +297,8 @@ class Cluster(servers.Cluster):
                 if self.has_later_writes(members[0], int(match[1]), following.strip("$ ")):
                     break
             elif "remove it from the cluster instead" in text and not forgets:
+                break
+            elif text.startswith("A destination without an append-only file"):
                 break
             elif text.startswith("Once the others list it as a master"):
                 self.wait_for_promotion(node, waits_for_replicas=False)

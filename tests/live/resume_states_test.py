@@ -85,6 +85,8 @@ class State:
         self.moves, self.events, self.dead_shard = [], [], None
         self.stopped_replica = ""  # is down during the reshard, and restarts afterwards
         self.last_values = {}  # by name: those of a master when it crashed
+        self.last_imports = {}  # by name: the slots that it was importing then
+        self.gone = set()  # the nodes that the user has declared gone
 
     def connect(self, name):
         return servers.Node(int(self.control.nodes[name].split(":")[1]))
@@ -142,21 +144,26 @@ class State:
         self.control.settle()
         return move
 
-    def crash(self, name):
+    def crash(self, name, *options):
         if self.nodes[name]("ROLE")[0] == "master":
             self.last_values[name] = self.list_stored([self.nodes[name]])
-        self.control.crash(name)
+            view = self.nodes[name]("CLUSTER", "NODES")
+            self.last_imports[name] = set(re.findall(r"\[(\d+)-<-", view))
+        self.control.crash(name, *options)
         del self.nodes[name]
 
     def lose_claim(self):
         """The destination crashes between steps 4 and 5, before its replica learns of the slot."""
         move = self.begin_move("moved")
+        if not any(key.startswith(TAGS[move.slot]) for _, key, _ in self.list_stored()):
+            self.gone.add(move.destination)  # No reply shows this move; see "Before you start".
         for other in self.nodes.keys() - {move.destination}:
             self.control.partition(move.destination, other)
         self.nodes[move.destination]("CLUSTER", "SETSLOT", move.slot, "NODE",
                                      self.ids[move.destination])
         self.setslot(move.source, move, "NODE", move.destination)
-        self.crash(move.destination)
+        # Without a loss of power, its last packets still arrive, and announce its new epoch.
+        self.crash(move.destination, *self.random.choice([[], ["power-loss"]]))
         for other in self.nodes:
             self.control.heal(move.destination, other)
         self.events.append("lost claim")
@@ -180,9 +187,22 @@ class State:
         self.events.append(f"{kind} of {shard}")
 
     def restart(self, name):
+        self.gone.discard(name)
         self.control.restart(name)
         self.control.advance("1s")
         self.nodes[name] = self.connect(name)
+
+    def revive(self, name):
+        """Restarts a node. It hears last from its own shard, and first from a source, if any."""
+        sources = [move.source for move in self.moves if move.destination == name[0]]
+        first = self.random.choice(sources or self.shards)
+        late = [other for other in self.nodes if other[0] != first or other[0] == name[0]]
+        for other in late:
+            self.control.delay(name, other, "100ms")
+        self.restart(name)
+        self.settle()
+        for other in late:
+            getattr(self.control, "end-delay")(name, other)
 
     def settle(self):
         self.control.advance("12s")  # A manual failover can pause a master for 10 s.
@@ -279,6 +299,8 @@ class Trial:
 
     def run(self, *args):
         state = self.state
+        args += tuple(word for name in sorted(state.gone)
+                      for word in ("--gone", state.control.nodes[name]))
         entry = state.control.nodes[state.random.choice(sorted(state.nodes))]
         views = state.list_views(state.stopped_replica)  # Its own is still changing.
         stored, readable = state.list_stored(), state.list_readable()
@@ -339,6 +361,8 @@ class Trial:
             assert f"1. Copy the data directory of each node of this shard ({address}" in text, text
             if f"{heir}> CLUSTER FAILOVER TAKEOVER" in text:
                 assert state.nodes[name + "1"]("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+                if state.random.random() < 0.5:  # Otherwise the user overlooks that part.
+                    state.gone.add(name)
                 kinds.append("promotion")
             else:  # A comparison would show that its file lacks nothing, or that no node has more.
                 state.restart(name)
@@ -347,6 +371,40 @@ class Trial:
             if state.has_files or kinds[-1] == "promotion":
                 assert state.last_values[name] <= state.list_stored(), f"a value is gone: {text}"
         return kinds
+
+    def settle_former_destinations(self):
+        """Follows the advice for those that may return. Returns the kinds of choice."""
+        state, kinds = self.state, []
+        for name, address in state.control.nodes.items():
+            advice = re.search(rf"(?s){address} was a destination.*?--gone {address}", self.output)
+            if not advice:
+                continue
+            assert any(move.destination == name[0] for move in state.moves), self.context
+            marks = re.search(r"no mark (.*?) you can start it", " ".join(advice[0].split()))
+            may_start = marks and state.last_imports[name] <= set(re.findall(r"\d+", marks[1]))
+            if may_start and state.random.random() < 0.5:
+                readable = state.list_readable()
+                state.revive(name)
+                assert readable <= state.list_readable(), f"a value is gone: {self.context}"
+                kinds.append("rejoined")
+            else:
+                state.gone.add(name)
+                kinds.append("declared gone")
+        return kinds
+
+    def start_remaining_nodes(self):
+        """A repair has to outlast a supervisor that starts them. Returns the kinds of case."""
+        state = self.state
+        for move in state.moves:  # A client writes after the repair.
+            for key, node in state.route(0, [TAGS[move.slot] + NAMES[-1]]):
+                assert node("SET", key, "after the repair") == "OK"
+        state.settle()
+        readable = state.list_readable()
+        down = sorted(state.ids.keys() - state.nodes.keys() - state.gone)
+        for name in down:
+            state.revive(name)
+        assert readable <= state.list_readable(), f"a value is gone with {down}: {self.context}"
+        return ["started after the repair"] * bool(down)
 
     def check(self):
         """Returns the kinds of case that the state has had."""
@@ -363,6 +421,9 @@ class Trial:
         # The operator names the moves that the program asks for.
         arguments, unnamed = [], list(state.moves)
         while self.run("--apply", *arguments) not in (0, 3):
+            if choices := self.settle_former_destinations():
+                kinds += choices
+                continue
             named = [move for move in unnamed
                      if "--slot" in self.output and re.search(rf"\b{move.slot}\b", self.output)]
             assert named, f"not repaired: {self.context}"
@@ -370,6 +431,7 @@ class Trial:
             for move in named:
                 arguments += state.name_move(move.slot, move.destination)
                 unnamed.remove(move)
+        kinds += self.start_remaining_nodes()
         return kinds + ["saved"] * any(self.directory.iterdir()) + state.events
 
 
@@ -429,7 +491,8 @@ def test_generated_states(generate_trials, pytestconfig):
     print(kinds)
     if count >= 200:  # Each has a share of at least 7 %, so a false alarm is below 1e-6.
         assert {"healthy", "several sources", "dead shard", "wrong arguments refused", "saved",
-                "lost claim", "new destination", "restarted replica"} <= kinds.keys()
+                "lost claim", "new destination", "restarted replica",
+                "started after the repair"} <= kinds.keys()
 
 
 PLANTED_BUGS = {
@@ -441,7 +504,8 @@ PLANTED_BUGS = {
         ("if slot in interrupted or move.needs_migration:", "if True:"),
         ("        if not is_ready:\n", "        if False:\n")],
     "promotes any replica": [("if not has_synchronized(info):", "return None\n    if False:")],
-    "saves nothing": [('self.file.write(f"RESTORE', 'str(f"RESTORE')],
+    "saves nothing": [('file.write(f"RESTORE', 'str(f"RESTORE')],
+    "ignores a former destination": [("if risk := find_risk(", "if risk := None and find_risk(")],
 }
 
 

@@ -6,7 +6,10 @@ refusals, and resume_states_test.py varies the state.
 
 import contextlib
 import itertools
+import os
 import re
+import resource
+import shutil
 import signal
 import socket
 import subprocess
@@ -16,7 +19,8 @@ import pytest
 
 import servers
 from harness import HANG_SECONDS, wait_until
-from resume_cluster import KEYS, SLOT, Relay, get_field, make_command, name_move, setslot, start
+from resume_cluster import (KEYS, SLOT, Cluster, Relay, get_field, make_command, name_gone,
+                            name_move, setslot, start)
 
 
 def test_a_healthy_slot_stays_where_it_is(start):
@@ -48,7 +52,7 @@ def test_destination_is_killed(start, live_options):
     has_shard_ids = not live_options.dialect.startswith("redis-7.0")
     if not has_shard_ids:
         assert f"--slot {SLOT} --to" in cluster.resume("--apply", status=2)
-    cluster.resume("--apply", *([] if has_shard_ids else name_move(b1)))
+    cluster.resume("--apply", *name_gone(b), *([] if has_shard_ids else name_move(b1)))
     cluster.assert_moved(b1)
 
 
@@ -239,6 +243,79 @@ def test_tls(live_options, tmp_path):
         assert call(ports[1], "GET", "b") == "1"
 
 
+@pytest.mark.parametrize("own_tls, cluster_tls, settings", [
+    (True, "no", ""), (False, "yes", ""), (False, "yes", "--rename-command CONFIG SECRET")])
+def test_migrate_gets_the_port_of_its_own_transport(start, live_options, tmp_path_factory,
+                                                    monkeypatch, own_tls, cluster_tls, settings):
+    pem, ports = tmp_path_factory.mktemp("tls") / "own.pem", {}
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=own",
+                    "-keyout", pem, "-out", pem], check=True)
+    monkeypatch.setattr(Cluster, "server_args", lambda _, port: f"""{settings} --tls-auth-clients no
+        --enable-debug-command yes --cluster-port {port + 10000} --tls-cluster {cluster_tls}
+        --tls-port {ports.setdefault(port, servers.find_port())} --tls-cert-file {pem}
+        --tls-key-file {pem} --tls-ca-cert-file {pem}""".split())
+    cluster = start()
+    a, b, c = cluster.nodes
+    cluster.databases = [0]
+    cluster.load()
+    setslot(b, "IMPORTING", a.id)
+    args = ["--tls", "--cacert", pem] * own_tls
+    address = f"127.0.0.1:{ports[c.port] if own_tls else c.port}"
+    if own_tls and live_options.dialect.startswith("redis-7.0"):  # It lists only plain ports.
+        cluster.resume(*args, address=address, status=2)
+        args, address = [], c.address
+    cluster.resume("--apply", *args, address=address)
+    cluster.assert_moved(b)
+
+
+@pytest.mark.parametrize("password", ["s3cret", "ä s3\ncret'", "s3" + "cret" * 40, "s3\udcffcret"])
+def test_no_error_shows_the_password(start, password):
+    cluster = start(settings="--rename-command MIGRATE MOVE-KEYS")
+    a, b, _ = cluster.nodes
+    cluster.load()
+    setslot(b, "IMPORTING", a.id)
+    for node in cluster.nodes:
+        assert node("ACL", "SETUSER", "default", b">" + os.fsencode(password)) == "OK"
+    text = cluster.resume("--apply", "-a", password, status=1)
+    assert "MIGRATE 127.0.0.1" in text and "unknown command" in text
+    text += cluster.resume("--password", password, status=2)
+    text += cluster.resume(address=f"redis://:{password}@{a.address}", status=2)
+    assert "s3" not in text and "cret" not in text
+
+
+def test_an_older_destination_is_an_obstacle(start, live_options, monkeypatch):
+    """The server on PATH is Debian's Redis 7.0."""
+    cluster = start()
+    monkeypatch.setattr(live_options, "server", shutil.which("redis-server"))
+    monkeypatch.setattr(cluster, "databases", [0])
+    a, d = cluster.nodes[0], cluster.add_node()
+    cluster.load()
+    setslot(d, "IMPORTING", a.id)
+    setslot(a, "MIGRATING", d.id)
+    is_readable = a("MIGRATE", "127.0.0.1", d.port, KEYS[0], 0, 5000) == "OK"
+    assert is_readable == live_options.dialect.startswith("redis-7.0")
+    for args in ([], ["--apply"]):
+        text = cluster.resume(*args, status=0 if is_readable else 2)
+        assert is_readable or "not known to read the keys" in text
+
+
+def test_a_full_disk_leaves_no_cut_file(start):
+    cluster = start()
+    a, b, _ = cluster.nodes
+    cluster.databases, cluster.directory = [0], cluster.directory / "jürgen"
+    cluster.directory.mkdir()
+    assert a("SET", "b", os.urandom(10**4)) == "OK"
+    cluster.interrupt(["b"], "COPY")
+    assert a("SET", "b", 1) == "OK"
+    text = cluster.resume("--apply", status=1, preexec_fn=lambda: resource.setrlimit(
+        resource.RLIMIT_FSIZE, (1000, 1000)))
+    assert f"{cluster.directory}/replaced-keys-" in text and "saved" not in text
+    assert not any(cluster.directory.iterdir())
+    assert b("ASKING") == "OK" and b("STRLEN", "b") == str(10**4)
+    text = cluster.resume("--apply", status=3)
+    assert f"are saved in {next(cluster.directory.iterdir())} " in text
+
+
 def test_each_error_and_each_signal_ends_with_a_status(start):
     cluster = start()
     a, b, c = cluster.interrupt()
@@ -297,7 +374,7 @@ def test_a_frozen_destination_does_not_take_the_slot_later(start, live_options):
         cluster.freeze(b)
         relay.release()
         assert "end its process" in cluster.finish_program(program, 1)
-        cluster.resume("--apply", *name_move(b1))
+        cluster.resume("--apply", *name_move(b1), *name_gone(b))  # falsely, to test the deadline
         if live_options.dialect.startswith("redis-7.0"):  # It has no deadline, as the output says.
             b.process.kill()
         else:
@@ -469,6 +546,27 @@ def test_only_values_that_differ_are_listed(start):
     (saved,) = cluster.directory.iterdir()
     assert saved.read_text().count("RESTORE") == 2
     assert b("GET", keys[2]) == "2" and b("TTL", keys[3]) == "-1"
+
+
+def test_a_difference_that_a_plain_read_hides_is_saved(start, live_options):
+    cluster = start()
+    a, b, _ = cluster.nodes
+    cluster.databases = [0]
+    changes = {"{b}group": ("XGROUP", "CREATE", "{b}group", "g", 0),
+               "{b}later": ("EXPIRE", "{b}later", 5005)}
+    assert a("XADD", "{b}group", "1-1", "x", 1) == "1-1"
+    assert a("SET", "{b}later", 1, "EX", 5000) == "OK"
+    hashes = ["{b}field", "{b}equal"]
+    for key in hashes:  # Each server has another order for these.
+        assert a("HSET", key, *range(1200)) == "600"
+    if not live_options.dialect.startswith("redis-7.0"):  # Its fields cannot expire.
+        assert a("HEXPIRE", "{b}equal", 5000, "FIELDS", 1, 0) == ["1"]
+        changes["{b}field"] = ("HEXPIRE", "{b}field", 5000, "FIELDS", 1, 0)
+    cluster.interrupt([*{*changes, *hashes}], "COPY")
+    for command in changes.values():
+        assert b("ASKING") == "OK" and b(*command) in ("OK", "1", ["1"])
+    for args, status in ([], 0), (["--apply"], 3):
+        assert {*re.findall('"({b}.*?)"', cluster.resume(*args, status=status))} == {*changes}
 
 
 def test_equal_copies_are_no_replacement(start):

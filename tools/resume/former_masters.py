@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from .text import format_slots
-from .views import Snapshot, has_received_keys, is_valkey_8, may_have_replaced
+from .views import Snapshot, has_received_keys, is_valkey_8, may_have_replaced, was_promoted
 
 if TYPE_CHECKING:
     from .moves import Move
@@ -36,24 +36,28 @@ class FormerDestination:
     moves: list[Move]  # those to its successor
 
 
-def may_have_equal_epoch(snapshot: Snapshot, node: str, move: Move) -> bool:
-    known = max(listed.epoch for listed in snapshot.list_entries(node) if listed.is_master)
-    elected: int = snapshot.own(move.destination).epoch
+def may_have_equal_epoch(snapshot: Snapshot, node: str, successor: str, moves: list[Move]) -> bool:
+    known: int = max(listed.epoch for listed in snapshot.list_entries(node) if listed.is_master)
+    elected: int = snapshot.own(successor).epoch
     # Only a slot without an owner shows that the node may have ended the import unheard. It has
     # raised nothing if no epoch lies between its last known one and that of its successor.
-    may_be_unheard = not move.owner and elected > known + 1
+    may_be_unheard = any(not move.owner for move in moves) and elected > known + 1
     return may_be_unheard or elected <= known
 
 
 def find_risk(snapshot: Snapshot, node: str, moves: list[Move]) -> Risk | None:
     """`moves` are those to the successor of this absent master."""
-    if not any(map(is_valkey_8, snapshot.infos.values())):
-        may_collide = any(may_have_equal_epoch(snapshot, node, move) for move in moves)
-        return Risk.EQUAL_EPOCH if may_collide else None
-    # The successor may have ended the import by itself, which leaves no other sign of the move.
-    successor = snapshot.find_master(node)
+    successor = moves[0].destination if moves else snapshot.find_master(node)
+    # A successor can end the import by itself. Only the keys that it got then show the move.
     was_destination = moves or (successor and has_received_keys(snapshot.infos[successor]))
-    return Risk.OPEN_IMPORT if was_destination else None
+    if not was_destination:
+        return None
+    if any(map(is_valkey_8, snapshot.infos.values())):
+        return Risk.OPEN_IMPORT
+    # Without shard IDs, any master may seem to be the successor.
+    is_successor = snapshot.shards is not None or was_promoted(snapshot.infos[successor])
+    may_collide = is_successor and may_have_equal_epoch(snapshot, node, successor, moves)
+    return Risk.EQUAL_EPOCH if may_collide else None
 
 
 def list_former_destinations(snapshot: Snapshot, moves: list[Move]) -> list[FormerDestination]:

@@ -4,9 +4,10 @@
 //
 // A plan is made from the views alone, so a check of keys is a step that ends the plan if it fails.
 // Tool::shards stands for CLUSTER SHARDS, and Tool::moves for the arguments that a user gives when
-// the program asks. The model lacks its time limits, its final verification, and its checks of
-// sizes, settings and command statistics. It waits until the replicas are stable too, and it has no
-// file of saved keys, so MIGRATE REPLACE stands for saving a copy, deleting it and sending MIGRATE.
+// the program asks. Tool::unreachable_masters stands for --gone with each master that is down. The
+// model lacks the program's time limits, its final verification, and its checks of sizes, settings,
+// payloads and command statistics. It waits until the replicas are stable too, and it has no file
+// of saved keys, so MIGRATE REPLACE stands for saving a copy, deleting it and sending MIGRATE.
 // SOURCE: tools/resume, whose functions of the same names make the same decisions.
 #include <fmt/format.h>
 
@@ -108,6 +109,18 @@ class ClusterViews {
       }
     }
     return kNoNodeIndex;
+  }
+
+  // Returns the replaced masters of a running master's shard, each with its last known epoch.
+  std::map<NodeIndex, std::uint64_t> list_predecessors(NodeIndex master) const {
+    std::map<NodeIndex, std::uint64_t> epochs;
+    for (const NodeIndex viewer : running_) {
+      for (const auto& [node, listed] : snapshots_[viewer].table) {
+        if (listed.master && !contains(running_, node) && find_master(node) == master)
+          epochs[node] = std::max(epochs[node], listed.epoch);
+      }
+    }
+    return epochs;
   }
 
   // Returns the slots that are open, or on whose owner the nodes do not agree.
@@ -253,6 +266,39 @@ std::string find_migration_obstacle(const ClusterViews& views, const std::vector
   return "";
 }
 
+// Returns a former destination of the move that can undo its failover, or kNoNodeIndex.
+NodeIndex find_former_destination(const ClusterViews& views, const Move& move) {
+  if (move.to == kNoNodeIndex) return kNoNodeIndex;
+  const bool may_have_open_import = std::ranges::any_of(
+      views.running(), [&](NodeIndex node) { return views.version(node).starts_with("valkey"); });
+  for (const auto& [node, epoch] : views.list_predecessors(move.to)) {
+    const std::uint64_t elected = views.get_own(move.to).epoch;
+    const bool may_be_unheard = move.owner == kNoNodeIndex && elected > epoch + 1;
+    if (may_have_open_import || may_be_unheard || elected <= epoch) return node;
+  }
+  return kNoNodeIndex;
+}
+
+// Returns why the move has to wait for a former destination, as a clause, or "". Records in the
+// plan that it needs --gone.
+std::string check_former_destination(const Tool& tool, const ClusterViews& views, const Move& move,
+                                     Planner& planner) {
+  const NodeIndex former = find_former_destination(views, move);
+  if (former == kNoNodeIndex) return "";
+  planner.plan().has_missed_master = true;
+  return tool.unreachable_masters ? "" : views.name(former) + " can return and undo its failover";
+}
+
+// Returns the planned moves that have ended. For these, the program sees that keys have arrived.
+std::vector<Move> list_ended_moves(const Tool& tool, const ClusterViews& views) {
+  std::vector<Move> moves;
+  for (const SlotMove& move : tool.moves) {
+    const NodeIndex to = views.find_master(move.to);
+    if (views.find_claimant(move.slot) == to) moves.push_back({{move.slot, move.from, to}, to});
+  }
+  return moves;
+}
+
 class ResumePlanner {
  public:
   ResumePlanner(const ClusterViews& views, Planner& planner) : views_(views), planner_(planner) {}
@@ -295,6 +341,10 @@ class ResumePlanner {
     const std::size_t first = planner_.plan().steps.size();
     move_keys({move});
     make_conditional(first, has_begun);
+  }
+
+  void check_move_has_not_begun(const Move& move) {
+    expect_key_count(move.to, move.slot, Test::is);
   }
 
   void check_other_masters(const Move& move) {
@@ -478,9 +528,16 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeRepor
   const std::vector<Move> moves = map_to_vector(slots, [&](Slot slot) {
     return find_move(tool, views, slot, /*is_named=*/tool.names_slot() && slot == tool.slot);
   });
+  std::string risk;
   for (const Move& move : moves) {
     if (!move.obstacle.empty() && (move.is_named || move.owner == kNoNodeIndex))
       return planner.fail(move.obstacle);
+    const std::string own = check_former_destination(tool, views, move, planner);
+    if (!own.empty() && move.owner == kNoNodeIndex) return planner.fail(own);
+    if (risk.empty()) risk = own;
+  }
+  for (const Move& move : list_ended_moves(tool, views)) {
+    if (risk.empty()) risk = check_former_destination(tool, views, move, planner);
   }
   ResumePlanner steps(views, planner);
   if (tool.names_slot() && !slots.contains(tool.slot) &&
@@ -491,6 +548,7 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeRepor
     planner.plan().final_error = std::move(obstacle);
   };
   steps.restore_service(moves);
+  if (!risk.empty()) return stop(std::move(risk));
   if (std::string obstacle = find_migration_obstacle(views, moves); !obstacle.empty())
     return stop(std::move(obstacle));
   steps.move_keys(moves);
@@ -503,7 +561,10 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeRepor
     const Move move = find_move(tool, views, next->slot, /*is_named=*/true);
     if (std::string obstacle = find_migration_obstacle(views, {move}); !obstacle.empty())
       return stop(std::move(obstacle));
-    steps.finish_move_if_begun(move);
+    if (check_former_destination(tool, views, move, planner).empty())
+      steps.finish_move_if_begun(move);
+    else
+      steps.check_move_has_not_begun(move);
   }
   steps.await_up(views.running());
 }

@@ -281,9 +281,11 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   if (tool.kind == oper::ToolKind::resume)
     reject_keys(map, {"replace"}, "resume always keeps the source's value");
   map.read_flag("replace", tool.replace);
+  if (!tool.is_recovery())
+    reject_keys(map, {"with-unreachable-masters"}, "applies only to the fix tool and to resume");
+  map.read_flag("with-unreachable-masters", tool.unreachable_masters);
   if (tool.kind != oper::ToolKind::fix) {
-    reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},
-                "applies only to the fix tool");
+    reject_keys(map, {"search-multiple-owners"}, "applies only to the fix tool");
   } else if (tool.version == oper::ToolVersion::redis_trib_3_0) {
     reject_keys(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
   }
@@ -306,7 +308,6 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   }
   if (tool.kind == oper::ToolKind::fix) {
     reject_keys(map, {"from", "to"}, "not allowed; fix selects the source and target");
-    map.read_flag("with-unreachable-masters", tool.unreachable_masters);
     map.read_flag("search-multiple-owners", tool.search_multiple_owners);
     return tool;
   }

@@ -42,6 +42,23 @@ def test_resuming_repairs_an_interrupted_slot(slotlab, dialect, fault):
     repaired = found["resume"]["outcomes"]["done"]
     assert repaired >= found["runs"] - found["lost_before"] - found["resume"]["loses_data"]
     assert (found["fix"]["with_unreachable_masters"] > 0) == fault.startswith("--crash")
+    needs_gone = (dialect, fault) == ("valkey-9", "--crash B")
+    assert found["resume"]["with_unreachable_masters"] == found["runs"] * needs_gone
+
+
+@pytest.mark.parametrize("is_gone", [False, True])
+def test_resuming_waits_for_a_former_destination(slotlab, write_file, is_gone):
+    path = write_file(f"""title: t
+dialect: valkey-9
+cluster: {{masters: 3, replicas: 1, keys: {{7: 3}}}}
+operators:
+  move: {{migrate: 7, from: A, to: B, on-no-reply: stop}}
+  again: {{tool: resume, wait-for: move, with-unreachable-masters: {json.dumps(is_gone)}}}
+faults: [{{crash: B, restart: never, between-steps: [2, 3]}}]
+timed-runs: {{traffic: 0}}
+""")
+    runs = check(slotlab, path)["timed_runs"]
+    assert (runs["outcomes"]["done"]["runs"] > 0) == is_gone
 
 
 def test_fix_deletes_keys_if_the_destination_has_most(slotlab, write_file):

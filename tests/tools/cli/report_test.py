@@ -529,6 +529,13 @@ def test_the_report_lists_the_commands(timed):
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
 
+def test_the_repair_names_the_option_that_the_program_needs(timed):
+    args = ["check", "--crash", "B", "--between", "2,3", "--runs", 3, "--delays", 0, "--dialect"]
+    for dialect in ("redis-8", "valkey-9"):
+        repair = split_report(timed.run(*args, dialect).stdout)["Repair"]
+        assert "slotlab-resume" in repair and ("--gone" in repair) == (dialect == "valkey-9")
+
+
 def test_recoveries_of_some_runs_are_called_a_sample(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 40, "--delays", 0]
     repair = split_report(timed.output(*args, status=1))["Repair"]

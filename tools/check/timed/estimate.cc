@@ -271,7 +271,7 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   std::array tools = {make_recovery(oper::ToolKind::resume, target.dialect),
                       make_recovery(oper::ToolKind::fix, target.dialect)};
   tools[0].tool->awaits_stability = false;
-  tools[1].tool->unreachable_masters = true;
+  for (scenario::OperatorSpec& each : tools) each.tool->unreachable_masters = true;
   const auto interrupted =
       filter_to_vector(estimate.runs, [](auto& run) { return run.outcome.needs_recovery(); });
   Recoveries result{.interrupted = interrupted.size()};

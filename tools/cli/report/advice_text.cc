@@ -102,10 +102,15 @@ std::string describe_recoveries(const Recoveries& recoveries) {
                                                format_count(recoveries.runs.size(), "run"))
                                  : ", and does here";
   if (resume.restored > 0 && resume.loses_data == 0) {
+    const char* const option =
+        resume.lacks_master == 0
+            ? ""
+            : ". It needs --gone for the crashed destination, which must then never start again "
+              "with its nodes.conf";
     return fmt::format(
-        "Resume the move with slotlab-resume ({}). That {} in {}{}. Avoid --cluster "
+        "Resume the move with slotlab-resume ({}){}. That {} in {}{}. Avoid --cluster "
         "fix, which can delete keys{}.",
-        kResumeGuide, resume.damaged_before > 0 ? "restores service" : "finishes it",
+        kResumeGuide, option, resume.damaged_before > 0 ? "restores service" : "finishes it",
         name_tried_runs(recoveries, resume.restored), lost, losses);
   }
   std::string text = resume.loses_data > 0
@@ -296,7 +301,9 @@ std::string format_recovery_commands(const Recoveries& recoveries) {
                                   run.stop.empty() ? "" : "; it stops " + run.stop)) +
            format_commands(run);
   };
-  return format("Commands", "resuming", recoveries.runs[0].resume) +
+  return format("Commands",
+                recoveries.runs[0].resume.lacks_master ? "resuming with --gone" : "resuming",
+                recoveries.runs[0].resume) +
          format("",
                 recoveries.runs[0].fix.lacks_master
                     ? "--cluster fix with --cluster-fix-with-unreachable-masters"
@@ -319,7 +326,7 @@ Json recoveries_to_json(const Recoveries& recoveries) {
                   {"stops", counts.stops}};
     for (const OutcomeKind kind : properties::kOutcomesWorstFirst)
       json[name]["outcomes"][outcome_name(kind)] = find_or_default(counts.outcomes, kind);
-    if (tool == &Recoveries::Run::fix) json[name]["with_unreachable_masters"] = counts.lacks_master;
+    json[name]["with_unreachable_masters"] = counts.lacks_master;
   }
   return json;
 }

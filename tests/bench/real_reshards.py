@@ -592,6 +592,8 @@ def recover(cell, server, node):
     """Runs `fix` or slotlab-resume on a stable cluster. Returns the exit status."""
     address = f"127.0.0.1:{PORT['C']}"
     command = [RESUME, address, "--apply"]
+    if cell.fault == "crash":
+        command += ["--gone", f"127.0.0.1:{PORT[cell.victim]}"]
     if cell.recovery == "fix":
         command = [server.removesuffix("server") + "cli", "--cluster", "fix", address,
                    "--cluster-fix-with-unreachable-masters"]

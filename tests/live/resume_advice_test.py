@@ -7,6 +7,7 @@ value that a node or a file had must still be on a node or in a file, and the re
 import contextlib
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -597,6 +598,41 @@ def test_a_key_is_too_large_for_the_destination(start, setting):
     assert cluster.follow() == ["OK"]
     cluster.resume("--apply")
     assert b("STRLEN", "b") == str(3 * 10**6)
+
+
+@pytest.mark.parametrize("has_slot", [False, True])
+def test_an_older_destination_is_replaced(start, live_options, monkeypatch, has_slot):
+    cluster = start(settings=NO_FAILOVER)
+    with monkeypatch.context() as patch:
+        patch.setattr(live_options, "server", shutil.which("redis-server"))  # Debian's Redis 7.0
+        patch.setattr(cluster, "databases", [0])
+        a, d = cluster.nodes[0], cluster.add_node()
+    cluster.databases = [0]
+    cluster.load()
+    if has_slot:
+        setslot(d, "IMPORTING", a.id, slot=0)
+        cluster.resume("--apply", *name_move(d, 0))
+    setslot(d, "IMPORTING", a.id)
+    setslot(a, "MIGRATING", d.id)
+    assert d("ASKING") == d("SET", "b", 1) == "OK"
+    if a("MIGRATE", "127.0.0.1", d.port, KEYS[0], 0, 5000) != "OK":
+        for args in ([], ["--apply"]):
+            assert "Give it a replica with" in cluster.resume(*args, status=2)
+        cluster.follow()
+        heir = cluster.add_node(d)
+        if has_slot:
+            cluster.fail_over(heir)
+        cluster.kill(d)
+        if not has_slot:
+            cluster.resume("--apply", status=2)
+            cluster.follow()
+        cluster.resume("--apply", *name_move(heir), *name_gone(d))
+        load = f"{live_options.server} --port 7777 --bind 127.0.0.1 --dbfilename saved-0.rdb &"
+        cluster.run_shell([load, *read_recipe(cluster, "--scan", d := heir)])
+    else:
+        cluster.resume("--apply")
+    cluster.assert_moved(d)
+    assert d("GET", "b") == "1"
 
 
 def test_the_moved_keys_survive_a_restart_of_the_destination(start):

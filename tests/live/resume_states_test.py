@@ -163,7 +163,9 @@ class State:
                                      self.ids[move.destination])
         self.setslot(move.source, move, "NODE", move.destination)
         # Without a loss of power, its last packets still arrive, and announce its new epoch.
-        self.crash(move.destination, *self.random.choice([[], ["power-loss"]]))
+        # With one, a new destination could need an edit of its nodes.conf before its start.
+        loses_power = move.destination in self.slots and self.random.random() < 0.5
+        self.crash(move.destination, *["power-loss"] * loses_power)
         for other in self.nodes:
             self.control.heal(move.destination, other)
         self.events.append("lost claim")

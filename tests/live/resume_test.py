@@ -9,7 +9,6 @@ import itertools
 import os
 import re
 import resource
-import shutil
 import signal
 import socket
 import subprocess
@@ -281,22 +280,6 @@ def test_no_error_shows_the_password(start, password):
     text += cluster.resume("--password", password, status=2)
     text += cluster.resume(address=f"redis://:{password}@{a.address}", status=2)
     assert "s3" not in text and "cret" not in text
-
-
-def test_an_older_destination_is_an_obstacle(start, live_options, monkeypatch):
-    """The server on PATH is Debian's Redis 7.0."""
-    cluster = start()
-    monkeypatch.setattr(live_options, "server", shutil.which("redis-server"))
-    monkeypatch.setattr(cluster, "databases", [0])
-    a, d = cluster.nodes[0], cluster.add_node()
-    cluster.load()
-    setslot(d, "IMPORTING", a.id)
-    setslot(a, "MIGRATING", d.id)
-    is_readable = a("MIGRATE", "127.0.0.1", d.port, KEYS[0], 0, 5000) == "OK"
-    assert is_readable == live_options.dialect.startswith("redis-7.0")
-    for args in ([], ["--apply"]):
-        text = cluster.resume(*args, status=0 if is_readable else 2)
-        assert is_readable or "not known to read the keys" in text
 
 
 def test_a_full_disk_leaves_no_cut_file(start):

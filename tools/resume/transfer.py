@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import enum
 import re
+import shlex
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from .text import GUIDE
 from .views import Snapshot, get_product, get_version, is_at_least, parse_map
 
 if TYPE_CHECKING:
@@ -119,12 +121,23 @@ def find_barrier(cluster: Cluster, snapshot: Snapshot, slot: int, source: str,
     return Barrier(Mismatch.SIZE, destination, low) if low else None
 
 
+def advise_replacement(snapshot: Snapshot, master: str, release: str) -> list[str | list[str]]:
+    """A promoted Valkey replica deletes the moved keys unless its master has sent it the mark."""
+    host, _, port = snapshot.address(master).rpartition(":")
+    cli = get_product(snapshot.infos[master]) + "-cli"
+    return ["Do not restart that node, because it may have the only copy of the moved keys. First "
+            "save them in a new file:",
+            [f"$ {cli} -h {shlex.quote(host)} -p {port} --rdb NEW-FILE.rdb"],
+            f"Give it a replica with {release}. Once that is in sync, promote it with CLUSTER "
+            "FAILOVER, unless the master owns no slot. End the old nodes, and run this program "
+            "again. A promotion can delete the moved keys, so after the repair put them back from "
+            f'the file, as under "If a master is down" in {GUIDE}.']
+
+
 def advise_on_barrier(snapshot: Snapshot, slot: int, source: str,
                       barrier: Barrier) -> list[str | list[str]]:
     """Returns the arguments of an Obstacle."""
     sender, receiver = snapshot.name(source), snapshot.name(barrier.node)
-    replace = ("Do not restart a master, because it may have the only copy of the moved keys. Give "
-               "it such a replica, and promote that with CLUSTER FAILOVER once it is in sync.")
     if barrier.mismatch is Mismatch.PORT:
         return [f"MIGRATE uses TLS only if tls-cluster is yes, and {sender} lists no port of that "
                 f"kind for {receiver}.",
@@ -134,11 +147,13 @@ def advise_on_barrier(snapshot: Snapshot, slot: int, source: str,
         old, new = (f"{get_product(info)} {get_version(info)}"
                     for info in (snapshot.infos[barrier.node], snapshot.infos[source]))
         return [f"{receiver} has {old}, which is not known to read the keys that {sender} sends "
-                f"with {new}.", f"The nodes of the destination need {new}. {replace}"]
+                f"with {new}.", *advise_replacement(snapshot, barrier.node, new)]
     if barrier.mismatch is Mismatch.MODULE:
         return [f"Its keys may need a module that {receiver} lacks, or has in an older version: "
                 f"{', '.join(barrier.names)}.",
-                f"Use MODULE LOAD, or else a new node that has the module. {replace}"]
+                "Load it with MODULE LOAD, or restart a replica with it. Do not restart a master, "
+                "because it may have the only copy of the moved keys: let a replica that has the "
+                "module replace it."]
     return [f"It has a key that may be too large for the settings of {receiver}.",
             "Raise them until the repair is done:",
             [snapshot.format_command(barrier.node, "CONFIG SET", name,

@@ -14,7 +14,8 @@ Finish the slot moves that an interrupted reshard has left in a Redis or Valkey
 cluster. Without --apply, only print what was found, and the plan.
 
 Read {GUIDE} first: it says what you must check yourself. It is
-in docs/howto of Slotlab's source, and installed in share/doc/slotlab."""
+in docs/howto of Slotlab's source, and installed in
+share/doc/slotlab/docs/howto."""
 STATUSES = """\
 exit status:
   0  the plan was printed or, with --apply, the cluster was verified

@@ -242,10 +242,9 @@ def test_tls(live_options, tmp_path):
         assert call(ports[1], "GET", "b") == "1"
 
 
-@pytest.mark.parametrize("own_tls, cluster_tls, settings", [
-    (True, "no", ""), (False, "yes", ""), (False, "yes", "--rename-command CONFIG SECRET")])
-def test_migrate_gets_the_port_of_its_own_transport(start, live_options, tmp_path_factory,
-                                                    monkeypatch, own_tls, cluster_tls, settings):
+def start_with_two_ports(start, tmp_path_factory, monkeypatch, cluster_tls: str,
+                         settings: str = "") -> tuple:
+    """Returns a cluster with an open slot, its certificate, and the TLS port for each plain one."""
     pem, ports = tmp_path_factory.mktemp("tls") / "own.pem", {}
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=own",
                     "-keyout", pem, "-out", pem], check=True)
@@ -254,10 +253,33 @@ def test_migrate_gets_the_port_of_its_own_transport(start, live_options, tmp_pat
         --tls-port {ports.setdefault(port, servers.find_port())} --tls-cert-file {pem}
         --tls-key-file {pem} --tls-ca-cert-file {pem}""".split())
     cluster = start()
-    a, b, c = cluster.nodes
+    a, b, _ = cluster.nodes
     cluster.databases = [0]
     cluster.load()
     setslot(b, "IMPORTING", a.id)
+    return cluster, pem, ports
+
+
+def test_a_destination_has_no_port_for_migrate(start, live_options, tmp_path_factory, monkeypatch):
+    cluster, _, ports = start_with_two_ports(start, tmp_path_factory, monkeypatch, "yes")
+    a, b, _ = cluster.nodes
+    assert b("CONFIG", "SET", "tls-port", 0) == "OK"
+    wait_until(lambda: f"'{ports[b.port]}'" not in str(a("CLUSTER", "SHARDS")))
+    for args in ([], ["--apply"]):
+        assert f"no port of that kind for {b.address}" in cluster.resume(*args, status=2)
+    assert b("CONFIG", "SET", "tls-port", ports[b.port]) == "OK"
+    wait_until(lambda: f"'{ports[b.port]}'" in str(a("CLUSTER", "SHARDS")))
+    cluster.resume("--apply")
+    cluster.assert_moved(b)
+
+
+@pytest.mark.parametrize("own_tls, cluster_tls, settings", [
+    (True, "no", ""), (False, "yes", ""), (False, "yes", "--rename-command CONFIG SECRET")])
+def test_migrate_gets_the_port_of_its_own_transport(start, live_options, tmp_path_factory,
+                                                    monkeypatch, own_tls, cluster_tls, settings):
+    cluster, pem, ports = start_with_two_ports(start, tmp_path_factory, monkeypatch, cluster_tls,
+                                               settings)
+    _, b, c = cluster.nodes
     args = ["--tls", "--cacert", pem] * own_tls
     address = f"127.0.0.1:{ports[c.port] if own_tls else c.port}"
     if own_tls and live_options.dialect.startswith("redis-7.0"):  # It lists only plain ports.
@@ -297,6 +319,21 @@ def test_a_full_disk_leaves_no_cut_file(start):
     assert b("ASKING") == "OK" and b("STRLEN", "b") == str(10**4)
     text = cluster.resume("--apply", status=3)
     assert f"are saved in {next(cluster.directory.iterdir())} " in text
+
+
+def test_an_unwritable_directory_is_an_obstacle(start):
+    def drop_root() -> None:  # Root may write anywhere, but access() goes by the real user.
+        if os.getuid() == 0:
+            os.setreuid(65534, 0)
+
+    cluster = start()
+    _, b, _ = cluster.interrupt()
+    cluster.directory.chmod(0o555)
+    for args in ([], ["--apply"]):
+        assert "is not writable" in cluster.resume(*args, status=2, preexec_fn=drop_root)
+    cluster.directory.chmod(0o777)
+    cluster.resume("--apply", preexec_fn=drop_root)
+    cluster.assert_moved(b)
 
 
 def test_each_error_and_each_signal_ends_with_a_status(start):

@@ -600,8 +600,8 @@ def test_a_key_is_too_large_for_the_destination(start, setting):
     assert b("STRLEN", "b") == str(3 * 10**6)
 
 
-@pytest.mark.parametrize("has_slot", [False, True])
-def test_an_older_destination_is_replaced(start, live_options, monkeypatch, has_slot):
+@pytest.mark.parametrize("has_slot, has_replica", [(False, False), (True, False), (True, True)])
+def test_an_older_destination_is_replaced(start, live_options, monkeypatch, has_slot, has_replica):
     cluster = start(settings=NO_FAILOVER)
     with monkeypatch.context() as patch:
         patch.setattr(live_options, "server", shutil.which("redis-server"))  # Debian's Redis 7.0
@@ -616,10 +616,12 @@ def test_an_older_destination_is_replaced(start, live_options, monkeypatch, has_
     setslot(a, "MIGRATING", d.id)
     assert d("ASKING") == d("SET", "b", 1) == "OK"
     if a("MIGRATE", "127.0.0.1", d.port, KEYS[0], 0, 5000) != "OK":
+        heir = has_replica and cluster.add_node(d)
         for args in ([], ["--apply"]):
-            assert "Give it a replica with" in cluster.resume(*args, status=2)
+            text = cluster.resume(*args, status=2)
+            assert "Give it a replica with" in text and ("and its master" in text) == has_replica
         cluster.follow()
-        heir = cluster.add_node(d)
+        heir = heir or cluster.add_node(d)
         if has_slot:
             cluster.fail_over(heir)
         cluster.kill(d)

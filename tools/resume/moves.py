@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from .former_masters import advise_on_return, list_former_destinations
 from .stray_keys import advise_on_stray_keys
 from .text import Stop, format_slots
-from .transfer import advise_on_barrier
+from .transfer import advise_on_barrier, advise_replacement
 from .views import (SlotSize, get_version, has_received_keys, hides_keys, is_valkey_8,
                     may_have_replaced, was_promoted)
 
@@ -282,8 +282,9 @@ def check_replicas(snapshot, move):
             if node in snapshot.views and (own := get_version(snapshot.infos[node])) != version:
                 raise Obstacle(f"{snapshot.name(node)} has version {own}, and its master {name} "
                                f"has {version}.",
-                               "Upgrade the replicas first, because an older one drops moved keys. "
-                               "Do not restart a master: let an upgraded replica replace it.")
+                               "An older replica drops moved keys, so give it the version of its "
+                               "master. If the master is the older one, replace it as follows.",
+                               *advise_replacement(snapshot, master, "the newer version"))
         if len(replicas) < (needed := snapshot.min_replicas.get(master, 0)):
             raise Obstacle(f"{name} refuses writes, because its min-replicas-to-write is {needed} "
                            f"and it has {len(replicas) or 'no'} running replicas.",

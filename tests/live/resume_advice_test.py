@@ -588,6 +588,34 @@ def test_a_timeout_that_could_cause_a_failover(start):
     cluster.assert_moved(b)
 
 
+@pytest.mark.parametrize("side, command", [(0, "MIGRATE"), (1, "RESTORE-ASKING")])
+def test_a_command_of_the_transfer_is_denied(start, side, command):
+    cluster = start()
+    nodes = cluster.interrupt()
+    assert nodes[side]("ACL", "SETUSER", "default", f"-{command}") == "OK"
+    for args in ([], ["--apply"]):
+        assert f"{nodes[side].address} has renamed {command}, or" in cluster.resume(*args, status=2)
+    assert nodes[side]("ACL", "SETUSER", "default", f"+{command}") == "OK"
+    cluster.resume("--apply")
+    cluster.assert_moved(nodes[1])
+
+
+def test_a_source_with_a_renamed_migrate_is_replaced(start):
+    cluster = start(settings="--rename-command MIGRATE MOVE-KEYS")
+    a, b, _ = cluster.nodes
+    cluster.load()
+    setslot(b, "IMPORTING", a.id)
+    setslot(a, "MIGRATING", b.id)
+    for db in cluster.select_each(a):
+        assert a("MOVE-KEYS", "127.0.0.1", b.port, "", db, 5000, "KEYS", *KEYS[:20]) == "OK"
+    for args in ([], ["--apply"]):
+        assert f"{a.address} has renamed MIGRATE" in cluster.resume(*args, status=2)
+    cluster.settings = ""
+    cluster.fail_over(cluster.add_node(a))
+    cluster.resume("--apply")
+    cluster.assert_moved(b)
+
+
 @pytest.mark.parametrize("setting", ["proto-max-bulk-len", "client-query-buffer-limit"])
 def test_a_key_is_too_large_for_the_destination(start, setting):
     cluster = start()

@@ -200,7 +200,7 @@ def test_an_acl_user(start):
         assert node("ACL", "SETUSER", "default", ">other") == "OK"
     assert "credentials" in cluster.resume("--apply", status=2)
     assert "credentials" in cluster.resume("--user", "ops", "-a", "other", status=2)
-    assert b("ACL", "SETUSER", "ops", "-restore-asking") == "OK"
+    assert b("ACL", "SETUSER", "ops", "-restore-asking", "-acl") == "OK"
     assert "s3cret" not in cluster.resume("--apply", "--user", "ops", "-a", "s3cret", status=1)
     assert b("ACL", "SETUSER", "ops", "+@all") == "OK"
     assert "s3cret" not in cluster.resume("--apply", "--user", "ops", "--pass", "s3cret")
@@ -296,7 +296,8 @@ def test_no_error_shows_the_password(start, password):
     cluster.load()
     setslot(b, "IMPORTING", a.id)
     for node in cluster.nodes:
-        assert node("ACL", "SETUSER", "default", b">" + os.fsencode(password)) == "OK"
+        # Without COMMAND INFO, the plan cannot show that MIGRATE is renamed.
+        assert node("ACL", "SETUSER", "default", b">" + os.fsencode(password), "-command") == "OK"
     text = cluster.resume("--apply", "-a", password, status=1)
     assert "MIGRATE 127.0.0.1" in text and "unknown command" in text
     text += cluster.resume("--password", password, status=2)
@@ -340,7 +341,8 @@ def test_each_error_and_each_signal_ends_with_a_status(start):
     cluster = start()
     a, b, c = cluster.interrupt()
     for node, command, status in [(c, "cluster|nodes", 2), (a, "info", 2),
-                                  (a, "cluster|getkeysinslot", 2), (a, "migrate", 1),
+                                  (a, "cluster|getkeysinslot", 2), (a, "migrate", 2),
+                                  (b, "cluster|setslot", 1),
                                   *[(a, "select", 2)] * (1 in cluster.databases)]:
         assert node("ACL", "SETUSER", "default", f"-{command}") == "OK"
         program = cluster.start_program("--apply")

@@ -21,6 +21,7 @@ SIZE_LIMITS = ("proto-max-bulk-len", "client-query-buffer-limit")
 
 
 class Mismatch(enum.Enum):
+    COMMAND = enum.auto()
     PORT = enum.auto()
     FORMAT = enum.auto()
     MODULE = enum.auto()
@@ -32,8 +33,8 @@ class Barrier:
     """Why a node cannot receive the keys of a slot."""
 
     mismatch: Mismatch
-    node: str  # the destination, or one of its replicas
-    names: tuple[str, ...] = ()  # the modules that it lacks, or the settings that are too low
+    node: str  # the destination, one of its replicas, or the source
+    names: tuple[str, ...] = ()  # the command or modules that it lacks, or its too low settings
 
 
 def read_shards(cluster: Cluster, node: str) -> list[list[dict[str, Any]]] | None:
@@ -99,10 +100,30 @@ def read_size_limits(cluster: Cluster, node: str) -> dict[str, int]:
     return {name: int(value) for name in SIZE_LIMITS if (value := cluster.read_setting(node, name))}
 
 
+def refuses(cluster: Cluster, node: str, database: int, name: str, *arguments: Any) -> bool:
+    """Returns whether a command is known to be renamed or denied. It does not execute it."""
+    question = ("ACL", "DRYRUN", cluster.options.user or "default", name, *arguments)
+    entries, verdict = cluster.call_all(node, [("COMMAND", "INFO", name), question], database,
+                                        may_fail=True)
+    return entries == [None] or (isinstance(verdict, bytes) and verdict != b"OK")
+
+
+def find_refused_command(cluster: Cluster, snapshot: Snapshot, slot: int, source: str,
+                         destination: str) -> Barrier | None:
+    database, keys = next(each for each in snapshot.keys[source, slot].items() if each[1])
+    for node, *command in [(source, "MIGRATE", b"", 0, b"", database, 0, b"KEYS", *keys),
+                           (destination, "RESTORE-ASKING", min(keys), 0, b"")]:
+        if refuses(cluster, node, database, *command):
+            return Barrier(Mismatch.COMMAND, node, (command[0],))
+    return None
+
+
 def find_barrier(cluster: Cluster, snapshot: Snapshot, slot: int, source: str,
                  destination: str) -> Barrier | None:
     if not any(snapshot.keys[source, slot].values()):
         return None
+    if barrier := find_refused_command(cluster, snapshot, slot, source, destination):
+        return barrier
     if not snapshot.ports[source][destination]:
         return Barrier(Mismatch.PORT, destination)
     if not accepts_format(cluster, snapshot, source, destination):
@@ -138,6 +159,11 @@ def advise_on_barrier(snapshot: Snapshot, slot: int, source: str,
                       barrier: Barrier) -> list[str | list[str]]:
     """Returns the arguments of an Obstacle."""
     sender, receiver = snapshot.name(source), snapshot.name(barrier.node)
+    if barrier.mismatch is Mismatch.COMMAND:
+        return [f"{receiver} has renamed {barrier.names[0]}, or denies it to this user.",
+                "Allow that command for all keys with ACL SETUSER, or give another --user. If it "
+                "is renamed, do not restart that node, because it may have the only copy of some "
+                "keys: let a replica without that rename-command replace it."]
     if barrier.mismatch is Mismatch.PORT:
         return [f"MIGRATE uses TLS only if tls-cluster is yes, and {sender} lists no port of that "
                 f"kind for {receiver}.",

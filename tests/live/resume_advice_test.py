@@ -129,6 +129,20 @@ def test_a_promoted_master_keeps_the_moved_keys_at_its_start(start, live_options
     cluster.assert_moved(b1)
 
 
+def test_a_new_destination_keeps_the_moved_keys_after_a_loss_of_power(start):
+    """The source has given it the slot, and its nodes.conf shows neither that nor the import."""
+    cluster = start(settings=APPEND_ONLY)
+    a, *_, d = cluster.interrupt(KEYS, destination=cluster.add_node())
+    cluster.kill(d)
+    setslot(a, "NODE", d.id)
+    path = d.directory / "nodes.conf"
+    path.write_text(re.sub(r" \[\d+-<-\w+]", "", path.read_text()))
+    cluster.resume("--apply", status=2)
+    d = cluster.start_master(d)
+    cluster.resume("--apply")
+    cluster.assert_moved(d)
+
+
 def test_keys_are_put_back_from_a_copy(start):
     cluster, b, b1 = crash_promoted_destination(start, KEYS)
     cluster.resume("--apply", status=2)

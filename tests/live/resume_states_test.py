@@ -86,6 +86,7 @@ class State:
         self.stopped_replica = ""  # is down during the reshard, and restarts afterwards
         self.last_values = {}  # by name: those of a master when it crashed
         self.last_imports = {}  # by name: the slots that it was importing then
+        self.unsaved = set()  # the masters whose nodes.conf may lack their last changes
         self.gone = set()  # the nodes that the user has declared gone
 
     def connect(self, name):
@@ -161,10 +162,11 @@ class State:
             self.control.partition(move.destination, other)
         self.nodes[move.destination]("CLUSTER", "SETSLOT", move.slot, "NODE",
                                      self.ids[move.destination])
-        self.setslot(move.source, move, "NODE", move.destination)
+        if self.random.random() < 0.6:
+            self.setslot(move.source, move, "NODE", move.destination)
         # Without a loss of power, its last packets still arrive, and announce its new epoch.
-        # With one, a new destination could need an edit of its nodes.conf before its start.
-        loses_power = move.destination in self.slots and self.random.random() < 0.5
+        if loses_power := self.random.random() < 0.5:
+            self.unsaved.add(move.destination)
         self.crash(move.destination, *["power-loss"] * loses_power)
         for other in self.nodes:
             self.control.heal(move.destination, other)
@@ -365,6 +367,12 @@ class Trial:
                 assert state.nodes[name + "1"]("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
                 if state.random.random() < 0.5:  # Otherwise the user overlooks that part.
                     state.gone.add(name)
+                kinds.append("promotion")
+            elif name in state.unsaved:  # Its start needs the marks, which this test cannot add.
+                tags = tuple(TAGS[int(slot)] for slot in re.findall(r"\[(\d+)-<-", text))
+                assert all(key.startswith(tags) for _, key, _ in state.last_values[name]), text
+                assert state.nodes[name + "1"]("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+                state.gone.add(name)
                 kinds.append("promotion")
             else:  # A comparison would show that its file lacks nothing, or that no node has more.
                 state.restart(name)

@@ -12,7 +12,7 @@ from redis.crc import key_slot
 from .inspection import read_infos
 from .text import GUIDE
 from .transfer import read_shards
-from .views import CHECK_LINKS, Absence, count_keys, get_product, was_promoted
+from .views import CHECK_LINKS, Absence, Snapshot, count_keys, get_product, was_promoted
 
 CLOCK_TOLERANCE = 1  # s. A replica reports whole seconds since it lost its link.
 SAMPLED_KEYS = 20
@@ -174,16 +174,25 @@ def advise_following(snapshot, replicas, master):
     return [snapshot.format_command(node, "CLUSTER REPLICATE", master) for node in replicas]
 
 
+def was_handed_over(snapshot: Snapshot, slot: int, members: list) -> bool:
+    """Returns whether a running master has given a slot to this shard, unknown to some nodes."""
+    owners = {view.owners[slot] for view in snapshot.views.values()}
+    is_given_up = owners.intersection(snapshot.list_masters()) and not snapshot.find_claimant(slot)
+    moves_elsewhere = snapshot.list_marked_destinations(slot).difference(members)
+    return bool(is_given_up and owners.intersection(members) and not moves_elsewhere)
+
+
 def list_missing_marks(snapshot, master):
     """Returns the marks that a master's nodes.conf needs for the slots that were moving to it.
 
     At its start, a master deletes its keys of the slots that it neither owns nor imports. If it was
-    a replica when a slot was opened or taken, its own file may show neither.
+    a replica when a slot was opened or taken, or has lost power, its own file may show neither.
     """
     members, marks = list_members(snapshot, master), []
     for slot in snapshot.list_interrupted_slots():
-        if any(view.migrating.get(slot) in members or view.owners[slot] in members[1:]
-               for view in snapshot.views.values()):
+        if was_handed_over(snapshot, slot, members) or any(
+                view.migrating.get(slot) in members or view.owners[slot] in members[1:]
+                for view in snapshot.views.values()):
             peer = snapshot.find_claimant(slot) or min(snapshot.views)  # Any known node will do.
             marks.append(f"[{slot}-<-{peer}]")
     return marks

@@ -267,13 +267,14 @@ std::string find_migration_obstacle(const ClusterViews& views, const std::vector
 }
 
 // Returns a former destination of the move that can undo its failover, or kNoNodeIndex.
-NodeIndex find_former_destination(const ClusterViews& views, const Move& move) {
+// `is_drained` says that the source has nothing left to send.
+NodeIndex find_former_destination(const ClusterViews& views, const Move& move, bool is_drained) {
   if (move.to == kNoNodeIndex) return kNoNodeIndex;
   const bool may_have_open_import = std::ranges::any_of(
       views.running(), [&](NodeIndex node) { return views.version(node).starts_with("valkey"); });
   for (const auto& [node, epoch] : views.list_predecessors(move.to)) {
     const std::uint64_t elected = views.get_own(move.to).epoch;
-    const bool may_be_unheard = move.owner == kNoNodeIndex && elected > epoch + 1;
+    const bool may_be_unheard = is_drained && elected > epoch + 1;
     if (may_have_open_import || may_be_unheard || elected <= epoch) return node;
   }
   return kNoNodeIndex;
@@ -283,7 +284,8 @@ NodeIndex find_former_destination(const ClusterViews& views, const Move& move) {
 // plan that it needs --gone.
 std::string check_former_destination(const Tool& tool, const ClusterViews& views, const Move& move,
                                      Planner& planner) {
-  const NodeIndex former = find_former_destination(views, move);
+  const NodeIndex former =
+      find_former_destination(views, move, /*is_drained=*/move.owner == kNoNodeIndex);
   if (former == kNoNodeIndex) return "";
   planner.plan().has_missed_master = true;
   return tool.unreachable_masters ? "" : views.name(former) + " can return and undo its failover";
@@ -301,7 +303,8 @@ std::vector<Move> list_ended_moves(const Tool& tool, const ClusterViews& views) 
 
 class ResumePlanner {
  public:
-  ResumePlanner(const ClusterViews& views, Planner& planner) : views_(views), planner_(planner) {}
+  ResumePlanner(const Tool& tool, const ClusterViews& views, Planner& planner)
+      : tool_(tool), views_(views), planner_(planner) {}
 
   // Gives each slot an owner that all nodes know, and lets clients reach its keys. It moves none.
   void restore_service(const std::vector<Move>& moves) {
@@ -330,6 +333,7 @@ class ResumePlanner {
     for (const Move& move : moves) {
       if (move.may_have_marked_itself) expect_key_count(move.to, move.slot, Test::is);
       check_other_masters(move);
+      check_unheard_handover(move);
     }
     for (const Move& move : moves) await_replicas(move);
     for (const Move& move : moves) migrate(move, contains(destinations, move.from));
@@ -361,6 +365,13 @@ class ResumePlanner {
  private:
   bool imports(NodeIndex node, Slot slot) const {
     return views_.get_own(node).importing.contains(slot);
+  }
+
+  // A former destination cannot have taken the slot if the source still has keys of it.
+  void check_unheard_handover(const Move& move) {
+    if (find_former_destination(views_, move, /*is_drained=*/true) == kNoNodeIndex) return;
+    planner_.plan().has_missed_master = true;
+    if (!tool_.unreachable_masters) expect_key_count(move.owner, move.slot, Test::is_not);
   }
 
   bool is_outdated(const Move& move) const {
@@ -508,6 +519,7 @@ class ResumePlanner {
     hand_over(move);
   }
 
+  const Tool& tool_;
   const ClusterViews& views_;
   Planner& planner_;
   std::map<NodeIndex, std::uint64_t> moved_counts_;        // slots, by source
@@ -539,7 +551,7 @@ void plan_resume(const Tool& tool, Planner& planner, const std::vector<NodeRepor
   for (const Move& move : list_ended_moves(tool, views)) {
     if (risk.empty()) risk = check_former_destination(tool, views, move, planner);
   }
-  ResumePlanner steps(views, planner);
+  ResumePlanner steps(tool, views, planner);
   if (tool.names_slot() && !slots.contains(tool.slot) &&
       views.find_claimant(tool.slot) == views.find_master(tool.to))
     steps.check_other_masters(find_move(tool, views, tool.slot, /*is_named=*/true));

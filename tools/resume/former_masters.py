@@ -39,9 +39,11 @@ class FormerDestination:
 def may_have_equal_epoch(snapshot: Snapshot, node: str, successor: str, moves: list[Move]) -> bool:
     known: int = max(listed.epoch for listed in snapshot.list_entries(node) if listed.is_master)
     elected: int = snapshot.own(successor).epoch
-    # Only a slot without an owner shows that the node may have ended the import unheard. It has
+    # The node can have ended an import unheard only if the source had nothing left to send. It has
     # raised nothing if no epoch lies between its last known one and that of its successor.
-    may_be_unheard = any(not move.owner for move in moves) and elected > known + 1
+    is_drained = any(not move.owner or (
+        move.needs_migration and not snapshot.has_keys(move.owner, move.slot)) for move in moves)
+    may_be_unheard = is_drained and elected > known + 1
     return may_be_unheard or elected <= known
 
 

@@ -61,6 +61,19 @@ timed-runs: {{traffic: 0}}
     assert (runs["outcomes"]["done"]["runs"] > 0) == is_gone
 
 
+@pytest.mark.parametrize("steps, needs_gone", [("2,3", False), ("3,4", True)])
+def test_redis_needs_gone_only_if_the_source_has_no_keys(slotlab, write_file, steps, needs_gone):
+    path = write_file(f"""title: t
+dialect: redis-8
+cluster: {{masters: 3, replicas: 1, keys: {{7: 100}}}}
+operator: {{migrate: 7, from: A, to: B, on-no-reply: stop}}
+faults: [{{crash: B, restart: never, between-steps: [{steps}]}}]
+timed-runs: {{traffic: 0}}
+""")
+    resumed = check(slotlab, path)["recovery"]["resume"]
+    assert (resumed["with_unreachable_masters"] > 0) == needs_gone and not resumed["stops"]
+
+
 def test_fix_deletes_keys_if_the_destination_has_most(slotlab, write_file):
     path = write_file(write_steps('to: A, send: "MIGRATE B k2{41432} 0 1000"'))
     found = check(slotlab, path, runs=40)["recovery"]

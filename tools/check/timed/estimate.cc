@@ -271,13 +271,23 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   std::array tools = {make_recovery(oper::ToolKind::resume, target.dialect),
                       make_recovery(oper::ToolKind::fix, target.dialect)};
   tools[0].tool->awaits_stability = false;
-  for (scenario::OperatorSpec& each : tools) each.tool->unreachable_masters = true;
+  tools[1].tool->unreachable_masters = true;
+  // As a user would, this adds --gone only if the program stops without it.
+  const auto resume = [&](const auto& recover) {
+    RecoveredRun run = recover(tools[0]);
+    run.lacks_master = run.lacks_master && !run.stop.empty();
+    if (!run.lacks_master) return run;
+    scenario::OperatorSpec with_gone = tools[0];
+    with_gone.tool->unreachable_masters = true;
+    return recover(with_gone);
+  };
   const auto interrupted =
       filter_to_vector(estimate.runs, [](auto& run) { return run.outcome.needs_recovery(); });
   Recoveries result{.interrupted = interrupted.size()};
   if (interrupted.empty() && counterexample) {
     result.stopped_by = sim::run_within(search.budget, [&] {
-      const RecoveredRun resumed = recover_counterexample(target, *counterexample, tools[0]);
+      const RecoveredRun resumed = resume(
+          [&](const auto& tool) { return recover_counterexample(target, *counterexample, tool); });
       if (resumed.before.needs_recovery())
         result.runs = {{resumed, recover_counterexample(target, *counterexample, tools[1])}};
     });
@@ -289,9 +299,10 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   const std::uint64_t affordable = std::max<std::uint64_t>(1, estimate.spare_runs / 3);
   const auto make = [&](std::uint64_t i) {
     const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
-    return Recoveries::Run{
-        recover_ordinary(timed, estimate.pilot, run, tools[0], /*records=*/i == 0),
-        recover_ordinary(timed, estimate.pilot, run, tools[1], /*records=*/i == 0)};
+    const auto recover = [&](const scenario::OperatorSpec& tool) {
+      return recover_ordinary(timed, estimate.pilot, run, tool, /*records=*/i == 0);
+    };
+    return Recoveries::Run{resume(recover), recover(tools[1])};
   };
   const auto runs = std::min<std::uint64_t>({kMaxRecoveredRuns, affordable, interrupted.size()});
   result.stopped_by = make_runs({timed, search, context, runs, "recovered run"}, make,

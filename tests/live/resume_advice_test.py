@@ -338,6 +338,37 @@ def test_a_former_destination_rejoins_first(start, live_options, fault):
     cluster.assert_moved(b1)
 
 
+def test_a_successor_has_ended_the_import_of_an_empty_slot(start, live_options):
+    cluster = start(replicas=2)
+    a, b, _, _, b1 = cluster.nodes
+    cluster.wait_for_replicas()
+    setslot(b, "IMPORTING", a.id)
+    setslot(a, "MIGRATING", b.id)
+    cluster.kill(b)
+    cluster.wait_for_promotion(b1)
+    setslot(a, "NODE", b1.id)
+    if live_options.dialect.startswith("valkey"):
+        wait_until(lambda: all(SLOT in servers.parse_slots(node.local_view()[b1.id])
+                               for node in cluster.nodes))
+        assert "may have been a destination" in cluster.resume("--apply", status=2)
+        assert read_arguments(cluster) == [*name_gone(b)]
+    cluster.resume("--apply", *name_move(b1), *name_gone(b))
+    assert SLOT in b1.claims()
+
+
+@pytest.mark.parametrize("role", ["source", "bystander"])
+def test_another_replaced_master_is_no_obstacle(start, role):
+    cluster = start(replicas=3)
+    a, b, c, a1, _, c1 = cluster.interrupt()
+    setslot(c, "NODE", a.id, slot=0)  # as at the end of each slot of a reshard
+    dead, heir = (a, a1) if role == "source" else (c, c1)
+    cluster.kill(dead)
+    cluster.wait_for_promotion(heir)
+    cluster.resume("--apply", *name_move(b))
+    cluster.resume()
+    cluster.assert_moved(b)
+
+
 # ---- Keys on the wrong master
 
 

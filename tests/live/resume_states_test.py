@@ -154,10 +154,11 @@ class State:
         del self.nodes[name]
 
     def lose_claim(self):
-        """The destination crashes between steps 4 and 5, before its replica learns of the slot."""
+        """The destination crashes after step 4, before its replica learns of the slot."""
         move = self.begin_move("moved")
-        if not any(key.startswith(TAGS[move.slot]) for _, key, _ in self.list_stored()):
-            self.gone.add(move.destination)  # No reply shows this move; see "Before you start".
+        is_empty = not any(key.startswith(TAGS[move.slot]) for _, key, _ in self.list_stored())
+        if is_empty and len(self.moves) > 1:
+            self.gone.add(move.destination)  # The other move hides this; see "Before you start".
         for other in self.nodes.keys() - {move.destination}:
             self.control.partition(move.destination, other)
         self.nodes[move.destination]("CLUSTER", "SETSLOT", move.slot, "NODE",
@@ -386,10 +387,16 @@ class Trial:
         """Follows the advice for those that may return. Returns the kinds of choice."""
         state, kinds = self.state, []
         for name, address in state.control.nodes.items():
-            advice = re.search(rf"(?s){address} was a destination.*?--gone {address}", self.output)
+            advice = re.search(rf"(?s){address} (was|may have been) a destination.*?"
+                               rf"--gone {address}", self.output)
             if not advice:
                 continue
-            assert any(move.destination == name[0] for move in state.moves), self.context
+            # If no key has moved, the successor of a source looks like that of a destination.
+            is_ambiguous = advice[1] != "was" and not any(
+                "cmdstat_restore-asking" in node("INFO", "all") for node in state.nodes.values()
+                if node("ROLE")[0] == "master")
+            assert any(name[0] in (move.destination, move.source * is_ambiguous)
+                       for move in state.moves), self.context
             marks = re.search(r"no mark (.*?) you can start it", " ".join(advice[0].split()))
             may_start = marks and state.last_imports[name] <= set(re.findall(r"\d+", marks[1]))
             if may_start and state.random.random() < 0.5:

@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from .text import format_slots
-from .views import Snapshot, has_received_keys, is_valkey_8, may_have_replaced, was_promoted
+from .views import (Snapshot, has_executed, has_received_keys, is_valkey_8, may_have_replaced,
+                    was_promoted)
 
 if TYPE_CHECKING:
     from .moves import Move
@@ -47,12 +48,22 @@ def may_have_equal_epoch(snapshot: Snapshot, node: str, successor: str, moves: l
     return may_be_unheard or elected <= known
 
 
+def may_have_ended_import(snapshot: Snapshot, successor: str) -> bool:
+    """A successor can end an import by itself. Only its command statistics then show the move."""
+    info = snapshot.infos[successor]
+    # For an empty slot, it has got only SETSLOT, which Valkey replicates. But a source and a
+    # bystander get that too, so it counts only if no other move is known.
+    has_setslot = is_valkey_8(info) and has_executed(info, "cluster|setslot")
+    is_other_move_known = bool(snapshot.list_interrupted_slots()) or any(
+        has_received_keys(snapshot.infos[master]) for master in snapshot.list_masters())
+    return has_received_keys(info) or (has_setslot and not is_other_move_known)
+
+
 def find_risk(snapshot: Snapshot, node: str, moves: list[Move]) -> Risk | None:
     """`moves` are those to the successor of this absent master."""
     successor = moves[0].destination if moves else snapshot.find_master(node)
-    # A successor can end the import by itself. Only the keys that it got then show the move.
-    was_destination = moves or (successor and has_received_keys(snapshot.infos[successor]))
-    if not was_destination:
+    may_be_destination = moves or (successor and may_have_ended_import(snapshot, successor))
+    if not may_be_destination:
         return None
     if any(map(is_valkey_8, snapshot.infos.values())):
         return Risk.OPEN_IMPORT
@@ -75,9 +86,9 @@ def list_former_destinations(snapshot: Snapshot, moves: list[Move]) -> list[Form
 
 def advise_on_return(snapshot: Snapshot, former: FormerDestination) -> list[str | list[str]]:
     address = snapshot.address(former.node)
-    danger = (f"{address} was a destination, and has been replaced. If it starts or wakes up "
-              "later, it can undo that failover. The moved keys and all newer writes to its shard "
-              "are then lost.")
+    danger = (f"{address} {'was' if former.moves else 'may have been'} a destination, and has been "
+              "replaced. If it starts or wakes up later, it can undo that failover. The moved keys "
+              "and all newer writes to its shard are then lost.")
     removal = ("make sure that its process has ended and that it never starts again with its "
                "nodes.conf, and add")
     if former.risk is Risk.EQUAL_EPOCH:

@@ -115,9 +115,14 @@ def was_promoted(info):
     return bool(info.get("master_replid2", "").strip("0"))
 
 
+def has_executed(info: dict, command: str) -> bool:
+    """A command that has only been rejected also has statistics."""
+    return not info.get(f"cmdstat_{command}", "calls=0,").startswith("calls=0,")
+
+
 def has_received_keys(info: dict) -> bool:
     """Returns whether a MIGRATE has reached a node since its start, or its master of that time."""
-    return "cmdstat_restore-asking" in info
+    return has_executed(info, "restore-asking")
 
 
 def get_version(info: dict) -> str:

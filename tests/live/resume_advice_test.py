@@ -129,7 +129,7 @@ def test_a_promoted_master_keeps_the_moved_keys_at_its_start(start, live_options
     cluster.assert_moved(b1)
 
 
-def test_a_new_destination_keeps_the_moved_keys_after_a_loss_of_power(start):
+def test_a_new_destination_keeps_the_moved_keys_after_a_loss_of_power(start, live_options):
     """The source has given it the slot, and its nodes.conf shows neither that nor the import."""
     cluster = start(settings=APPEND_ONLY)
     a, *_, d = cluster.interrupt(KEYS, destination=cluster.add_node())
@@ -138,7 +138,8 @@ def test_a_new_destination_keeps_the_moved_keys_after_a_loss_of_power(start):
     path = d.directory / "nodes.conf"
     path.write_text(re.sub(r" \[\d+-<-\w+]", "", path.read_text()))
     cluster.resume("--apply", status=2)
-    d = cluster.start_master(d)
+    deletes_nothing = live_options.dialect.startswith("redis-7.0")
+    d = cluster.restart(d) if deletes_nothing else cluster.start_master(d)
     cluster.resume("--apply")
     cluster.assert_moved(d)
 

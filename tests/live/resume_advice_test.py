@@ -646,6 +646,21 @@ def test_a_command_of_the_transfer_is_denied(start, side, command):
     cluster.assert_moved(nodes[1])
 
 
+@pytest.mark.parametrize("side", [0, 1])
+def test_a_master_cannot_save(start, side):
+    cluster = start()
+    nodes = cluster.interrupt()
+    (path := nodes[side].directory / "dump.rdb").mkdir()
+    assert nodes[side]("CONFIG", "SET", "save", "3600 1") == "OK" and nodes[side]("BGSAVE")
+    wait_until(lambda: get_field(nodes[side], "rdb_last_bgsave_status") == "err")
+    assert f"{nodes[side].address} refuses writes" in cluster.resume("--apply", status=2)
+    path.rmdir()
+    cluster.follow()
+    wait_until(lambda: nodes[side]("PING") == "PONG")
+    cluster.resume("--apply")
+    cluster.assert_moved(nodes[1])
+
+
 def test_a_source_with_a_renamed_migrate_is_replaced(start):
     cluster = start(settings="--rename-command MIGRATE MOVE-KEYS")
     a, b, _ = cluster.nodes

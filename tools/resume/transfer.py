@@ -22,6 +22,7 @@ SIZE_LIMITS = ("proto-max-bulk-len", "client-query-buffer-limit")
 
 class Mismatch(enum.Enum):
     COMMAND = enum.auto()
+    DISK = enum.auto()
     PORT = enum.auto()
     FORMAT = enum.auto()
     MODULE = enum.auto()
@@ -115,6 +116,9 @@ def find_refused_command(cluster: Cluster, snapshot: Snapshot, slot: int, source
                            (destination, "RESTORE-ASKING", min(keys), 0, b"")]:
         if refuses(cluster, node, database, *command):
             return Barrier(Mismatch.COMMAND, node, (command[0],))
+        # A node that refuses writes because it cannot save also refuses PING.
+        if str(cluster.call(node, "PING", may_fail=True)).startswith("MISCONF"):
+            return Barrier(Mismatch.DISK, node)
     return None
 
 
@@ -164,6 +168,10 @@ def advise_on_barrier(snapshot: Snapshot, slot: int, source: str,
                 "Allow that command for all keys with ACL SETUSER, or give another --user. If it "
                 "is renamed, do not restart that node, because it may have the only copy of some "
                 "keys: let a replica without that rename-command replace it."]
+    if barrier.mismatch is Mismatch.DISK:
+        return [f"{receiver} refuses writes, because it could not save its data.",
+                "Remove the cause that its log names, without a restart. Then let it save:",
+                [snapshot.format_command(barrier.node, "BGSAVE")]]
     if barrier.mismatch is Mismatch.PORT:
         return [f"MIGRATE uses TLS only if tls-cluster is yes, and {sender} lists no port of that "
                 f"kind for {receiver}.",

@@ -88,19 +88,11 @@ def compare_with_servers(program, server):
         yield Row(f"move {slots:,} slots of {keys} keys", "s", own.seconds, real["seconds"], 1)
 
 
-def write_six_nodes():
-    """Names the number of streams, since the two programs differ in its default."""
-    scenario = next(ROOT.glob("tests/data/ladder/4-*")).read_text()
-    path = pathlib.Path("six-nodes.yaml")
-    path.write_text(scenario + "network: {streams: 1}\n")
-    return path
-
-
 def compare_searches(program, baseline):
     for name, *args in (
         ("exhaustive, minimal model", "textbook:migrate-core/3-right-1-1-all-equal-safety"),
         ("exhaustive, full model", "network/two-streams", "--max-states", "20M"),
-        ("one delay, six nodes", write_six_nodes(), "--delays", "1"),
+        ("one delay, six nodes", next(ROOT.glob("tests/data/ladder/4-*")), "--delays", "1"),
     ):
         own, old = measure_pair(*(make_check(each, *args) for each in (program, baseline)))
         reports = [json.loads(each.output) for each in (own, old)]
@@ -143,7 +135,7 @@ def format_table(sections):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
-    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 106042ba")
+    parser.add_argument("baseline", type=os.path.abspath, help="the program at commit 822612aa")
     parser.add_argument("server", type=os.path.abspath, help="redis-server 8")
     options = parser.parse_args()
     program, baseline = options.program, options.baseline
@@ -152,7 +144,7 @@ def main():
         try:
             sections = {
                 "SPIN": [*compare_with_spin(program)],
-                "Commit 106042ba": [*compare_searches(program, baseline),
+                "Commit 822612aa": [*compare_searches(program, baseline),
                                     *compare_timed_runs(program, baseline)],
                 "Six Redis servers in real time": [*compare_with_servers(program, options.server)],
             }

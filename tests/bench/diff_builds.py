@@ -1,74 +1,87 @@
-#!/usr/bin/env python3
-"""Compares the results of two builds on the shipped scenarios.
+"""Compares the exit statuses and the output of two builds, on the commands of diff_commands.py.
 
-For each scenario and dialect, it compares the verdicts, severities, causes and state counts. For
-each scenario, it also compares the exit status and the default text report. A refactoring must not
-change them. Equal results do not show that either build is correct. Exits with status 0 if all are
-equal, 1 if one differs, and 2 if a build fails.
+A refactoring must not change them. Equal results do not show that either build is correct. Exits
+with status 0 if all are equal, 1 if one differs, and 2 if a build fails or rejects a command.
 """
 
 import argparse
 import concurrent.futures
 import difflib
 import json
+import os
 import pathlib
-import subprocess
+import shlex
 import sys
+import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from diff_commands import list_commands
+from harness import Slotlab, make_workspace, mask_json, mask_text
+
+# The keys of the JSON that --counts compares, wherever they occur.
+STATUSES_AND_COUNTS = {"answer", "status", "verdict", "states", "transitions", "runs", "walks"}
+SHOWN_LINES = 20  # of one difference
 
 
-def run_check(program, options, *arguments):
-    limits = ["--threads", "1", "--max-states", options.max_states]
-    run = subprocess.run([program, "check", *arguments, *limits],
-                         cwd=ROOT, text=True, capture_output=True, check=False)
+class BrokenCommand(Exception):
+    pass
+
+
+def list_counts(value, path=""):
+    if isinstance(value, (dict, list)):
+        for key, each in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from list_counts(each, f"{path}/{key}")
+    elif path.rpartition("/")[2] in STATUSES_AND_COUNTS:
+        yield f"{path}: {value}"
+
+
+def observe(program, command, directory, only_counts):
+    """Returns the lines to compare, which have no measurements."""
+    threads = [] if command[0] == "show" else ["--threads", "1"]
+    run = program.run(command[0], *threads, *command[1:], cwd=directory)
     if run.returncode not in (0, 1, 3):
-        print(f"{program}: exit status {run.returncode}\n{run.stderr}", file=sys.stderr)
-        sys.exit(2)
-    return run
+        raise BrokenCommand(f"{program.path} {shlex.join(command)}: "
+                            f"exit status {run.returncode}\n{run.stderr}")
+    if only_counts:
+        lines = list_counts(json.loads(run.stdout))
+    else:
+        lines = (mask_json if "--json" in command else mask_text)(run.stdout).splitlines()
+    return [f"exit status {run.returncode}", *lines]
 
 
-def collect_results(program, options):
-    """Returns {"scenario dialect quantity": value}."""
-    results = {}
-    cases = json.loads(run_check(program, options, options.scenarios, "--json").stdout)["cases"]
-    for case in cases:
-        name = f"{case['file']} {case['dialect']}"
-        results[f"{name} status"] = case["error"] or case["status"]
-        check = case.get("check") or {"states": 0, "transitions": 0, "properties": []}
-        for count in ("states", "transitions"):
-            results[f"{name} {count}"] = check[count]
-        for each in check["properties"]:
-            for key in ("verdict", "severity", "outcome", "cause"):
-                results[f"{name} {each['name']} {key}"] = each[key]
-    for file in sorted({case["file"] for case in cases if not case["error"]}):
-        run = run_check(program, options, file)
-        results[f"{file} exit status"] = run.returncode
-        results[f"{file} report"] = run.stdout
-    return results
+def compare(options, directory):
+    """Prints the differences. Returns their number, and that of the commands."""
+    commands = [command for command in list_commands(directory, options.quick)
+                if "--json" in command or not options.counts]
 
+    def find_difference(command):
+        old, new = (observe(each, command, directory, options.counts) for each in options.programs)
+        return list(difflib.unified_diff(old, new, lineterm="", n=1))[2:]
 
-def print_differences(old, new):
-    """Returns the number of differences."""
-    keys = sorted(old.keys() | new.keys())
-    changed = [key for key in keys if old.get(key) != new.get(key)]
-    for key in changed:
-        before, after = (str(results.get(key, "absent")).splitlines() for results in (old, new))
-        lines = list(difflib.unified_diff(before, after, lineterm="", n=0))[2:]
-        print(key, *(f"  {line}" for line in lines if not line.startswith("@@")), sep="\n")
-    print(f"{len(changed)} of {len(keys)} results differ")
-    return len(changed)
+    differences = 0
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for command, lines in zip(commands, pool.map(find_difference, commands)):
+            if lines:
+                differences += 1
+                more = [f"and {len(lines) - SHOWN_LINES} more lines"] * (len(lines) > SHOWN_LINES)
+                print(f"slotlab {shlex.join(command)}", *lines[:SHOWN_LINES], *more,
+                      sep="\n  ", flush=True)
+    return differences, len(commands)
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("programs", nargs=2, type=lambda path: pathlib.Path(path).resolve())
-    parser.add_argument("--scenarios", default="scenarios", help="a directory of scenario files")
-    parser.add_argument("--max-states", default="20k", help="the limit of each search")
+    parser = argparse.ArgumentParser(prog="./dev diff", description=__doc__)
+    parser.add_argument("programs", nargs=2, type=lambda path: Slotlab(os.path.abspath(path)))
+    parser.add_argument("--quick", action="store_true", help="run only a part of the commands")
+    parser.add_argument("--counts", action="store_true", help="compare only statuses and counts")
     options = parser.parse_args()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        old, new = pool.map(lambda program: collect_results(program, options), options.programs)
-    return 1 if print_differences(old, new) else 0
+    try:
+        with tempfile.TemporaryDirectory() as directory:
+            differences, commands = compare(options, make_workspace(pathlib.Path(directory)))
+    except (BrokenCommand, OSError) as error:
+        print(f"./dev diff: error: {error}", file=sys.stderr)
+        return 2
+    print(f"{differences} of {commands} commands differ")
+    return 1 if differences else 0
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Checks scenarios in a GitHub workflow. With a copy of this source tree in third_party/slotlab:
 #
 #     steps:
-#       - uses: actions/checkout@v4
+#       - uses: actions/checkout@v7
 #       - uses: ./third_party/slotlab
 #         with: {path: scenarios}
 #
@@ -69,6 +69,8 @@ runs:
         if [[ -z $BINARY ]]; then
           exec "$directory/slotlab" check $SCENARIOS $OPTIONS  # both are lists
         fi
+        # In a container, the checkout belongs to another user, which Git would refuse.
+        export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0=$PWD
         commit=$(git merge-base HEAD "${BASE:?set the input base outside a pull request}")
         old=$(mktemp -d -p "$RUNNER_TEMP")
         git worktree add --detach "$old" "$commit"

@@ -15,12 +15,12 @@ jobs:
       options: --init --shm-size 1g --security-opt seccomp=unconfined  # as in ci.yml
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Check that the tag matches the project version
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: ./dev nightly wasm
       - run: ./dev nightly release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: release, path: build/download, if-no-files-found: error}
 
   publish:
@@ -30,7 +30,7 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: {name: release, path: release}
       - run: cd release && sha256sum -c sha256sums && chmod +x slotlab
       - name: Container image

@@ -11,9 +11,9 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: ./dev site
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with: {path: build/site}
 
   publish:
@@ -23,4 +23,4 @@ jobs:
     environment: {name: github-pages, url: "${{ steps.pages.outputs.page_url }}"}
     steps:
       - id: pages
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

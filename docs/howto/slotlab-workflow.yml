@@ -11,19 +11,19 @@ jobs:
       contents: read
       security-events: write   # needed only for the SARIF upload
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./third_party/slotlab
         with:
           path: scenarios
           options: --max-time 60s --max-memory 4G --junit slotlab.xml --sarif slotlab.sarif
       - name: Upload the reports
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: slotlab
           path: slotlab.*
       - name: Annotate failures in the pull request
         if: always()
-        uses: github/codeql-action/upload-sarif@v3
+        uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: slotlab.sarif

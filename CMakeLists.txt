@@ -1,4 +1,3 @@
-# Each static library is one translation unit; see docs/internals/architecture.md.
 cmake_minimum_required(VERSION 3.25)
 project(slotlab VERSION 1.0.0 LANGUAGES CXX
         DESCRIPTION "A deterministic simulator and model checker for Redis Cluster slot migration")
@@ -7,10 +6,11 @@ option(SLOTLAB_WERROR "Treat warnings as errors" OFF)
 option(SLOTLAB_SANITIZE "Build with address and undefined-behaviour sanitizers" OFF)
 option(SLOTLAB_STATIC "Link the program statically (Debian only)" OFF)
 option(SLOTLAB_MPI "Support distributed searches with MPI" OFF)
-option(SLOTLAB_UNITY "Compile each target as one translation unit" ON)
+option(SLOTLAB_UNITY "Combine the sources into a few translation units" ON)
 option(SLOTLAB_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 
 include(cmake/build_settings.cmake)
+include(cmake/compile_units.cmake)
 
 if(SLOTLAB_WASM)
   include(cmake/wasm/packages.cmake)
@@ -38,9 +38,12 @@ else()
   endif()
 endif()
 
-add_subdirectory(sim)
-add_subdirectory(models)
-add_subdirectory(tools)
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT SLOTLAB_TESTS)
+  set(only_if_linked EXCLUDE_FROM_ALL)
+endif()
+add_subdirectory(sim ${only_if_linked})
+add_subdirectory(models ${only_if_linked})
+add_subdirectory(tools ${only_if_linked})
 if(PROJECT_IS_TOP_LEVEL AND NOT SLOTLAB_WASM)
   include(cmake/install.cmake)
 endif()

@@ -1,4 +1,4 @@
-# Installs the programs, the man page, shell completions, the scenarios and the CMake package
+# Installs the programs, the documents, shell completions, the scenarios and the CMake package
 # `slotlab`. CPack builds a .deb from these rules. A static build omits the CMake package, so that
 # its .deb has no dependencies.
 include(GNUInstallDirs)
@@ -16,8 +16,8 @@ install(FILES tools/cli/completion/_slotlab
         DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(FILES tools/cli/completion/slotlab.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES LICENSE README.md docs/howto/interrupted-reshard.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(CODE "include([[${CMAKE_CURRENT_LIST_DIR}/install_linked.cmake]])
+  slotlab_install_linked([[${CMAKE_INSTALL_DOCDIR}]] README.md)")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME slotlab)
@@ -39,12 +39,12 @@ include(CPack)
 
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
 install(FILES tools/api/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
-install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"
-        CODE "set(SLOTLAB_INCLUDES [[${SLOTLAB_INCLUDES}]])"
-        SCRIPT cmake/install_headers.cmake)
+# The entry points of the engine; see docs/reference/api.md.
+install(CODE "slotlab_install_linked([[${SLOTLAB_INCLUDES}]] sim/explorer.h sim/drive/timed.h
+  sim/search/model_space.h sim/statespace/system_space.h)")
 target_compile_features(slotlab_sim INTERFACE cxx_std_20)
-install(TARGETS slotlab_sim slotlab_node slotlab_actors slotlab_scenario slotlab_process
-                slotlab_cluster slotlab_check slotlab_api
+install(TARGETS slotlab_sim slotlab_sim_process slotlab_models slotlab_cluster slotlab_check
+                slotlab_servers_process slotlab_api
         EXPORT slotlab
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} INCLUDES DESTINATION ${SLOTLAB_INCLUDES})
 set(SLOTLAB_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/slotlab)

@@ -1,17 +1,16 @@
 # What the checker explores. tests/lint/rules.py defines the layers within each library.
-slotlab_library(slotlab_node OPTIMIZE -O2 SOURCES protocol/*.cc node/*.cc LINKS slotlab_sim)
+slotlab_library(slotlab_models slotlab_sim
+  $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)  # Renamed in 0.8.
+slotlab_unit(slotlab_models node HOT protocol/*.cc node/*.cc)
 # The node is edited most, so in daily work an edit recompiles only its directory.
 if(CMAKE_BUILD_TYPE STREQUAL Debug)
-  get_target_property(sources slotlab_node SOURCES)
+  get_target_property(sources slotlab_models_node SOURCES)
   foreach(source IN LISTS sources)
     cmake_path(GET source PARENT_PATH directory)
     cmake_path(GET directory FILENAME group)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
   endforeach()
 endif()
-slotlab_library(slotlab_actors OPTIMIZE -O2
-  SOURCES operator/*.cc client/*.cc properties/*.cc textbook/*.cc
-  LINKS slotlab_node)
 
 file(GLOB_RECURSE scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/*.yaml)
 set(builtin_files ${CMAKE_CURRENT_BINARY_DIR}/builtin_files.cc)
@@ -20,7 +19,5 @@ add_custom_command(OUTPUT ${builtin_files}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/scenario/embed_scenarios.cmake
   DEPENDS scenario/embed_scenarios.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${scenarios}
   VERBATIM)
-slotlab_library(slotlab_scenario OPTIMIZE -O1
-  SOURCES scenario/*.cc SEPARATE ${builtin_files}
-  LINKS slotlab_actors
-        $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)  # Renamed in 0.8.
+slotlab_unit(slotlab_models others HOT *.cc EXCLUDE protocol/*.cc node/*.cc
+  SEPARATE ${builtin_files})

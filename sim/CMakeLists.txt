@@ -1,9 +1,10 @@
 # The simulation and model-checking engine. It does not depend on Redis.
-slotlab_library(slotlab_sim OPTIMIZE -O2
-  SOURCES *.cc EXCLUDE os/*.cc process/*.cc
-  LINKS Boost::headers fmt::fmt Threads::Threads)
-# The rest of os/ is in slotlab_process, which WebAssembly lacks.
-slotlab_sources(slotlab_sim os/memory.cc os/stopwatch.cc)
-if(NOT SLOTLAB_WASM)
+slotlab_library(slotlab_sim Boost::headers fmt::fmt Threads::Threads)
+add_library(slotlab::sim ALIAS slotlab_sim)
+slotlab_unit(slotlab_sim engine HOT *.cc EXCLUDE os/*.cc process/*.cc)
+if(SLOTLAB_WASM)
+  slotlab_sources(slotlab_sim_engine os/memory.cc os/stopwatch.cc)
+else()
+  slotlab_sources(slotlab_sim_engine os/*.cc)
   add_subdirectory(process)
 endif()

@@ -17,13 +17,12 @@ function(slotlab_test_unit name)
 endfunction()
 
 # slotlab_test_program(<name> UNITS unit... LIBRARIES library...)
-# The linker keeps the first copy of a template instance, so the optimized objects come first.
 function(slotlab_test_program name)
   cmake_parse_arguments(ARG "" "" "UNITS;LIBRARIES" ${ARGN})
-  set(objects ${ARG_LIBRARIES} ${ARG_UNITS} test_main)
+  set(objects ${ARG_UNITS} test_main)
   list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
-  add_executable(${name} ${objects})
-  target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES} rapidcheck GTest::gmock_main)
+  slotlab_program(${name} SOURCES ${objects} LIBRARIES ${ARG_LIBRARIES})
+  target_link_libraries(${name} PRIVATE rapidcheck GTest::gmock_main)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
@@ -76,9 +75,8 @@ function(slotlab_pytest name)
   slotlab_test(${name} "${ARG_LABELS}" ${command})
 endfunction()
 
-set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
-set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_servers slotlab_check
-  slotlab_analysis slotlab_cli)
+set(api_libraries slotlab_sim slotlab_models slotlab_cluster slotlab_check slotlab_sim_process
+  slotlab_servers_process slotlab_api)
 
 # These need the simulation of processes. The guest stands for a foreign binary, so it is built
 # without this build's flags.
@@ -98,20 +96,28 @@ slotlab_test_unit(sim_tests sim/*.cc EXCLUDE ${unsupported})
 slotlab_test_unit(node_tests models/node/*.cc)
 slotlab_test_unit(model_tests models/*.cc EXCLUDE models/node/*.cc)
 slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc EXCLUDE ${unsupported})
-slotlab_test_unit(property_tests properties/*.cc EXCLUDE properties/recovery_test.cc)
+# The main suite needs none of these.
+set(searches bystander_reduction inert_messages outcome program_fuzz search_agreement
+  slot_reduction)
+list(TRANSFORM searches REPLACE .+ properties/\\0_test.cc)
+slotlab_test_unit(search_tests ${searches})
+slotlab_test_unit(property_tests properties/*.cc EXCLUDE ${searches} properties/recovery_test.cc)
 slotlab_test_unit(story_tests stories_test.cc test_cluster_test.cc)
 slotlab_test_unit(recovery_tests properties/recovery_test.cc)
 target_compile_options(recovery_tests PRIVATE $<$<CONFIG:Release>:-O2>)  # It has its own search.
 if(SLOTLAB_SIMULATES_PROCESSES)
   target_compile_definitions(tool_tests PRIVATE SLOTLAB_SIMULATES_PROCESSES)
 endif()
-slotlab_test_program(sim_test UNITS sim_tests LIBRARIES ${model_libraries} slotlab_process)
-slotlab_test_program(models_test UNITS node_tests model_tests LIBRARIES ${model_libraries})
-slotlab_test_program(tools_test UNITS tool_tests LIBRARIES ${all_libraries} slotlab_api)
-slotlab_test_program(properties_test UNITS recovery_tests property_tests
-  LIBRARIES ${all_libraries} slotlab_api)
-slotlab_test_program(stories_test UNITS story_tests
-  LIBRARIES ${model_libraries} slotlab_process slotlab_cluster slotlab_check slotlab_api)
+slotlab_test_program(sim_test UNITS sim_tests
+  LIBRARIES slotlab_sim slotlab_models slotlab_sim_process)
+slotlab_test_program(models_test UNITS node_tests model_tests LIBRARIES slotlab_sim slotlab_models)
+slotlab_test_program(tools_test UNITS tool_tests slotlab_cli_commands_all
+  LIBRARIES ${api_libraries} slotlab_servers slotlab_cli_commands)
+slotlab_test_program(properties_test UNITS property_tests LIBRARIES ${api_libraries})
+slotlab_test_program(searches_test
+  UNITS recovery_tests search_tests property_tests slotlab_cli_commands_all
+  LIBRARIES ${api_libraries} slotlab_servers slotlab_cli_commands)
+slotlab_test_program(stories_test UNITS story_tests LIBRARIES ${api_libraries})
 
 set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories.*)
 slotlab_gtest(stories_test stories_test * LABELS sanitize)
@@ -133,22 +139,25 @@ slotlab_gtest(excuses_test properties_test Excuses*)
 slotlab_gtest(judges_test properties_test Judges.* ENVIRONMENT SLOTLAB_CASES=500)
 slotlab_gtest(judges_huge_test properties_test Judges.*
   LABELS huge ENVIRONMENT SLOTLAB_CASES=10000)
-slotlab_gtest(slot_reduction_test properties_test SlotReduction.*
+slotlab_gtest(slot_reduction_test searches_test SlotReduction.*
   LABELS long ENVIRONMENT SLOTLAB_CASES=30)
-slotlab_gtest(slot_reduction_huge_test properties_test SlotReduction.*
+slotlab_gtest(slot_reduction_huge_test searches_test SlotReduction.*
   LABELS huge ENVIRONMENT SLOTLAB_CASES=500)
-slotlab_gtest(outcomes_test properties_test Outcomes.*
-  LABELS long ENVIRONMENT SLOTLAB_CASES=400)
-slotlab_gtest(worst_outcome_test properties_test WorstOutcome.*
+slotlab_gtest(outcomes_test searches_test Outcomes.* LABELS long ENVIRONMENT SLOTLAB_CASES=100)
+slotlab_gtest(outcomes_huge_test searches_test Outcomes.*
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=400)
+slotlab_gtest(worst_outcome_test searches_test WorstOutcome.*
   LABELS long ENVIRONMENT SLOTLAB_CASES=10)
-slotlab_gtest(worst_outcome_huge_test properties_test WorstOutcome.*
+slotlab_gtest(worst_outcome_huge_test searches_test WorstOutcome.*
   LABELS huge ENVIRONMENT SLOTLAB_CASES=200)
-slotlab_gtest(recovery_search_test properties_test Recovery.* LABELS long)
-slotlab_gtest(recovery_search_huge_test properties_test RecoveryHuge.* LABELS huge)
-slotlab_gtest(soundness_test properties_test
-  -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*:Recovery.*
-  LABELS long ENVIRONMENT SLOTLAB_CASES=40)
-slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*-Recovery*
+slotlab_gtest(recovery_search_test searches_test Recovery.* LABELS long)
+slotlab_gtest(recovery_search_huge_test searches_test RecoveryHuge.* LABELS huge)
+set(soundness
+  -*Ownership*:*Huge*:Excuses*:Judges.*:SlotReduction.*:Outcomes.*:WorstOutcome.*:Recovery.*)
+slotlab_gtest(soundness_test searches_test ${soundness} LABELS long ENVIRONMENT SLOTLAB_CASES=10)
+slotlab_gtest(soundness_sample_test searches_test ${soundness}:Searches.*
+  LABELS huge ENVIRONMENT SLOTLAB_CASES=40)
+slotlab_gtest(soundness_huge_test searches_test Searches.*:*Huge*-Recovery*
   LABELS huge ENVIRONMENT SLOTLAB_CASES=100)
 
 add_subdirectory(lint)

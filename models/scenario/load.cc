@@ -194,6 +194,13 @@ const ExpectSpec& Scenario::find_expect(const std::string& check,
   return *best;
 }
 
+Scenario::Scenario() = default;
+Scenario::Scenario(const Scenario&) = default;
+Scenario::Scenario(Scenario&&) noexcept = default;
+Scenario& Scenario::operator=(const Scenario&) = default;
+Scenario& Scenario::operator=(Scenario&&) noexcept = default;
+Scenario::~Scenario() = default;
+
 bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,

@@ -274,6 +274,14 @@ struct DumpNotes {
 struct Script;  // script.h
 
 struct Scenario {
+  // Not inline, because each unit would otherwise compile them for all the members.
+  Scenario();
+  Scenario(const Scenario&);
+  Scenario(Scenario&&) noexcept;
+  Scenario& operator=(const Scenario&);
+  Scenario& operator=(Scenario&&) noexcept;
+  ~Scenario();
+
   std::string file;
   std::string title;
   std::string description;

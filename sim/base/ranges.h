@@ -12,26 +12,41 @@
 
 namespace slotlab {
 
+// These are loops, because each call of an algorithm of std::ranges is slow to compile.
+
 // Returns the position of the first element whose `member` equals `value`.
 template <class Member = std::identity>
 std::optional<std::size_t> find_index(const auto& range, const auto& value, Member member = {}) {
-  const auto found = std::ranges::find(range, value, member);
-  if (found == std::ranges::end(range)) return std::nullopt;
-  return static_cast<std::size_t>(std::ranges::distance(std::ranges::begin(range), found));
+  std::size_t position = 0;
+  for (const auto& element : range) {
+    if (std::invoke(member, element) == value) return position;
+    ++position;
+  }
+  return std::nullopt;
 }
 
 template <class Member = std::identity>
 bool contains(const auto& range, const auto& value, Member member = {}) {
-  return std::ranges::find(range, value, member) != std::ranges::end(range);
+  for (const auto& element : range) {
+    if (std::invoke(member, element) == value) return true;
+  }
+  return false;
 }
 
-auto* find_first_if(std::ranges::borrowed_range auto&& range, auto predicate) {
-  const auto found = std::ranges::find_if(range, predicate);
-  return found == std::ranges::end(range) ? nullptr : &*found;
+auto find_first_if(std::ranges::borrowed_range auto&& range, auto predicate)
+    -> decltype(&*std::begin(range)) {
+  for (auto& element : range) {
+    if (std::invoke(predicate, element)) return &element;
+  }
+  return nullptr;
 }
 
-auto* find_last_if(std::ranges::borrowed_range auto&& range, auto predicate) {
-  return find_first_if(std::views::reverse(range), predicate);
+auto find_last_if(std::ranges::borrowed_range auto&& range, auto predicate)
+    -> decltype(&*std::begin(range)) {
+  for (auto position = std::end(range); position != std::begin(range);) {
+    if (std::invoke(predicate, *--position)) return &*position;
+  }
+  return nullptr;
 }
 
 // Returns the first element whose `member` equals `value`: find_by(nodes, &Node::name, "A").
@@ -71,7 +86,9 @@ auto map_to_vector(auto&& range, auto function) {
 // Returns copies of the elements that satisfy `predicate`, in order.
 auto filter_to_vector(const auto& range, auto predicate) {
   std::vector<std::ranges::range_value_t<decltype(range)>> results;
-  std::ranges::copy_if(range, std::back_inserter(results), predicate);
+  for (const auto& element : range) {
+    if (std::invoke(predicate, element)) results.push_back(element);
+  }
   return results;
 }
 

@@ -1,11 +1,9 @@
-# Operating system interfaces, and the simulation of unmodified programs.
-slotlab_library(slotlab_process OPTIMIZE -O2
-  SOURCES ../os/*.cc kernel.cc network.cc scheduler.cc simulation.cc
-          EXCLUDE ../os/memory.cc ../os/stopwatch.cc
-  LINKS slotlab_sim)
+# The simulation of unmodified programs.
+slotlab_library(slotlab_sim_process slotlab_sim)
+slotlab_unit(slotlab_sim_process kernel HOT kernel.cc network.cc scheduler.cc simulation.cc)
 
 if(NOT SLOTLAB_SIMULATES_PROCESSES)
-  target_sources(slotlab_process PRIVATE guest_pool_unsupported.cc)
+  target_sources(slotlab_sim_process_kernel PRIVATE guest_pool_unsupported.cc)
   return()
 endif()
 
@@ -29,4 +27,4 @@ add_custom_command(OUTPUT ${embedded}
   COMMAND ${CMAKE_COMMAND} -DLIBRARY=${guest_library} -DCOMPILER=${CMAKE_CXX_COMPILER}
           -DOUTPUT=${embedded} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${guest_library} embed.cmake VERBATIM)
-slotlab_sources(slotlab_process guest_pool.cc launch.cc SEPARATE ${embedded})
+slotlab_sources(slotlab_sim_process_kernel guest_pool.cc launch.cc SEPARATE ${embedded})

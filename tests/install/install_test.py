@@ -40,10 +40,37 @@ def check_installation(tmp_path, prefix):
     assert "slot 7 has no owner" in " ".join(text.split())
     version = call(prefix / "bin/slotlab", "--version").split()[1]
     assert call(prefix / "bin/slotlab-resume", "--version") == f"slotlab-resume {version}\n"
-    assert (prefix / "share/doc/slotlab/interrupted-reshard.md").is_file()
+    documents = prefix / "share/doc/slotlab"
+    assert (documents / "LICENSE").is_file()
+    assert {p.relative_to(documents) for p in documents.glob("docs/**/*.md")} == {
+        p.relative_to(ROOT) for p in ROOT.glob("docs/**/*.md")
+    }
+    for path in documents.rglob("*.md"):
+        for link in re.findall(r"\]\(([^):#\s]+)[#)]", path.read_text(encoding="utf-8")):
+            assert (path.parent / link).exists(), f"{path}: {link}"
     page = (prefix / "share/man/man1/slotlab.1").read_text(encoding="utf-8")
     for command in Slotlab(prefix / "bin/slotlab").list_commands():
         assert f".SS {command}\n" in page
+
+
+@pytest.mark.long
+def test_the_build_of_the_demo_installs_and_runs_the_first_example(tmp_path, build_dir):
+    """This build has the tests too, so it might hide an installed file that the demo lacks."""
+    targets = re.search(r"build_installed_files\(\) { build release (.*);",
+                        (ROOT / "dev").read_text())[1].split()
+    commands = call("ninja", "-C", build_dir, "-t", "commands", *targets)
+    call("cmake", "--install", build_dir, "--prefix", tmp_path / "usr")
+    for path in [*tmp_path.glob("usr/bin/*"), *tmp_path.glob("usr/**/*.a")]:
+        assert re.search(rf"[ /]{re.escape(path.name)}\s", commands), path
+    (tmp_path / "empty").mkdir()
+    example = re.search(r"(?s)\$ slotlab (.*?)\n(.*?)\.\.\.\n```", (ROOT / "README.md").read_text())
+    installed, first = (call(program, *example[1].split(), cwd=tmp_path / "empty", status=1)
+                        for program in (tmp_path / "usr/bin/slotlab",
+                                        build_dir / "tools/cli/first_answer"))
+    assert installed.startswith(example[2]) and first == installed
+    assert len(installed.splitlines()) <= 30
+    pages = re.findall(r"docs/\S+\.md", installed)
+    assert pages and all((tmp_path / "usr/share/doc/slotlab" / page).is_file() for page in pages)
 
 
 def test_installed_program_and_completion(tmp_path, build_dir):
@@ -191,3 +218,18 @@ def test_debian_package(tmp_path, build_dir):
     assert "libfmt" in call("dpkg-deb", "-f", packages[0], "Depends")
     call("dpkg-deb", "-x", packages[0], tmp_path / "root")
     check_installation(tmp_path, tmp_path / "root/usr")
+
+
+def test_subproject_leaves_its_parent_alone(tmp_path):
+    """FetchContent clones the last commit, so this does not see uncommitted changes."""
+    commit = call("git", "-C", ROOT, "rev-parse", "HEAD").strip()
+    call("cmake", "-S", ROOT / "tests/install/parent", "-B", tmp_path, "-G", "Ninja",
+         f"-DSLOTLAB_URL={ROOT.as_uri()}", f"-DSLOTLAB_COMMIT={commit}")
+    assert "\nCMAKE_BUILD_TYPE:STRING=\n" in (tmp_path / "CMakeCache.txt").read_text()
+    commands = call("ninja", "-C", tmp_path, "-t", "commands").splitlines()
+    own = [each for each in commands if re.search(r"-c \S+/tests/install/", each)]
+    assert len(own) == 2 and not re.search(r" -(O|W|DNDEBUG|-param)", " ".join(own))
+    call("cmake", "--build", tmp_path)
+    libraries = {path.stem.removeprefix("libslotlab_") for path in tmp_path.rglob("*.a")}
+    assert libraries == set("sim sim_process models cluster check servers_process api".split())
+    assert "[  PASSED  ] 2 tests" in call(tmp_path / "cluster_test")

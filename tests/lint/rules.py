@@ -23,7 +23,7 @@ LAYERS = {
                     "explanation", "timed", "question", "crash_points fuzz show"],
     "tools/servers": ["process", "replay serve", "run", "campaign", "confirm test", "compare"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "options",
-                  "check commands", "program", "main native wasm"],
+                  "check commands without_commands", "program", "main native wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
 STRICT = ("models", "tools", "tools/cluster", "tools/check", "tools/servers")

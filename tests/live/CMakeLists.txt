@@ -44,7 +44,7 @@ foreach(server IN LISTS servers)
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")
     slotlab_gtest(live_stories_${release} stories_test *
       LABELS live ENVIRONMENT SLOTLAB_SERVER=${server})
-    slotlab_gtest(live_outcomes_${release} properties_test Outcomes.*
+    slotlab_gtest(live_outcomes_${release} searches_test Outcomes.*
       LABELS live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
     live_test(serve ../tools/cli/serve_server_test.py)
     slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}

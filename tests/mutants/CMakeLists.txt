@@ -15,7 +15,7 @@ add_custom_command(
   DEPENDS mutate.py ${own_sources}
   VERBATIM)
 
-# Replaces slotlab_node.
+# Replaces the unit slotlab_models_node.
 add_library(slotlab_mutated_node OBJECT EXCLUDE_FROM_ALL ${mutated_sources})
 set_source_files_properties(${mutated_sources} PROPERTIES UNITY_GROUP all)
 slotlab_sources(slotlab_mutated_node ../../models/protocol/*.cc ../../models/node/local_view.cc
@@ -31,5 +31,6 @@ slotlab_pytest(suite_test LABELS mutants)
 
 # All tests of the node in one program. The mutated objects take precedence over the library.
 add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc generator.cc script_model.cc
-  script_variator.cc $<TARGET_OBJECTS:slotlab_mutated_node> $<TARGET_OBJECTS:node_tests>)
-target_link_libraries(slotlab_mutants PRIVATE slotlab_cli rapidcheck GTest::gtest)
+  script_variator.cc $<TARGET_OBJECTS:slotlab_mutated_node> $<TARGET_OBJECTS:node_tests>
+  $<TARGET_OBJECTS:slotlab_cli_commands_all>)
+target_link_libraries(slotlab_mutants PRIVATE slotlab_cli_commands rapidcheck GTest::gtest)

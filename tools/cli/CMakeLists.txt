@@ -11,17 +11,22 @@ add_custom_command(
   DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
   VERBATIM)
 
+# `check` on the model needs only this library; see without_commands.cc.
+slotlab_library(slotlab_cli slotlab_check CLI11::CLI11 nlohmann_json::nlohmann_json)
+slotlab_unit(slotlab_cli check COLD *.cc
+  EXCLUDE main.cc commands/*.cc native/*.cc wasm/*.cc web/*.cc
+  SEPARATE mpi_context.cc)
+
 if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
-  slotlab_library(slotlab_cli OPTIMIZE -Og
-    SOURCES *.cc EXCLUDE main.cc commands/*.cc native/*.cc wasm/*.cc web/server/*.cc
-    LINKS slotlab_analysis CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+  slotlab_library(slotlab_cli_web slotlab_cli slotlab_learn)
+  slotlab_unit(slotlab_cli_web page COLD web/*.cc EXCLUDE web/server/*.cc)
   add_executable(engine)
   add_executable(command_line)
   slotlab_sources(engine wasm/*.cc EXCLUDE wasm/command_line/*.cc)
   slotlab_sources(command_line wasm/*.cc)
   foreach(module engine command_line)
-    target_link_libraries(${module} PRIVATE slotlab_cli)
+    target_link_libraries(${module} PRIVATE slotlab_cli_web)
     target_link_options(${module} PRIVATE -L${SLOTLAB_WASM_HOME}/lib -mexec-model=reactor -lunwind
       -lwasi-emulated-signal -lwasi-emulated-process-clocks -lwasi-emulated-getpid
       -Wl,-z,stack-size=8388608 -Wl,--max-memory=4294967296 -Wl,--strip-all)
@@ -39,14 +44,13 @@ add_custom_command(
           -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_engine.cmake
   DEPENDS web/embed_engine.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${SLOTLAB_ENGINE}
   VERBATIM)
-# A change to the page or the engine rebuilds nothing else. Only mpi_context.cc depends on MPI, so
-# builds with and without it share all other cached objects.
-slotlab_library(slotlab_cli OPTIMIZE -Og
-  SOURCES *.cc EXCLUDE main.cc wasm/*.cc
-          SEPARATE mpi_context.cc ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
-                   ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  LINKS slotlab_analysis CLI11::CLI11 ${SLOTLAB_LIBEDIT})
-target_include_directories(slotlab_cli SYSTEM PRIVATE ${SLOTLAB_LIBEDIT_INCLUDE_DIR})
+slotlab_sources(slotlab_cli_check native/*.cc)
+# A change to the page or the engine rebuilds nothing else.
+slotlab_library(slotlab_cli_commands slotlab_cli slotlab_servers slotlab_learn ${SLOTLAB_LIBEDIT})
+slotlab_unit(slotlab_cli_commands all COLD commands/*.cc web/*.cc SEPARATE
+  ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc)
+target_include_directories(slotlab_cli_commands_all SYSTEM PRIVATE ${SLOTLAB_LIBEDIT_INCLUDE_DIR})
+# Only mpi_context.cc depends on MPI, so builds with and without it share all other cached objects.
 if(SLOTLAB_MPI)
   set(MPI_CXX_SKIP_MPICXX ON)
   find_package(MPI REQUIRED COMPONENTS CXX)
@@ -56,16 +60,16 @@ if(SLOTLAB_MPI)
   target_link_libraries(slotlab_cli PRIVATE ${MPI_CXX_LIBRARIES})
 endif()
 
-# The linker keeps the first copy of a template instance, so the most optimized objects come first.
-add_executable(slotlab main.cc)
-foreach(library sim node actors cluster process scenario servers)
-  target_sources(slotlab PRIVATE $<TARGET_OBJECTS:slotlab_${library}>)
-endforeach()
-target_link_libraries(slotlab PRIVATE slotlab_cli)
+set(model slotlab_sim slotlab_models slotlab_cluster slotlab_check)
+slotlab_program(slotlab SOURCES main.cc $<TARGET_OBJECTS:slotlab_cli_commands_all>
+  LIBRARIES ${model} slotlab_sim_process slotlab_servers_process slotlab_servers
+            slotlab_cli_commands)
+add_dependencies(slotlab slotlab_resume)
+set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+# ./dev demo gets its first answer from this program, before it compiles the rest.
+slotlab_program(first_answer SOURCES main.cc LIBRARIES ${model} slotlab_cli)
 # See "The allocator" in docs/internals/decisions.md. A sanitizer has an allocator of its own.
 find_library(SLOTLAB_MIMALLOC mimalloc)
 if(SLOTLAB_MIMALLOC AND NOT SLOTLAB_STATIC AND NOT SLOTLAB_SANITIZE AND LINUX)
   target_link_libraries(slotlab PRIVATE $<$<CONFIG:Release>:${SLOTLAB_MIMALLOC}>)
 endif()
-# Put the executable at build/<preset>/slotlab.
-set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

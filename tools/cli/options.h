@@ -56,6 +56,7 @@ class CommandRegistry {
 };
 
 void add_check(CommandRegistry& program);
+void add_other_commands(CommandRegistry& program);  // those below, unless the build has only check
 void add_compare(CommandRegistry& program);
 void add_route(CommandRegistry& program);
 void add_fuzz(CommandRegistry& program);
@@ -159,7 +160,7 @@ struct ServerCheckOptions {
   std::optional<std::string> against = {};  // An older binary to compare with.
   std::optional<std::size_t> stop_at = {};  // 1-based number of an event.
 };
-// These three are defined in commands/, since WebAssembly has `check` but cannot run binaries.
+// These three are defined in commands/, so that `check` can be built without tools/servers.
 void add_server_check(CLI::App& command, ServerCheckOptions& options);
 // REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options);

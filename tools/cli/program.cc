@@ -148,12 +148,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.footer(kFooter);
   CommandRegistry program(app);
   add_check(program);
-#ifndef __wasm__  // The WebAssembly module has only `check`.
-  for (const auto add : {add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,
-                         add_learn, add_step, add_list, add_route}) {
-    add(program);
-  }
-#endif
+  add_other_commands(program);
   if (!args.empty() && args.front() == "--complete") {  // used by the shell completion scripts
     write_out(format_completions(app, {args.begin() + 1, args.end()}));
     return ExitStatus::success;

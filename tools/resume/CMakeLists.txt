@@ -7,4 +7,3 @@ add_custom_command(OUTPUT ${program}
   DEPENDS make_program.cmake launcher.sh ${modules} ${PROJECT_SOURCE_DIR}/CMakeLists.txt
   VERBATIM)
 add_custom_target(slotlab_resume DEPENDS ${program})
-add_dependencies(slotlab slotlab_resume)

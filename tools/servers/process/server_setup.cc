@@ -182,7 +182,9 @@ void require_bound_binaries(const scenario::Scenario& scenario, const ServerBina
 }
 
 void keep_full_coverage(scenario::ServerSpec& servers) {
-  const scenario::ServerOption option{{"cluster-require-full-coverage"}, "yes"};
+  scenario::ServerOption option;
+  option.name.value = "cluster-require-full-coverage";
+  option.value = "yes";
   if (servers.require_full_coverage) servers.options.insert(servers.options.begin(), option);
 }
 

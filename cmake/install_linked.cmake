@@ -1,0 +1,48 @@
+# Runs at install time.
+cmake_policy(VERSION 3.25)
+cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH SLOTLAB_SOURCE_DIR)
+
+# Sets `result` to the paths that the page at `path` links to.
+function(slotlab_list_links path result)
+  cmake_path(GET path PARENT_PATH directory)
+  file(READ "${SLOTLAB_SOURCE_DIR}/${path}" text)
+  string(REPLACE "](" "<link>" text "${text}")  # A bracket would join the elements of a list.
+  string(REGEX MATCHALL "<link>[A-Za-z0-9_./-]+[#)]" links "${text}")
+  list(TRANSFORM links REPLACE "<link>(.*).$" "\\1")
+  set(targets "")
+  foreach(link IN LISTS links)
+    cmake_path(APPEND directory ${link} OUTPUT_VARIABLE target)
+    cmake_path(NORMAL_PATH target)
+    list(APPEND targets ${target})
+  endforeach()
+  set(${result} ${targets} PARENT_SCOPE)
+endfunction()
+
+# slotlab_install_linked(<destination> <path>...)
+# Installs files of the source tree under their own paths. It adds what a page among them links to
+# and, if it starts from headers, what those include.
+function(slotlab_install_linked destination)
+  if(NOT IS_ABSOLUTE "${destination}")
+    set(destination "${CMAKE_INSTALL_PREFIX}/${destination}")
+  endif()
+  set(pending ${ARGN})
+  set(installed "")
+  while(pending)
+    list(POP_FRONT pending path)
+    if(path IN_LIST installed)
+      continue()
+    endif()
+    list(APPEND installed ${path})
+    cmake_path(GET path PARENT_PATH directory)
+    file(INSTALL "${SLOTLAB_SOURCE_DIR}/${path}" DESTINATION "${destination}/${directory}"
+         USE_SOURCE_PERMISSIONS)
+    set(linked "")
+    if(path MATCHES "\\.md$")
+      slotlab_list_links(${path} linked)
+    elseif(ARGV1 MATCHES "\\.h$")
+      file(STRINGS "${SLOTLAB_SOURCE_DIR}/${path}" linked REGEX "^#include \"")
+      list(TRANSFORM linked REPLACE "^#include \"([^\"]+)\".*" "\\1")
+    endif()
+    list(APPEND pending ${linked})
+  endwhile()
+endfunction()

@@ -17,8 +17,10 @@ jobs:
       options: --user root --init --shm-size 1g --security-opt seccomp=unconfined
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates
-      - uses: actions/checkout@v4
-      - uses: actions/cache@v4
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0}  # The history says which files are new.
+      - run: git config --global safe.directory "$PWD"
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/ccache
           key: ci-${{ github.sha }}

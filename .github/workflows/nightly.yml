@@ -13,16 +13,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [slow, realtime, servers, exhaustive, clients, mpi, wasm, release, sanitize, fuzz,
-                lint, conda, mutants, frequencies]
+        shard: [seeds, slow1, slow2, slow3, slow4, slow5, realtime, servers, exhaustive, clients,
+                mpi, wasm, release, sanitize, fuzz, lint, conda, mutants, reshards, frequencies1,
+                frequencies2, frequencies3]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.
       options: --user root --init --shm-size 1g --security-opt seccomp=unconfined
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates
-      - uses: actions/checkout@v4
-      - uses: actions/cache@v4
+      - uses: actions/checkout@v7
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/ccache
           key: ${{ matrix.shard }}-${{ github.sha }}

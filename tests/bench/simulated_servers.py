@@ -106,15 +106,18 @@ def compare_map(program, servers, runs):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    for name in ("program", "redis_8", "valkey_9"):
+    parser.add_argument("program")
+    parser.add_argument("table", choices=("map", "operations", "questions"))
+    for name in ("redis_8", "valkey_9"):
         parser.add_argument(name)
     parser.add_argument("--runs", type=int, default=outcomes.MODEL_RUNS)
     parser.add_argument("--seed", type=int, default=0, help="of the first generated operation")
     options = parser.parse_args()
     args = options.program, {"redis-8": options.redis_8, "valkey-9": options.valkey_9}, options.runs
-    misses = max(compare_map(*args),
-                 compare_operations(*args, range(options.seed, options.seed + OPERATIONS)),
-                 compare_questions(*args))
+    if options.table == "operations":
+        misses = compare_operations(*args, range(options.seed, options.seed + OPERATIONS))
+    else:
+        misses = (compare_map if options.table == "map" else compare_questions)(*args)
     return 0 if misses <= MAX_MISSES else 1
 
 

@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
+import textwrap
 
 import pytest
 
@@ -40,6 +41,12 @@ def run_ctest(tmp_path, script, *options):
 )
 def test_ctest_requires_a_complete_pass(tmp_path, script, status):
     assert run_ctest(tmp_path, script) == status
+
+
+def test_ctest_names_its_slowest_tests_even_after_a_failure(tmp_path):
+    (tmp_path / "CTestTestfile.cmake").write_text("add_test(quick false)\nadd_test(other true)\n")
+    output = run(sys.executable, HERE / "run_ctest.py", tmp_path).stdout
+    assert sorted(output.partition("The slowest tests:")[2].split()[2::3]) == ["other", "quick"]
 
 
 def test_empty_ctest_selection_fails(tmp_path):
@@ -104,6 +111,23 @@ def test_the_demo_announces_sudo_and_installs_no_test_tools(tmp_path, write_file
     assert "sudo apt-get" in announcement and "minutes" in announcement
     (packages,) = re.findall("apt-get install .*", commands)
     assert "redis-tools" in packages and not re.search("test|cov|python|rapidcheck", packages)
+
+
+def commit_all(directory):
+    for command in ("init", "add .", "-c user.name=a -c user.email=a@example.org commit -m a"):
+        assert run("git", *command.split(), cwd=directory).returncode == 0
+
+
+def test_the_action_accepts_a_checkout_of_another_user(tmp_path, write_file):
+    script = textwrap.dedent((ROOT / "action.yml").read_text().split("      run: |\n")[1])
+    write_file("#!/bin/sh\n", "dev").chmod(0o755)
+    (tmp_path / "build").mkdir()
+    write_file('#!/bin/sh\necho "$1"\n', "build/release/slotlab").chmod(0o755)
+    commit_all(tmp_path)
+    env = {"PATH": os.environ["PATH"], "GIT_TEST_ASSUME_DIFFERENT_OWNER": "1", "BASE": "HEAD",
+           "BINARY": "server", "RUNNER_TEMP": tmp_path, "GITHUB_ACTION_PATH": tmp_path}
+    result = run("bash", "-eo", "pipefail", "-c", script, cwd=tmp_path, env=env)
+    assert result.returncode == 0 and result.stdout.endswith("compare\n"), result.stderr
 
 
 def test_every_test_has_a_timeout(pytestconfig):

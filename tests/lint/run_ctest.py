@@ -2,7 +2,7 @@
 """Runs CTest and fails unless every selected test, and every case inside it, ran and passed.
 
 CTest alone exits 0 for skipped tests and does not see cases skipped by GoogleTest. For pytest,
-tests/conftest.py turns a skip into a failure.
+tests/conftest.py turns a skip into a failure. Also prints the slowest tests.
 
 usage: run_ctest.py BUILD_DIRECTORY [CTEST OPTION...]
 """
@@ -17,6 +17,13 @@ import xml.etree.ElementTree
 SKIPPED_CASES = re.compile(
     r"^\[  SKIPPED \].*|^ *YOU HAVE \d+ DISABLED.*|^\[  PASSED  \] 0 tests", re.MULTILINE
 )
+SLOWEST_TESTS = 10
+
+
+def print_slowest(tests):
+    print("\nThe slowest tests:")
+    for test in sorted(tests, key=lambda test: -float(test.get("time")))[:SLOWEST_TESTS]:
+        print(f"{float(test.get('time')):7.1f} s  {test.get('name')}")
 
 
 def main(directory, *options):
@@ -40,9 +47,12 @@ def main(directory, *options):
             ],
             check=False,
         )
-        if result.returncode != 0:
+        if not report.exists():  # No test was selected.
             return 1
         tests = list(xml.etree.ElementTree.parse(report).iter("testcase"))
+    print_slowest(tests)
+    if result.returncode != 0:
+        return 1
     status = 0
     for test in tests:
         skipped = SKIPPED_CASES.search(test.findtext("system-out", ""))

@@ -1,5 +1,6 @@
 # End-to-end tests that run the program as a subprocess.
-slotlab_pytest(accept_test SPLIT LABELS sanitize)
+slotlab_pytest(accept_test SPLIT LABELS sanitize ARGS -k "not only_the_known")
+slotlab_pytest(accept_campaign_test FILE accept_test.py LABELS huge ARGS -k only_the_known)
 slotlab_pytest(answer_test SPLIT)
 slotlab_pytest(assumptions_test SPLIT LABELS sanitize)
 slotlab_pytest(check_test SPLIT LABELS sanitize)
@@ -13,12 +14,10 @@ slotlab_pytest(client_probes_test SPLIT)
 slotlab_pytest(consistency_test LABELS long)
 slotlab_pytest(consistency_sample_test FILE consistency_test.py LABELS huge
   ARGS -k generated --scenarios=200)
-slotlab_pytest(contradiction_test SPLIT ARGS -k "not on_a_binary")
+slotlab_pytest(contradiction_test SPLIT ARGS -k "not generated_proofs")
 slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS huge
   ARGS -k in_timed_runs --scenarios=500)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")
-slotlab_pytest(cluster_size_generated_test FILE cluster_size_test.py LABELS long
-  ARGS -k generated)
 slotlab_pytest(cluster_size_sample_test FILE cluster_size_test.py LABELS huge
   ARGS -k generated --scenarios=40)
 slotlab_pytest(command_faults_test SPLIT LABELS sanitize)
@@ -28,13 +27,16 @@ slotlab_pytest(crash_table_whole_test FILE crash_table_test.py LABELS huge ARGS 
 slotlab_pytest(default_dialect_test SPLIT)
 slotlab_pytest(delays_test SPLIT ARGS -k "not several_stacks")
 slotlab_pytest(delays_stacks_test FILE delays_test.py LABELS long ARGS -k several_stacks)
-slotlab_pytest(docs_test SPLIT ARGS -k "not on_server and not other_commands and not README")
+slotlab_pytest(docs_test SPLIT
+  ARGS -k "not (on_server or for_minutes or other_commands or README)")
+slotlab_pytest(docs_methods_test FILE docs_test.py LABELS huge ARGS -k for_minutes)
 slotlab_pytest(docs_commands_test FILE docs_test.py LABELS long
-  ARGS -k "(other_commands or README) and not on_server")
+  ARGS -k "(other_commands or README) and on_model")
 slotlab_pytest(failover_test SPLIT)
 slotlab_pytest(fault_groups_test SPLIT)
 slotlab_pytest(first_use_test SPLIT)
-slotlab_pytest(frequency_test SPLIT ARGS -k "not on_a_binary")
+slotlab_pytest(frequency_test SPLIT ARGS -k "not on_a_binary and not fails_least")
+slotlab_pytest(frequency_methods_test FILE frequency_test.py LABELS huge ARGS -k fails_least)
 slotlab_pytest(fuzz_test SPLIT LABELS sanitize)
 slotlab_pytest(guarded_migration_test LABELS huge)
 slotlab_pytest(handover_test SPLIT)
@@ -100,8 +102,8 @@ endif()
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(compare_transcripts_test LABELS sanitize)
   slotlab_pytest(interrupt_server_test FILE interrupt_test.py ARGS -k binary)
-  slotlab_pytest(serve_commands_test LABELS sanitize)
-  slotlab_pytest(serve_server_test SPLIT LABELS sanitize)
+  slotlab_pytest(serve_commands_test LABELS live sanitize)
+  slotlab_pytest(serve_server_test LABELS live sanitize)
   # `check --server` on the server on PATH, in virtual time.
   foreach(name agreement all_clear check_server end_state random_runs renaming script)
     slotlab_pytest(${name}_test LABELS live)

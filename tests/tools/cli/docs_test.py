@@ -26,6 +26,7 @@ pytestmark = pytest.mark.check_options("--no-frequency")
 NOT_RUN = re.compile(r"src/|\$SERVER|COMMAND")
 # These take minutes, so they get a smaller search and no timed runs.
 SLOW = re.compile(r"slotlab crash-points( mine.yaml)?$|.* check operations/.*")
+USES_FILE = re.compile(r"\.(yaml|trace)\b|--out")
 
 
 def list_documents():
@@ -73,6 +74,8 @@ def find_other_commands(document):
 
 def select_backend(command):
     """The pages show Redis 7.0.15 and its redis-cli, so commands that use them are live tests."""
+    if command == "slotlab crash-points --methods":
+        return "for_minutes"  # runs nightly
     return "on_server" if re.search("redis-(server|cli)", command) else "on_model"
 
 
@@ -191,13 +194,14 @@ def test_example_output(start_shell, pytestconfig, document, backend):
 
 @for_each_page(find_other_commands)
 def test_other_commands(start_shell, document, backend):
+    examples = {example.command for path in list_documents() for example in find_examples(path)}
     for command in find_other_commands(document):
         if select_backend(command) != backend:
             continue
         # A fixed port may be in use, and `serve` ends only at the end of a pipe.
         adapted = re.sub(r" --port \d+| <.*", "", command)
-        if adapted == "slotlab crash-points --methods":
-            continue  # test_example_output() runs it for the guide.
+        if adapted in examples and not USES_FILE.search(adapted):
+            continue  # test_example_output() runs it.
         if SLOW.search(adapted):
             adapted = re.sub(r" --traffic \d+", "", adapted)
             adapted = SLOW.sub(r"\g<0> --delays 0 --no-frequency", adapted)

@@ -92,6 +92,7 @@ expect: outage
     (", on-error: continue", "", 3, "if MIGRATE is refused"),
     ("", "servers: {options: {appendonly: no}}", 3, "ignores the scenario's option"),
 ])
+@pytest.mark.long
 def test_expected_outage_passes_only_if_loss_was_looked_for(slotlab, write_file, operator, servers,
                                                             status, reason):
     path = write_file(CRASH_AT_THE_END % operator + servers)

@@ -9,6 +9,7 @@ pytestmark = pytest.mark.check_options("--no-frequency")
 FIRST_EXAMPLE = ("--crash", "B", "--between", "4,5")
 
 
+@pytest.mark.long
 def test_first_example(timed):
     for options in (["--no-frequency"], ["--seed", SEED], ["--seed", SEED, "--runs", 1]):
         report = timed.json("check", *FIRST_EXAMPLE, *options, status=1)

@@ -213,6 +213,7 @@ def check_unfinished(slotlab, path):
     return flatten(text)
 
 
+@pytest.mark.long
 def test_a_node_that_was_meant_to_go_stands_out(slotlab, write_file):
     text = (ROOT / "scenarios/operations/remove-a-shard.yaml").read_text()
     report = check_unfinished(slotlab, write_file(text.replace("- {step: B-forgets-D,", "# ")))

@@ -58,6 +58,7 @@ def assert_keeps_cluster(slotlab, dump, tmp_path):
 
 
 @pytest.mark.parametrize("name", REAL)
+@pytest.mark.long
 def test_dumps_of_real_servers(slotlab, tmp_path, name):
     assert_keeps_cluster(slotlab, DUMPS / f"{name}.txt", tmp_path)
 

@@ -189,13 +189,6 @@ def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
     assert "owner of slot 3300" in flatten(report)
 
 
-def test_first_example(timed):
-    text = timed.output("check", *BETWEEN, status=1)
-    assert count_rows(text) <= 30
-    order = " ms .*B takes.* B crashes.* A gives.* s .*B1 is promoted"
-    assert re.search(order, split_report(text)["Story"])
-
-
 @pytest.mark.parametrize("columns", (64, 132))
 def test_report_has_the_width_of_the_terminal(slotlab, columns):
     reader, terminal = pty.openpty()
@@ -693,11 +686,13 @@ def test_incomplete_level_is_explained(slotlab):
         ("--crash none --slots 0-9 --delays 0", 0, "2 of 10 moving slots and 6 of 30 keys"),
     ],
 )
+@pytest.mark.long
 def test_report_says_what_the_search_leaves_out(slotlab, question, status, phrase):
     slotlab.expect(status, phrase, "check", *question.split())
 
 
 @pytest.mark.parametrize("name", ["one-owner", "views-agree"])
+@pytest.mark.long
 def test_counterexample_replays_and_is_not_called_shortest(slotlab, tmp_path, name):
     trace = tmp_path / "run.trace"
     args = ["check", find_ladder(4), "--delays", 0, "--property", name, "--trace", trace]

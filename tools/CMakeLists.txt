@@ -4,13 +4,16 @@ slotlab_library(slotlab_cluster slotlab_models)
 slotlab_unit(slotlab_cluster runs HOT cluster/*.cc)
 
 slotlab_library(slotlab_check slotlab_cluster)
-slotlab_unit(slotlab_check questions COLD check/*.cc)
-
-slotlab_library(slotlab_learn slotlab_check)
-slotlab_unit(slotlab_learn sessions COLD learn/*.cc)
-
-if(NOT SLOTLAB_WASM)
+if(SLOTLAB_WASM)
+  slotlab_unit(slotlab_check questions COLD check/*.cc EXCLUDE check/fuzz/*.cc)
+  slotlab_library(slotlab_learn slotlab_check)
+  slotlab_unit(slotlab_learn sessions COLD learn/session/*.cc)
+else()
+  slotlab_unit(slotlab_check questions COLD check/*.cc)
   add_subdirectory(servers)
+  slotlab_library(slotlab_learn slotlab_servers)
+  slotlab_unit(slotlab_learn sessions COLD learn/*.cc)
+
   # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.
   slotlab_library(slotlab_api slotlab_check slotlab_servers_process)
   slotlab_unit(slotlab_api tests COLD api/*.cc)

@@ -23,6 +23,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates
       - uses: actions/checkout@v7
+      - run: git config --global safe.directory '*'  # A test clones the checkout.
       - uses: actions/cache@v6
         with:
           path: ~/.cache/ccache

@@ -11,14 +11,15 @@ import json
 import os
 import pathlib
 import shlex
+import subprocess
 import sys
 import tempfile
 
 from diff_commands import list_commands
 from harness import Slotlab, make_workspace, mask_json, mask_text
 
-# The keys of the JSON that --counts compares, wherever they occur.
-STATUSES_AND_COUNTS = {"answer", "status", "verdict", "states", "transitions", "runs", "walks"}
+# --counts compares these keys of the JSON, wherever they occur, and all integers.
+STATUSES = {"answer", "status", "verdict", "outcome", "severity"}
 SHOWN_LINES = 20  # of one difference
 
 
@@ -30,7 +31,7 @@ def list_counts(value, path=""):
     if isinstance(value, (dict, list)):
         for key, each in value.items() if isinstance(value, dict) else enumerate(value):
             yield from list_counts(each, f"{path}/{key}")
-    elif path.rpartition("/")[2] in STATUSES_AND_COUNTS:
+    elif isinstance(value, int) or path.rpartition("/")[2] in STATUSES:
         yield f"{path}: {value}"
 
 
@@ -41,11 +42,13 @@ def observe(program, command, directory, only_counts):
     if run.returncode not in (0, 1, 3):
         raise BrokenCommand(f"{program.path} {shlex.join(command)}: "
                             f"exit status {run.returncode}\n{run.stderr}")
+    status = f"exit status {run.returncode}"
     if only_counts:
-        lines = list_counts(json.loads(run.stdout))
-    else:
-        lines = (mask_json if "--json" in command else mask_text)(run.stdout).splitlines()
-    return [f"exit status {run.returncode}", *lines]
+        return [status, *list_counts(json.loads(mask_json(run.stdout)))]
+    # The mask of a text would also hide the durations of a simulated run.
+    has_measurements = "--verbose" in command or command[0] not in ("check", "show")
+    mask = mask_json if "--json" in command else mask_text if has_measurements else str
+    return [status, *mask(run.stdout).splitlines(), *mask_text(run.stderr).splitlines()]
 
 
 def compare(options, directory):
@@ -75,9 +78,11 @@ def main():
     parser.add_argument("--counts", action="store_true", help="compare only statuses and counts")
     options = parser.parse_args()
     try:
+        if os.path.samefile(*(each.path for each in options.programs)):
+            parser.error("the other program is this build; copy it before you change the source")
         with tempfile.TemporaryDirectory() as directory:
             differences, commands = compare(options, make_workspace(pathlib.Path(directory)))
-    except (BrokenCommand, OSError) as error:
+    except (BrokenCommand, OSError, json.JSONDecodeError, subprocess.TimeoutExpired) as error:
         print(f"./dev diff: error: {error}", file=sys.stderr)
         return 2
     print(f"{differences} of {commands} commands differ")

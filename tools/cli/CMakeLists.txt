@@ -14,7 +14,7 @@ add_custom_command(
 # `check` on the model needs only this library; see without_commands.cc.
 slotlab_library(slotlab_cli slotlab_check CLI11::CLI11 nlohmann_json::nlohmann_json)
 slotlab_unit(slotlab_cli check COLD *.cc
-  EXCLUDE main.cc commands/*.cc native/*.cc wasm/*.cc web/*.cc
+  EXCLUDE main.cc mpi_context.cc commands/*.cc native/*.cc wasm/*.cc web/*.cc
   SEPARATE mpi_context.cc)
 
 if(SLOTLAB_WASM)

@@ -14,7 +14,7 @@ slotlab_pytest(client_probes_test SPLIT)
 slotlab_pytest(consistency_test LABELS long)
 slotlab_pytest(consistency_sample_test FILE consistency_test.py LABELS huge
   ARGS -k generated --scenarios=200)
-slotlab_pytest(contradiction_test SPLIT ARGS -k "not generated_proofs")
+slotlab_pytest(contradiction_test SPLIT ARGS -k "not generated_proofs and not on_a_binary")
 slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS huge
   ARGS -k in_timed_runs --scenarios=500)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")

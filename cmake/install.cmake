@@ -17,7 +17,7 @@ install(FILES tools/cli/completion/_slotlab
 install(FILES tools/cli/completion/slotlab.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(CODE "include([[${CMAKE_CURRENT_LIST_DIR}/install_linked.cmake]])
-  slotlab_install_linked([[${CMAKE_INSTALL_DOCDIR}]] README.md)")
+  slotlab_install_linked([[${CMAKE_INSTALL_DOCDIR}]] README.md tests/data/nodes)")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME slotlab)

@@ -42,6 +42,7 @@ def check_installation(tmp_path, prefix):
     assert call(prefix / "bin/slotlab-resume", "--version") == f"slotlab-resume {version}\n"
     documents = prefix / "share/doc/slotlab"
     assert (documents / "LICENSE").is_file()
+    assert (documents / "tests/data/nodes/six-shards.txt").is_file()  # for the README's example
     assert {p.relative_to(documents) for p in documents.glob("docs/**/*.md")} == {
         p.relative_to(ROOT) for p in ROOT.glob("docs/**/*.md")
     }
@@ -98,6 +99,14 @@ def test_resume_is_one_file_that_needs_only_redis_py(tmp_path, build_dir):
                                 capture_output=True, check=False)
         assert result.returncode == 2 and message in result.stderr, result.stderr
         assert "--timeout" in call(*python, program, "--help")
+
+
+@pytest.mark.parametrize("words, message", [("127.0.0.1:1 --askpass", "no password"),
+                                            ("127.0.0.1 1", "HOST:PORT")])
+def test_resume_names_a_slip_in_its_arguments(build_dir, words, message):
+    result = subprocess.run([build_dir / "slotlab-resume", *words.split()], input="", text=True,
+                            capture_output=True, check=False, start_new_session=True)
+    assert result.returncode == 2 and message in result.stderr.splitlines()[-1], result.stderr
 
 
 def test_only_public_headers_are_installed(tmp_path, build_dir):

@@ -127,8 +127,8 @@ def find_gone_nodes(snapshot: Snapshot, texts: list) -> set:
     down = {node for node, absence in snapshot.absent.items() if absence not in RUNNING}
     named = [{node for node in down if text in (node, snapshot.address(node))} for text in texts]
     if not all(named):
-        raise Stop("--gone must name a node that is down.",
-                   f"Those are {snapshot.names(down)}." if down else "No node is down, so omit it.")
+        raise Stop("--gone must name a node that is down, by its full ID or as it is shown here.",
+                   f"It can be {snapshot.names(down)}." if down else "No node is down, so omit it.")
     return set().union(*named)
 
 

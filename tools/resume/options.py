@@ -87,11 +87,15 @@ def parse_options(version):
     options, unknown = parser.parse_known_args()
     if unknown:  # Only the name of an option is certain not to be a password.
         names = re.findall(r"(?<!\S)--[a-z-]+", unknown[0])
-        parser.error(f"unrecognized argument {''.join(names)}".strip())
+        parser.error(f"unrecognized argument {''.join(names)}" if names else
+                     "unrecognized argument; give the node as one word, HOST:PORT")
     if len(options.slot) != len(options.to):
         parser.error("each --slot needs one --to")
     if options.askpass:
-        options.password = getpass.getpass()
+        try:
+            options.password = getpass.getpass()
+        except EOFError:
+            parser.error("--askpass has got no password")
     if options.user and options.password is None:
         parser.error("--user needs a password")
     options.password = options.password and os.fsencode(options.password)  # It need not be UTF-8.

@@ -119,16 +119,17 @@ slotlab_test_program(searches_test
   LIBRARIES ${api_libraries} slotlab_servers slotlab_cli_commands)
 slotlab_test_program(stories_test UNITS story_tests LIBRARIES ${api_libraries})
 
-set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories.*)
+string(JOIN : slow *Slow* RandomHistories.* Drivers.* *Transcripts.* TranscriptDirectories.*
+  InertMessages.PreservesReachableLocalStates Plan.DoesNotDependOnTheTimedRuns)
 slotlab_gtest(stories_test stories_test * LABELS sanitize)
 slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
-slotlab_gtest(sim_slow_test sim_test ${slow})
+slotlab_gtest(sim_slow_test sim_test ${slow} LABELS long)
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
 slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS long)
 slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABELS long)
 # live/ registers Soak.* for each server.
 slotlab_gtest(tools_test tools_test -${slow}:Soak.* LABELS sanitize)
-slotlab_gtest(tools_slow_test tools_test ${slow})
+slotlab_gtest(tools_slow_test tools_test ${slow} LABELS long)
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
   slotlab_gtest(sim_threads_test sim_test -${slow}:Guest*:Coordinator.*)
 endif()

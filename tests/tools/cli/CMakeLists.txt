@@ -55,7 +55,7 @@ slotlab_pytest(own_cluster_test SPLIT LABELS sanitize)
 slotlab_pytest(program_test LABELS sanitize)
 slotlab_pytest(reactions_test SPLIT LABELS sanitize)
 slotlab_pytest(recovery_test SPLIT LABELS sanitize)
-slotlab_pytest(questions_test LABELS long ARGS -k "rare_failure or bystander")
+slotlab_pytest(questions_test LABELS long ARGS -k "rare_failure or decides_the_outcome")
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS huge
   ARGS -k "not rare_failure" --scenarios=40)
 slotlab_pytest(reasons_test SPLIT)

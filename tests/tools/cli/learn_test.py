@@ -399,7 +399,6 @@ def test_random_lines_are_executed_or_rejected(server):
     assert accepted > RANDOM_LINES // 4
 
 
-@pytest.mark.long
 def test_random_requests_get_an_answer(server):
     rng = random.Random(SEED)
     junk = [None, 1, -1e300, True, "", "x", "\0", [], ["x"], [None], {}, "a: [", "title: t"]

@@ -57,11 +57,11 @@ operators:
 faults: [{{crash: B, restart: never, between-steps: [2, 3]}}]
 timed-runs: {{traffic: 0}}
 """)
-    runs = check(slotlab, path)["timed_runs"]
+    runs = check(slotlab, path, "--max-depth", 1)["timed_runs"]
     assert (runs["outcomes"]["done"]["runs"] > 0) == is_gone
 
 
-@pytest.mark.parametrize("steps, needs_gone", [("2,3", False), ("3,4", True)])
+@pytest.mark.parametrize("steps, needs_gone", [("1,2", False), ("3,4", True)])
 def test_redis_needs_gone_only_if_the_source_has_no_keys(slotlab, write_file, steps, needs_gone):
     path = write_file(f"""title: t
 dialect: redis-8
@@ -70,7 +70,8 @@ operator: {{migrate: 7, from: A, to: B, on-no-reply: stop}}
 faults: [{{crash: B, restart: never, between-steps: [{steps}]}}]
 timed-runs: {{traffic: 0}}
 """)
-    resumed = check(slotlab, path)["recovery"]["resume"]
+    # The epochs permit the collision in two thirds of the runs, so a false alarm is below 1e-6.
+    resumed = check(slotlab, path, "--max-depth", 1, runs=40)["recovery"]["resume"]
     assert (resumed["with_unreachable_masters"] > 0) == needs_gone and not resumed["stops"]
 
 

@@ -88,7 +88,10 @@ foreach(server IN LISTS servers)
 endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(compare_server_test ARGS -k command LABELS live)
+  set(whole_comparisons "every_run_of_a_release or adds_a_scenario")
+  slotlab_pytest(compare_server_test ARGS -k "command and not (${whole_comparisons})" LABELS live)
+  slotlab_pytest(compare_whole_test FILE compare_server_test.py ARGS -k ${whole_comparisons}
+    LABELS huge)
   slotlab_pytest(live_damage FILE damage_test.py LABELS live)
   slotlab_pytest(live_field FILE field_test.py LABELS live)
   slotlab_pytest(live_incidents FILE incidents_test.py LABELS live)

@@ -35,7 +35,7 @@ QUESTIONS = """
 --crash A --between 3,4 --max-states 100
 --crash B --between 4,5 --goal 'A.owner(7) = B and B.state = down'
 --nodes tests/data/nodes/six-shards.txt --crash B
-operations/add-a-shard --slots 0-9
+operations/add-a-shard --nodes tests/data/nodes/three-shards.txt --slots 0-9
 failover/wait --dialect valkey-9
 """
 

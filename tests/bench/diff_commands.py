@@ -49,6 +49,7 @@ fuzz --dialect redis-7.0 --seed 2 --count 3
 test {RESHARD.format("--budget 500")}
 compare redis-7.2.11 --against redis-7.2.4 --only directed
 compare redis-server --against redis-server --only damage/manual/wait
+compare scenarios/transcripts
 show manual/wrong-order
 """
 OTHER_COMMANDS = f"""
@@ -61,7 +62,6 @@ fuzz --dialect valkey-9 --count 20
 fuzz {ON_SERVER}
 test {RESHARD.format("--rerun --budget 2000")}
 test {RESHARD.format("--server redis-server --budget 500")}
-compare scenarios/transcripts
 compare redis-server --against model --only directed
 compare redis-server --against redis-7.2.11 --only probe
 """

@@ -1,5 +1,6 @@
 # Running clusters, the analyses and the program. tests/lint/rules.py defines the layers within each
 # library.
+add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
 slotlab_library(slotlab_cluster slotlab_models)
 slotlab_unit(slotlab_cluster runs HOT cluster/*.cc)
 

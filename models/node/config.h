@@ -11,6 +11,7 @@
 #include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
+#include "sim/random/draws.h"
 #include "sim/system/actor.h"
 #include "sim/time/instant.h"
 
@@ -45,6 +46,7 @@ struct NodeSettings {
   bool timed_guards = false;       // enables guards that compare clocks (timed driver)
   // If set, the order of GETKEYSINSLOT and the nodes in gossip are random, as on a server.
   std::optional<std::uint64_t> random_seed = {};
+  sim::Draws* draws = nullptr;  // Optional. Records or replays what is drawn from that seed.
   // A new link waits for clusterCron, as on a server. Only timed runs spend that time.
   bool connects_in_cron = false;
   std::function<sim::Instant()> clock = {};  // set only in timed runs

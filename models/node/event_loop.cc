@@ -26,6 +26,7 @@ sim::Instant find_next_tick(const Context& context) {
   constexpr std::uint64_t kPeriodUs = sim::milliseconds(100).us;
   const std::uint64_t phase = sim::Random(context.settings.random_seed.value())
                                   .stream(context.settings.directory[context.me()].name)
+                                  .recorded_in(context.settings.draws, "ticks")
                                   .below(kPeriodUs);
   const std::uint64_t now = context.settings.clock().us;
   return {now + kPeriodUs - (now + phase) % kPeriodUs};

@@ -74,7 +74,10 @@ NodeId sample_node(const Context& context) {
   std::uint64_t source = (*context.settings.random_seed << 32) +
                          (++context.state.memory.gossip_count << 8) + index(context.me());
   const auto& nodes = context.state.config.nodes;
-  return nodes.begin()[static_cast<std::ptrdiff_t>(sim::splitmix64(source) % nodes.size())].first;
+  std::uint64_t chosen = sim::splitmix64(source) % nodes.size();
+  if (sim::Draws* const draws = context.settings.draws)
+    chosen = (*draws)["gossip"].take(chosen, 0, nodes.size() - 1);
+  return nodes.begin()[static_cast<std::ptrdiff_t>(chosen)].first;
 }
 
 // Merged heartbeats list the failing nodes, or all nodes if membership is partial. Other heartbeats

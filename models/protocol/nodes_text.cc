@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/base/input_error.h"
+#include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -160,10 +160,11 @@ void parse_nodes_line(std::string_view line, const std::string& file, std::uint3
 }
 
 NodesText parse_nodes_text(std::string_view text, const std::string& file) {
-  require_text(text, file);
+  const std::string lines = decode_text(text, file);
   NodesText out;
   std::uint32_t number = 0;
-  for (const std::string_view line : split(text, '\n')) parse_nodes_line(line, file, ++number, out);
+  for (const std::string_view line : split(lines, '\n'))
+    parse_nodes_line(line, file, ++number, out);
   if (out.nodes.empty()) throw InputError(file, {}, "expected at least one node, found none");
   return out;
 }

@@ -540,6 +540,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   if (live != nullptr) {
     std::tie(settings.served, settings.random_seed, settings.clock, settings.sample_save_time) =
         std::tie(live->served, live->random_seed, live->clock, live->sample_save_time);
+    settings.draws = live->draws;
   }
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);

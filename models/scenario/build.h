@@ -14,6 +14,7 @@
 #include "models/properties/registry.h"
 #include "models/scenario/scenario.h"
 #include "sim/property/property.h"
+#include "sim/random/draws.h"
 #include "sim/system/system.h"
 
 namespace slotlab::node {
@@ -35,6 +36,7 @@ struct LiveOptions {
   // As with TCP, a link has no capacity, and its packets arrive when a partition heals.
   bool retransmits = false;
   std::optional<std::uint64_t> random_seed = {};                   // see node::NodeSettings
+  sim::Draws* draws = nullptr;                                     // likewise
   std::function<sim::Instant()> clock = {};                        // likewise
   std::function<sim::Duration(bool fsync)> sample_save_time = {};  // likewise
   // ActorRoles::initial_keys then stays empty, since the monitor has a list of its own.

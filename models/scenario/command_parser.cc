@@ -60,6 +60,7 @@ class CommandParser {
       if (allows_unknown && token.text.starts_with('<') && token.text.ends_with('>')) {
         token.verbatim = true;
       }
+      if (allows_unknown && !token.verbatim) reject_transcript_notation(token.text);
       out_.args.emplace_back(token.text);
     }
   }
@@ -82,6 +83,15 @@ class CommandParser {
   }
 
  private:
+  // A server would get this text as it is, and two builds would agree in their errors.
+  void reject_transcript_notation(const std::string& text) const {
+    for (const std::string& node : text.starts_with('%') ? nodes_ : std::vector<std::string>()) {
+      if (text.find("%" + node + ".ip") != 0 && text.find("%" + node + ".port") != 0) continue;
+      value_.fail(fmt::format("{0} is no placeholder; write <{1}.host> or <{1}.port>",
+                              quote_input(text), node));
+    }
+  }
+
   // Parses the arguments that the command table declares as nodes, slots or keys.
   void parse_arguments(const node::CommandSpec& spec) {
     using ArgKind = node::CommandSpec::ArgKind;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/scenario/fault_syntax.h"
-#include "models/scenario/write.h"
+#include "models/scenario/tree_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -21,15 +21,6 @@ using FaultEntries = std::vector<FaultEntry>;
 
 std::string format_items(const std::vector<std::string>& items) {
   return items.size() == 1 ? items.front() : "[" + join(items, ", ") + "]";
-}
-
-std::string format_flow_tree(const Tree& tree) {
-  if (tree.kind == Tree::Kind::scalar)
-    return std::ranges::all_of(tree.text, is_name_character) ? tree.text : format_scalar(tree.text);
-  std::vector<std::string> items = map_to_vector(tree.items, format_flow_tree);
-  if (tree.kind != Tree::Kind::map) return "[" + join(items, ", ") + "]";
-  for (std::size_t i = 0; i < items.size(); ++i) items[i] = tree.keys[i].text + ": " + items[i];
-  return "{" + join(items, ", ") + "}";
 }
 
 const FaultSyntax* find_fault_kind(std::string_view key) {
@@ -74,9 +65,9 @@ FaultEntries read_map_entries(const Tree& map) {
     if (value.kind == Tree::Kind::scalar) {
       add_items(entry, value.text);
     } else if (value.kind != Tree::Kind::map && value.items.size() > 1) {
-      entry.items = map_to_vector(value.items, format_flow_tree);
+      entry.items = map_to_vector(value.items, format_yaml);
     } else if (value.kind != Tree::Kind::null) {
-      entry.items = {format_flow_tree(value)};
+      entry.items = {format_yaml(value)};
     }
   }
   return entries;

@@ -13,6 +13,7 @@
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
+#include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
 #include "sim/bounded/summary.h"
 
@@ -48,12 +49,32 @@ void check_size(const MapReader& top, const Scenario& scenario) {
   top.require(scenario.timing.keys ? "timed-runs" : "cluster").fail(excess);
 }
 
-Scenario read_scenario(const Tree& tree, const std::string& name, SchemaNode* schema,
-                       bool needs_checks) {
+// These two defaults depend on the rest of the scenario. They are never keys of `top`.
+void read_derived_defaults(const MapReader& top, Scenario& scenario) {
+  const MapReader defaults = top.with_defaults("servers");
+  ServerSpec& servers = scenario.servers;
+  const char* const detects = has_failure_detection(scenario) ? "true" : "false";
+  if (const auto flag =
+          servers.failure_detection ? std::nullopt : defaults.find("failure-detection", detects))
+    servers.failure_detection = flag->flag();
+  const std::string elections = std::to_string(compute_max_elections(scenario));
+  if (const auto count =
+          servers.max_elections ? std::nullopt : defaults.find("max-elections", elections))
+    servers.max_elections = static_cast<std::uint8_t>(count->number(0, 254));
+}
+
+struct LoadOptions {
+  bool needs_checks = true;
+  SchemaNode* schema = nullptr;
+  Defaults* defaults = nullptr;
+};
+
+Scenario read_scenario(const Tree& tree, const std::string& name, const LoadOptions& options) {
+  const bool needs_checks = options.needs_checks;
   if (tree.kind == Tree::Kind::null) {
     throw InputError(name, {}, "empty file; a scenario begins with 'title: ...'");
   }
-  const Value root(tree, tree.at, name, "the scenario", schema);
+  const Value root(tree, tree.at, name, "the scenario", options.schema, options.defaults);
   const MapReader top = root.map(kTopKeys);
   Scenario scenario;
   scenario.file = name;
@@ -77,9 +98,10 @@ Scenario read_scenario(const Tree& tree, const std::string& name, SchemaNode* sc
   check_size(top, scenario);
   scenario.clients = read_clients(top, scenario);
   scenario.faults = read_faults(top, scenario);
+  if (options.defaults != nullptr) read_derived_defaults(top, scenario);
   if (needs_checks && !top.find("script")) add_keys_at_risk(top, scenario);
   top.read_number("max-delays", 0, sim::kMaxDelays, scenario.max_delays);
-  if (top.find("script") || !needs_checks) scenario = expand_ranges(scenario);  // Nothing searches.
+  if (top.find("script")) scenario = expand_ranges(scenario);  // Nothing searches.
   scenario.script = read_script(top, scenario);
   scenario.skipped_checks = read_skipped_checks(top);
   scenario.expected_outcome = read_expected_outcome(top);
@@ -94,10 +116,29 @@ Scenario read_scenario(const Tree& tree, const std::string& name, SchemaNode* sc
   return scenario;
 }
 
+Scenario read_scenario_text(std::string_view bytes, const std::string& name,
+                            const LoadOptions& options) {
+  return parse_text(bytes, name, [&](const std::string& text) {
+    return read_scenario(parse_tree(text, name), name, options);
+  });
+}
+
 }  // namespace
 
+Scenario load_text(std::string_view text, const std::string& name, std::string_view defaults) {
+  Defaults recorded(defaults, name);
+  return read_scenario_text(text, name, {.defaults = defaults.empty() ? nullptr : &recorded});
+}
+
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {
-  return read_scenario(parse_tree(text, name), name, schema, /*needs_checks=*/true);
+  return read_scenario_text(text, name, {.schema = schema});
+}
+
+std::string list_defaults(std::string_view text, const std::string& name,
+                          std::string_view defaults) {
+  Defaults recorded(defaults, name);
+  read_scenario_text(text, name, {.needs_checks = false, .defaults = &recorded});
+  return recorded.format_used();
 }
 
 std::optional<Scenario> load_resized(std::string_view text, const std::string& name,
@@ -106,11 +147,14 @@ std::optional<Scenario> load_resized(std::string_view text, const std::string& n
   Tree tree = parse_tree(text, name);
   const auto cluster = find_index(tree.keys, "cluster", &Key::text);
   if (!cluster || !resize_cluster(tree.items[*cluster], masters, replicas)) return std::nullopt;
-  return read_scenario(tree, name, nullptr, /*needs_checks=*/true);
+  return read_scenario(tree, name, {});
 }
 
-Scenario load_for_serving(std::string_view text, const std::string& name) {
-  return read_scenario(parse_tree(text, name), name, nullptr, /*needs_checks=*/false);
+Scenario load_for_serving(std::string_view text, const std::string& name,
+                          std::string_view defaults) {
+  Defaults recorded(defaults, name);
+  return expand_ranges(read_scenario_text(
+      text, name, {.needs_checks = false, .defaults = defaults.empty() ? nullptr : &recorded}));
 }
 
 Scenario load_file(const std::string& path) { return load_text(read_file(path), path); }

@@ -16,9 +16,15 @@ namespace slotlab::scenario {
 // ERRORS: throws InputError (sim/base/input_error.h).
 Scenario load_file(const std::string& path);
 
-// Loads a scenario from memory. `name` is the file name used in errors. If `schema` is not null, it
-// records the types that the loader requests.
-Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema = nullptr);
+// Loads a scenario from memory. `name` is the file name used in errors. `defaults`, a result of
+// list_defaults() in any version, replace those of this one.
+Scenario load_text(std::string_view text, const std::string& name, std::string_view defaults = {});
+// Records in `schema` the types that the loader requests.
+Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema);
+
+// Returns all defaults that are in force in load_text() or load_for_serving(); see defaults.h.
+std::string list_defaults(std::string_view text, const std::string& name,
+                          std::string_view defaults = {});
 
 // Like load_text(), but as if the file's 'cluster' had these values for 'masters' and 'replicas'.
 // Returns nullopt if it lists its nodes instead.
@@ -28,7 +34,8 @@ std::optional<Scenario> load_resized(std::string_view text, const std::string& n
 
 // Like load_text(), but 'check' and 'expect' are optional, because `serve` and `test` ignore them.
 // The result has no ranges, and neither has any scenario with a script; see ranges.h.
-Scenario load_for_serving(std::string_view text, const std::string& name);
+Scenario load_for_serving(std::string_view text, const std::string& name,
+                          std::string_view defaults = {});
 
 // Checks that each replica follows a master and that slots and ids are unique. Public for callers
 // that read nodes from another file format.

@@ -61,18 +61,21 @@ client::Policy read_policy_name(const Value& value) {
 }
 
 // Reads a policy name, or a map that overrides fields of a named policy.
-client::Policy read_policy(const Value& value) {
-  if (!value.is_map()) return read_policy_name(value);
+client::Policy read_policy(const MapReader& session) {
   std::vector<std::string> keys = {"extends"};
   for (const auto& [key, flag] : client::kPolicyFlags) keys.emplace_back(key);
   keys.emplace_back("attempts");
-  const MapReader map = value.map(keys);
+  const Tree no_overrides{.kind = Tree::Kind::map, .at = {}};
+  const Value value = session.find_or_empty("policy");
+  const MapReader map = (value.is_map() ? value : value.replace_with(no_overrides)).map(keys);
   client::Policy policy;
-  if (const auto base = map.find("extends")) policy = read_policy_name(*base);
-  for (const auto& [key, flag] : client::kPolicyFlags) map.read_flag(key, policy.*flag);
-  if (const auto option = map.find("attempts")) {
+  const auto base =
+      value.is_map() ? map.with_defaults("policy").find("extends", policy.name) : value;
+  if (base) policy = read_policy_name(*base);
+  const MapReader fields = map.with_defaults("policy." + policy.name);
+  for (const auto& [key, flag] : client::kPolicyFlags) fields.read_flag(key, policy.*flag);
+  if (const auto option = fields.find("attempts", format_limit(policy.max_attempts)))
     policy.max_attempts = read_attempt_limit(*option, 100);
-  }
   return policy;
 }
 
@@ -81,7 +84,7 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
   SessionSpec out;
   out.name = std::move(name);
   const MapReader map = value.map({"policy", "program", "map", "seed-nodes", "reads-from"});
-  if (const auto policy = map.find("policy")) out.policy = read_policy(*policy);
+  out.policy = read_policy(map);
   out.program = read_commands(map.require("program"), read_item);
   const MapReader slots = map.open_map_or_empty("map");
   for (std::size_t i = 0; i < slots.size(); ++i) {
@@ -112,7 +115,8 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
   ClientsSpec clients;
   const auto value = top.find("clients");
   if (!value) return clients;
-  const MapReader map = value->map({"sessions", "shared-connection", "max-redirects", "max-moved"});
+  const MapReader map = value->map({"sessions", "shared-connection", "max-redirects", "max-moved"})
+                            .with_defaults("clients");
   map.read_flag("shared-connection", clients.shared_connection);
   map.read_number("max-redirects", 0, 100, clients.max_redirects);
   map.read_number("max-moved", 0, 100, clients.max_moved);

@@ -172,8 +172,10 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
   const MapReader map =
-      value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "joined", "ip",
-                 "hostname", "dialect", "upgrade", "binary", "options", "omitted-slots"});
+      value
+          .map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "joined", "ip",
+                "hostname", "dialect", "upgrade", "binary", "options", "omitted-slots"})
+          .with_defaults("node");
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -300,7 +302,7 @@ Sourced<std::string> read_reference(const Value& value, const std::vector<std::s
 }
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
-  const auto value = top.find("dialect");
+  const auto value = top.with_defaults("scenario").find("dialect", protocol::kDefaultDialect);
   if (!value) return {{.value = protocol::kDefaultDialect, .at = top.at()}};
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
@@ -332,7 +334,7 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
   Value value = top.require("cluster");
   const std::optional<Tree> sized = expand_sized_cluster(value);
-  if (sized) value = Value(*sized, value.at(), value.file(), value.label());
+  if (sized) value = value.replace_with(*sized);
   const MapReader map = value.open_map();
   if (map.size() == 0)
     value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");
@@ -348,17 +350,18 @@ std::vector<NodeSpec> read_cluster(const MapReader& top) {
 
 NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   NetworkSpec network;
-  const auto value = top.find("network");
-  if (!value) return network;
-  const MapReader map = value->map({"heartbeats", "max-heartbeats-in-flight",
-                                    "max-messages-in-flight", "suppress-heartbeats", "streams"});
-  if (const auto kind = map.find("heartbeats")) {
+  const MapReader map = top.find_or_empty("network")
+                            .map({"heartbeats", "max-heartbeats-in-flight",
+                                  "max-messages-in-flight", "suppress-heartbeats", "streams"})
+                            .with_defaults("network");
+  if (const auto kind = map.find("heartbeats", network.merged_heartbeats ? "merged" : "ping-pong"))
     network.merged_heartbeats = kind->choice({"merged", "ping-pong"}) == 0;
-  }
   map.read_number("streams", 1, 2, network.streams);
   map.read_number("max-heartbeats-in-flight", 1, 16, network.max_heartbeats_in_flight);
-  map.read_number("max-messages-in-flight", network.max_heartbeats_in_flight, kMaxLinkCapacity,
-                  network.max_messages_in_flight);
+  if (const auto n = map.find("max-messages-in-flight", std::to_string(network.link_capacity()))) {
+    network.max_messages_in_flight =
+        static_cast<std::uint16_t>(n->number(network.max_heartbeats_in_flight, kMaxLinkCapacity));
+  }
   if (const auto suppressed = map.find("suppress-heartbeats")) {
     if (!network.merged_heartbeats)
       suppressed->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
@@ -371,13 +374,13 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
 
 ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   ServerSpec servers;
-  const auto value = top.find("servers");
-  if (!value) return servers;
-  const MapReader map = value->map(
-      {"require-full-coverage", "allow-replica-migration", "persist-keys", "allow-reads-when-down",
-       "node-timeout-ms", "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
-       "max-elections", "max-migrate-timeouts", "partial-resync", "replica-validity-factor",
-       "password", "prefer-hostnames", "options"});
+  const MapReader map =
+      top.find_or_empty("servers")
+          .map({"require-full-coverage", "allow-replica-migration", "persist-keys",
+                "allow-reads-when-down", "node-timeout-ms", "blacklist-ttl-ms", "failure-detection",
+                "max-false-suspicions", "max-elections", "max-migrate-timeouts", "partial-resync",
+                "replica-validity-factor", "password", "prefer-hostnames", "options"})
+          .with_defaults("servers");
   map.read_flag("require-full-coverage", servers.require_full_coverage);
   map.read_flag("allow-replica-migration", servers.allow_replica_migration);
   map.read_flag("prefer-hostnames", servers.prefer_hostnames);
@@ -388,10 +391,12 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   map.read_flag("partial-resync", servers.partial_resync);
   map.read_number("replica-validity-factor", 0, 1000, servers.replica_validity_factor);
   map.read_number("node-timeout-ms", 1, 86400000, servers.node_timeout_ms);
-  if (const auto ttl = map.find("blacklist-ttl-ms")) {
+  if (const auto ttl =
+          map.find("blacklist-ttl-ms", format_limit(servers.blacklist_ttl_ms.value_or(0)))) {
     servers.blacklist_ttl_ms = read_number_or(*ttl, 86400000, "unlimited");
   }
-  if (const auto n = map.find("max-false-suspicions")) {
+  if (const auto n =
+          map.find("max-false-suspicions", std::to_string(servers.max_false_suspicions))) {
     servers.max_false_suspicions = static_cast<std::uint8_t>(n->number(0, 254));
     if (servers.max_false_suspicions > 0 &&
         !servers.failure_detection.value_or(has_failure_detection(scenario))) {

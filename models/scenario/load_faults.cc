@@ -168,11 +168,13 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
   }
   if (const std::string missing = describe_missing_replica(scenario, fault); !missing.empty())
     value.fail(value.label() + ": " + missing);
-  if (const auto when = map.find(syntax.recovery_key))
+  const char* const recovery = fault.recovers ? "anytime" : "never";
+  if (const auto when =
+          syntax.recovery_key.empty() ? std::nullopt : map.find(syntax.recovery_key, recovery))
     fault.recovers = when->choice({"anytime", "never"}) == 0;
   map.read_flag("symmetric", fault.symmetric);
   map.read_flag("power-loss", fault.power_loss);
-  if (const auto ms = map.find("max-delay-ms"))
+  if (const auto ms = map.find("max-delay-ms", std::to_string(fault.max_delay.us / 1000)))
     fault.max_delay = sim::milliseconds(ms->number(1, 86400000));
   if (const auto binary = map.find("restart-binary")) {
     if (!fault.recovers) binary->fail("'restart-binary' cannot be combined with 'restart: never'");
@@ -184,7 +186,7 @@ FaultSpec read_fault_item(const Value& item, const Scenario& scenario) {
   FaultSpec fault;
   const FaultSyntax& syntax = read_kind(item);
   fault.kind = syntax.kind;
-  const MapReader map = item.map(allowed_fault_keys(syntax));
+  const MapReader map = item.map(allowed_fault_keys(syntax)).with_defaults("fault");
   read_fault_options(map, syntax, scenario, fault);
   map.read_number("max", 1, 254, fault.max_count);
   fault.window = read_windows(map, scenario);

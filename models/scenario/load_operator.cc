@@ -22,7 +22,7 @@ namespace {
 void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   map.read_choice("on-error", {"stop", "continue", "retry"}, error_policy.on_error);
   map.read_choice("on-no-reply", {"wait", "stop", "skip", "retry"}, error_policy.on_no_reply);
-  if (const auto value = map.find("retries")) {
+  if (const auto value = map.find("retries", format_limit(error_policy.max_retries))) {
     error_policy.max_retries = read_attempt_limit(*value, 254);
   }
 }
@@ -60,7 +60,7 @@ oper::PlanStep read_migrate_keys(const MapReader& map, const Value& slot,
   move.from = read_reference(map.require("from"), nodes, "node");
   move.to = read_reference(map.require("to"), nodes, "node");
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
-  map.read_flag("replace", move.replace);
+  map.with_defaults("step").read_flag("replace", move.replace);
   map.read_number("batch", 1, 1000, move.batch);
   step.to = move.from;
   return step;
@@ -202,8 +202,7 @@ oper::PlanStep read_ranged_step(const Value& value, const std::vector<std::strin
                                 const StepDefaults& defaults, const oper::Plan& earlier) {
   const std::optional<RangedStep> ranged = find_step_range(value.tree());
   if (!ranged) return read_step(value, nodes, defaults, earlier);
-  oper::PlanStep step = read_step(Value(ranged->first, value.at(), value.file(), value.label()),
-                                  nodes, defaults, earlier);
+  oper::PlanStep step = read_step(value.replace_with(ranged->first), nodes, defaults, earlier);
   step.range = ranged->slots;
   if (step.send) step.send->command_text.value = ranged->text;
   return step;
@@ -324,31 +323,33 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   return tool;
 }
 
+const std::vector<std::string> kOperatorKeys = {"steps",
+                                                "may-abort",
+                                                "fair",
+                                                "on-error",
+                                                "on-no-reply",
+                                                "retries",
+                                                "tool",
+                                                "slot",
+                                                "slots",
+                                                "from",
+                                                "to",
+                                                "replace",
+                                                "with-unreachable-masters",
+                                                "search-multiple-owners",
+                                                "weights",
+                                                "threshold",
+                                                "use-empty-masters",
+                                                "wait-for",
+                                                "migrate",
+                                                "batch"};
+
 OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario,
                            const MapReader& top) {
   const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
-  const MapReader map = value.map({"steps",
-                                   "may-abort",
-                                   "fair",
-                                   "on-error",
-                                   "on-no-reply",
-                                   "retries",
-                                   "tool",
-                                   "slot",
-                                   "slots",
-                                   "from",
-                                   "to",
-                                   "replace",
-                                   "with-unreachable-masters",
-                                   "search-multiple-owners",
-                                   "weights",
-                                   "threshold",
-                                   "use-empty-masters",
-                                   "wait-for",
-                                   "migrate",
-                                   "batch"});
+  const MapReader map = value.map(kOperatorKeys).with_defaults("operator");
   out.wait_for = read_wait_for(map);
   map.read_flag("may-abort", out.may_abort);
   out.fair = !top.find("check") && !top.find("script");
@@ -479,6 +480,10 @@ std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t ma
 
 std::uint8_t read_attempt_limit(const Value& value, std::uint8_t max) {
   return static_cast<std::uint8_t>(read_number_or(value, max, "unlimited").value_or(0));
+}
+
+std::string format_limit(std::uint32_t limit) {
+  return limit == 0 ? "unlimited" : std::to_string(limit);
 }
 
 std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& scenario) {

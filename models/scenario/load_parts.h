@@ -25,6 +25,7 @@ std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t ma
                                             const std::string& token);
 // Reads an integer from 1 to `max`. Returns 0 for "unlimited".
 std::uint8_t read_attempt_limit(const Value& value, std::uint8_t max);
+std::string format_limit(std::uint32_t limit);  // its inverse
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top);
 std::vector<RuleSetting> read_rules(const MapReader& top);

@@ -44,7 +44,10 @@ sim::Duration read_script_duration(const Value& value) {
 class ScriptStepReader {
  public:
   ScriptStepReader(const Value& value, const std::vector<std::string>& nodes, std::size_t index)
-      : keys_(find_keys(value)), map_(value.map(keys_)), nodes_(nodes), index_(index) {}
+      : keys_(find_keys(value)),
+        map_(value.map(keys_).with_defaults("script")),
+        nodes_(nodes),
+        index_(index) {}
 
   Step read() const {
     const std::string& kind = keys_.front();
@@ -56,9 +59,7 @@ class ScriptStepReader {
     }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
     map_.read_flag("background", step.background);
-    if (const auto policy = map_.find("on-error")) {
-      step.is_optional = policy->choice({"stop", "continue"}) == 1;
-    }
+    map_.read_choice("on-error", {"stop", "continue"}, step.is_optional);
     return step;
   }
 
@@ -173,7 +174,7 @@ class ScriptStepReader {
     if (!migrate.atomic && migrate.slots.first != migrate.slots.last) {
       value.fail("a range requires 'atomic: true'; otherwise use one step per slot, or 'cli'");
     }
-    if (const auto last = map_.find("last-step")) {
+    if (const auto last = map_.find("last-step", std::to_string(migrate.last_step))) {
       if (migrate.atomic) last->fail("'last-step' does not apply to an atomic migration");
       migrate.last_step = static_cast<std::uint8_t>(last->number(1, 6));
     }
@@ -200,7 +201,8 @@ class ScriptStepReader {
       workload.tags.push_back(tag.text());
     }
     if (workload.tags.empty()) map_.require("tags").expected("at least one hash tag");
-    if (const auto duration = map_.find("for")) workload.duration = read_script_duration(*duration);
+    if (const auto duration = map_.find("for", sim::to_text(workload.duration)))
+      workload.duration = read_script_duration(*duration);
     return workload;
   }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <span>
 
+#include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -68,13 +69,8 @@ bool resembles_node(Words words) {
   return starts_with_id || score >= 3;
 }
 
-std::string replace_text(std::string text, std::string_view old, std::string_view replacement) {
-  for (std::size_t i = 0; (i = text.find(old, i)) != text.npos; i += replacement.size())
-    text.replace(i, old.size(), replacement);
-  return text;
-}
-
-// Quotes are dropped, and a prefix such as "redis-0:" is split from the ID that it touches.
+// Quotes are dropped, and a prefix such as "redis-0:" is split from the ID that it touches. An
+// address in nodes.conf ends with the ID of a shard.
 std::vector<std::string> split_pasted_words(std::string_view line) {
   std::vector<std::string> words;
   for (std::string_view word : split_whitespace(line)) {
@@ -82,7 +78,7 @@ std::vector<std::string> split_pasted_words(std::string_view line) {
     word = word.substr(0, word.find_last_not_of("\"'`") + 1);
     if (word.size() > kIdLength) {
       const std::string_view prefix = word.substr(0, word.size() - kIdLength);
-      if (is_whole_id(word.substr(prefix.size())) &&
+      if (is_whole_id(word.substr(prefix.size())) && !prefix.ends_with(",shard-id=") &&
           std::isalnum(static_cast<unsigned char>(prefix.back())) == 0) {
         words.emplace_back(prefix);
         word.remove_prefix(prefix.size());
@@ -120,7 +116,8 @@ std::vector<PastedLine> read_pasted_line(std::string_view line, std::uint32_t nu
                                          bool follows_node, NodesTable& table) {
   std::vector<PastedLine> found;
   bool has_other_text = false;
-  const std::string parts = replace_text(std::string(line), "\\n", "\n");
+  std::string parts(line);
+  replace_all(parts, "\\n", "\n");
   for (const std::string_view part : split(parts, '\n')) {
     const std::vector<std::string> all = split_pasted_words(part);
     if (all.empty()) continue;
@@ -253,13 +250,9 @@ std::string format_line_numbers(const std::vector<std::uint32_t>& numbers) {
   return (numbers.size() == 1 ? "line " : "lines ") + join_with_and(ranges);
 }
 
-}  // namespace
-
-NodesTable parse_pasted_dump(std::string_view text, const std::string& file) {
-  require_text(text, file);
-  std::string plain(text);
-  for (const char* space : {" ", "﻿"}) plain = replace_text(std::move(plain), space, " ");
-  plain = replace_text(std::move(plain), "…", "...");
+NodesTable read_pasted_text(std::string plain, const std::string& file) {
+  for (const char* space : {"\u00a0", "\ufeff"}) replace_all(plain, space, " ");
+  replace_all(plain, "…", "...");
   NodesTable table{file, {}};
   std::vector<PastedLine> lines;
   std::uint32_t number = 0;
@@ -275,9 +268,19 @@ NodesTable parse_pasted_dump(std::string_view text, const std::string& file) {
   for (const PastedLine& line : lines)
     protocol::parse_nodes_line(join(line.words, " "), file, line.number, table.text);
   if (table.text.nodes.empty()) throw InputError(file, {}, "expected a node, found none");
+  // nodes.conf has the links as they were at the last save, which can be just after a start.
+  for (protocol::NodeLine& node : table.text.nodes)
+    node.connected |= table.text.current_epoch.has_value();
   remove_repeated_dumps(table);
   table.notes.managed_service = recognize_service(table.text.nodes);
   return table;
+}
+
+}  // namespace
+
+NodesTable parse_pasted_dump(std::string_view bytes, const std::string& file) {
+  return parse_text(bytes, file,
+                    [&](const std::string& text) { return read_pasted_text(text, file); });
 }
 
 std::string describe_skipped_text(const DumpNotes& notes) {

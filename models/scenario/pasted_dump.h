@@ -20,7 +20,7 @@ struct NodesTable {
 // If any ID is shortened or redacted, all nodes get made-up ones, whose order means nothing.
 // ERRORS: throws InputError with the line of a damaged node, or of a second dump that differs from
 // the first.
-NodesTable parse_pasted_dump(std::string_view text, const std::string& file);
+NodesTable parse_pasted_dump(std::string_view bytes, const std::string& file);
 
 // Returns a sentence about each part of the text that was not read as it stands, or "".
 std::string describe_skipped_text(const DumpNotes& notes);

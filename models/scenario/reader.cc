@@ -77,7 +77,7 @@ std::vector<Value> Value::list(const std::string& item) const {
   if (schema_ != nullptr && !schema_->item) schema_->item = std::make_unique<SchemaNode>();
   SchemaNode* const schema = schema_ == nullptr ? nullptr : schema_->item.get();
   const auto make_value = [&](const Tree& each) {
-    return Value(each, each.at, *file_, item, schema);
+    return Value(each, each.at, *file_, item, schema, defaults_);
   };
   return map_to_vector(tree_->items, make_value);
 }
@@ -113,15 +113,30 @@ std::optional<Value> MapReader::find(std::string_view key) const {
   return index ? std::optional(item(*index)) : std::nullopt;
 }
 
+MapReader MapReader::with_defaults(std::string section) const {
+  MapReader reader = *this;
+  reader.section_ = std::move(section);
+  return reader;
+}
+
+std::optional<Value> MapReader::find(std::string_view key, const std::string& present) const {
+  std::optional<Value> stated = find(key);
+  if (stated || section_.empty() || value_.defaults_ == nullptr) return stated;
+  const std::string name = fmt::format("{}.{}", section_, key);
+  const Tree* const recorded = value_.defaults_->use(name, present);
+  if (recorded == nullptr) return std::nullopt;
+  return Value(*recorded, {}, value_.file(), "the default " + quote_input(name));
+}
+
 Value MapReader::require(std::string_view key) const {
   if (schema_ != nullptr) schema_->required.emplace(key);
   if (auto value = find(key)) return *value;
   value_.fail(fmt::format("{}: key '{}' is missing", value_.label(), key));
 }
 
-MapReader MapReader::open_map_or_empty(std::string_view key) const {
+Value MapReader::find_or_empty(std::string_view key) const {
   static const Tree kEmptyMap = {.kind = Tree::Kind::map, .at = {}};
-  return find(key).value_or(Value(kEmptyMap, at(), value_.file(), "")).open_map();
+  return find(key).value_or(value_.replace_with(kEmptyMap));
 }
 
 Value MapReader::item(std::size_t i) const {
@@ -129,7 +144,7 @@ Value MapReader::item(std::size_t i) const {
   const Position at = value.kind == Tree::Kind::null ? key(i).at : value.at;
   const std::string& name = key(i).text;
   return Value(value, at, value_.file(), quote_input(name),
-               schema_ == nullptr ? nullptr : &schema_->at(name));
+               schema_ == nullptr ? nullptr : &schema_->at(name), value_.defaults_);
 }
 
 void MapReader::fail_at_key(std::size_t i, const std::string& message) const {

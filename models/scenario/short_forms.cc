@@ -35,13 +35,10 @@ bool has_default_keys(const MapReader& top) {
   return !top.find("check") && std::ranges::none_of(cluster.items, states_keys);
 }
 
-Tree make_scalar(std::string text, Position at) {
-  return {.kind = Tree::Kind::scalar, .at = at, .text = std::move(text)};
-}
-
-void add_entry(Tree& map, std::string key, Tree value) {
-  map.keys.push_back({std::move(key), value.at});
-  map.items.push_back(std::move(value));
+std::uint32_t count_default_keys(const MapReader& top) {
+  std::uint32_t count = kFewestKeys;
+  top.with_defaults("cluster").read_number("keys", 1, kMaxKeys, count);
+  return count;
 }
 
 // Returns the slots that the value of `key` refers to in a step, if any.
@@ -75,7 +72,7 @@ Tree select_own_keys(const MapReader& cluster, SlotRange share) {
       name.text("a key");
     for (const SlotRange part : protocol::intersect_ranges({read_range(names, text)}, {share})) {
       const bool is_range = contains(text, '-');
-      add_entry(own, is_range ? fmt::format("{}-{}", part.first, part.last) : text, names.tree());
+      own.add(is_range ? fmt::format("{}-{}", part.first, part.last) : text, names.tree());
     }
   }
   return own;
@@ -115,7 +112,8 @@ std::optional<Tree> expand_sized_cluster(const Value& cluster) {
   if (!is_sized_cluster(cluster.tree())) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
   const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
-  const auto replicas = map.find("replicas");
+  std::size_t replicas = 0;
+  map.with_defaults("cluster").read_number("replicas", 0, kMaxSizedReplicas, replicas);
   const Position at = cluster.at();
   Tree nodes = {.kind = Tree::Kind::map, .at = at};
   for (std::size_t master = 0; master < masters; ++master) {
@@ -123,15 +121,15 @@ std::optional<Tree> expand_sized_cluster(const Value& cluster) {
     Tree slots = {.kind = Tree::Kind::list, .at = at};
     slots.items.push_back(make_scalar(fmt::format("{}-{}", share.first, share.last), at));
     Tree node = {.kind = Tree::Kind::map, .at = at};
-    add_entry(node, "slots", std::move(slots));
-    add_entry(node, "keys", select_own_keys(map, share));
-    add_entry(nodes, name_master(master), std::move(node));
+    node.add("slots", std::move(slots));
+    node.add("keys", select_own_keys(map, share));
+    nodes.add(name_master(master), std::move(node));
   }
-  for (std::size_t i = 1; replicas && i <= replicas->number(0, kMaxSizedReplicas); ++i) {
+  for (std::size_t i = 1; i <= replicas; ++i) {
     for (std::size_t master = 0; master < masters; ++master) {
       Tree node = {.kind = Tree::Kind::map, .at = at};
-      add_entry(node, "replica-of", make_scalar(name_master(master), at));
-      add_entry(nodes, name_master(master) + std::to_string(i), std::move(node));
+      node.add("replica-of", make_scalar(name_master(master), at));
+      nodes.add(name_master(master) + std::to_string(i), std::move(node));
     }
   }
   return nodes;
@@ -147,7 +145,7 @@ bool resize_cluster(Tree& cluster, std::optional<std::uint32_t> masters,
     if (const auto entry = find_index(cluster.keys, std::string(key), &Key::text)) {
       cluster.items[*entry] = std::move(value);
     } else {
-      add_entry(cluster, key, std::move(value));
+      cluster.add(key, std::move(value));
     }
   }
   return true;
@@ -157,9 +155,10 @@ void add_default_keys(const MapReader& top, Scenario& scenario) {
   if (!has_default_keys(top)) return;
   const std::vector<SlotRange> moved = list_moved_slots(scenario);
   const Position at = top.require("cluster").at();
+  const std::uint32_t count = count_default_keys(top);
   for (const SlotRange range : moved) {
     const auto is_larger = [&](SlotRange other) { return other != range && other.contains(range); };
-    if (std::ranges::none_of(moved, is_larger)) add_keys(scenario, {{range, at}, kFewestKeys});
+    if (std::ranges::none_of(moved, is_larger)) add_keys(scenario, {{range, at}, count});
   }
 }
 
@@ -167,7 +166,7 @@ void add_keys_at_risk(const MapReader& top, Scenario& scenario) {
   if (!has_default_keys(top)) return;
   for (const std::string& master : list_masters_at_risk(scenario)) {
     const Slot slot = scenario.node(master)->slots.front().value.first;
-    add_keys(scenario, {{{slot, slot}, top.require("cluster").at()}, kFewestKeys});
+    add_keys(scenario, {{{slot, slot}, top.require("cluster").at()}, count_default_keys(top)});
   }
 }
 

@@ -355,18 +355,9 @@ const StepWord* find_step_word(const std::string& name, const StepScope& scope) 
 }
 
 std::string suggest_word(const std::string& word, const StepScope& scope) {
-  static const std::map<std::string, std::string> kSynonyms = {{"kill", "crash"},
-                                                               {"sleep", "advance"},
-                                                               {"wait", "await"},
-                                                               {"look", "inspect"},
-                                                               {"reset", "disconnect"}};
   const std::string name = to_lower(word);
   std::vector<std::string> known;
   for (const StepHelp& help : list_step_words(scope.place)) known.emplace_back(help.name);
-  const std::string synonym = find_or_default(kSynonyms, name);
-  if (contains(known, synonym)) {
-    return fmt::format("; did you mean '{}'{}?", synonym, name == "wait" ? " or 'settle'" : "");
-  }
   if (scope.place == kInSession) {
     if (contains(node::command_specs(), "cluster|" + name, &node::CommandSpec::name))
       return fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name));
@@ -495,9 +486,7 @@ std::string find_node_name(const StepScope& scope, const std::string& word) {
 
 Step parse_step(const protocol::Args& words, const StepScope& scope) {
   if (words.empty()) throw InputError("expected a step, such as 'crash B'");
-  std::string name = to_lower(words.front());
-  // Saved traces of `serve` have this earlier name of "intercept".
-  if (name == "next" && scope.place == kInServe && words.size() > 1) name = "intercept";
+  const std::string name = to_lower(words.front());
   const StepWord* const word = find_step_word(name, scope);
   if (word == nullptr || word->parse == nullptr) {
     const char* const noun = scope.place == kInServe ? "control command" : "step";

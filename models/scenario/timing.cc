@@ -47,11 +47,14 @@ TimeRange TimingSpec::get(Delay delay) const {
   return find_or_default(stated, delay, kDefaultDelays.at(static_cast<std::size_t>(delay)));
 }
 
-KeyTimes TimingSpec::sample_key_times(std::string_view key, std::uint64_t seed) const {
+KeyTimes TimingSpec::sample_key_times(std::string_view key, std::uint64_t seed,
+                                      sim::Draws* draws) const {
   const bool is_small = !traffic_prefix.empty() && key.starts_with(traffic_prefix);
   const auto [min, max] = is_small ? TimingSpec().get(Delay::key) : get(Delay::key);
   const std::uint64_t us =
-      min == max ? min.us : sim::Random(seed).stream(key).between(min.us, max.us);
+      min == max
+          ? min.us
+          : sim::Random(seed).stream(key).recorded_in(draws, "key times").between(min.us, max.us);
   // SOURCE: the CPU times of Redis 8.8.0 for a hash of 1.5 million fields.
   const std::uint64_t dump = us * 35 / 100, removal = us * 22 / 100;
   return {{dump}, {us - dump - removal}, {removal}};
@@ -59,16 +62,20 @@ KeyTimes TimingSpec::sample_key_times(std::string_view key, std::uint64_t seed) 
 
 TimingSpec read_timing(const MapReader& top) {
   TimingSpec timing;
-  const auto value = top.find("timed-runs");
-  if (!value) return timing;
   std::vector<std::string> keys = {"keys", "batch", "traffic"};
   keys.insert(keys.end(), kDelayNames.begin(), kDelayNames.end());
-  const MapReader map = value->map(keys);
+  const MapReader map = top.find_or_empty("timed-runs").map(keys).with_defaults("timed-runs");
   map.read_number("keys", 1, kMaxKeys, timing.keys);
   map.read_number("traffic", 0, kMaxTraffic, timing.traffic);
   map.read_number("batch", 1, 1000, timing.batch);
+  if (const auto batch =
+          timing.keys ? map.find("batch", std::to_string(oper::kDefaultBatch)) : std::nullopt)
+    timing.batch = static_cast<std::uint16_t>(batch->number(1, 1000));
+  if (const auto rate =
+          top.find("check") ? std::nullopt : map.find("traffic", std::to_string(kDefaultTraffic)))
+    timing.traffic = static_cast<std::uint32_t>(rate->number(0, kMaxTraffic));
   for (std::size_t i = 0; i < kDelayNames.size(); ++i) {
-    if (const auto range = map.find(kDelayNames[i]))
+    if (const auto range = map.find(kDelayNames[i], format_time_range(kDefaultDelays[i])))
       timing.stated[static_cast<Delay>(i)] = read_time_range(*range);
   }
   return timing;

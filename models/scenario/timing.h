@@ -9,6 +9,7 @@
 #include <string>
 
 #include "models/operator/plan.h"
+#include "sim/random/draws.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::scenario {
@@ -68,7 +69,8 @@ struct TimingSpec {
 
   TimeRange get(Delay delay) const;  // the stated range, or else the default
   // The result stands for the size of the key, so it is the same throughout the run with `seed`.
-  KeyTimes sample_key_times(std::string_view key, std::uint64_t seed) const;
+  KeyTimes sample_key_times(std::string_view key, std::uint64_t seed,
+                            sim::Draws* draws = nullptr) const;
   bool operator==(const TimingSpec&) const = default;
 };
 

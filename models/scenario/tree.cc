@@ -16,6 +16,7 @@
 #include <sstream>
 
 #include "models/scenario/builtin.h"
+#include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -44,10 +45,11 @@ class LineIndex {
     }
     return {.line = static_cast<std::uint32_t>(line + 1), .column = cursor_.column};
   }
-  // Returns the text starting at a zero-based line and byte column.
-  std::string_view from(std::size_t line, std::size_t column) const {
-    if (line >= starts_.size()) return {};
-    return text_.substr(std::min(starts_[line] + column, text_.size()));
+  std::string_view from(const YAML::Mark& mark) const {  // the text that starts there
+    const auto line = static_cast<std::size_t>(mark.line);
+    if (mark.is_null() || line >= starts_.size()) return {};
+    return text_.substr(
+        std::min(starts_[line] + static_cast<std::size_t>(mark.column), text_.size()));
   }
 
  private:
@@ -98,11 +100,7 @@ class TreeBuilder final : public YAML::EventHandler {
                 const std::string& value) override {
     reject_tag(mark, tag);
     const bool is_quoted = tag == "!";
-    if (is_quoted && !mark.is_null() &&
-        !is_closed(lines_.from(static_cast<std::size_t>(mark.line),
-                               static_cast<std::size_t>(mark.column)))) {
-      fail(mark, "unterminated quoted string");
-    }
+    if (is_quoted && !is_closed(lines_.from(mark))) fail(mark, "unterminated quoted string");
     // Escapes such as "\x1b" can produce characters that the file itself may not contain.
     if (escapes_ == Escapes::text && std::ranges::any_of(value, is_forbidden_control)) {
       fail(mark, "escaped control character; expected plain text");
@@ -183,18 +181,36 @@ class TreeBuilder final : public YAML::EventHandler {
   std::size_t values_ = 0;
 };
 
+// yaml-cpp says only what it has expected. `rest` is the text from the error on.
+std::string explain_syntax_error(const std::string& message, std::string_view rest) {
+  // Only an undefined alias gets here; a defined one was rejected at its anchor.
+  if (message.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR)) return kNoAliases;
+  if (rest.starts_with("```")) return "invalid YAML: remove the lines with '```' around the text";
+  if (message != YAML::ErrorMsg::MAP_VALUE) return "invalid YAML: " + message;
+  return "invalid YAML: unexpected ':'; put a text that has one in quotes, or indent with spaces "
+         "as in the lines around";
+}
+
 }  // namespace
 
-Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes) {
-  if (text.size() > kMaxFileBytes) {
+void Tree::add(std::string key, Tree value) {
+  keys.push_back({std::move(key), value.at});
+  items.push_back(std::move(value));
+}
+
+Tree make_scalar(std::string text, Position at) {
+  return {.kind = Tree::Kind::scalar, .at = at, .text = std::move(text)};
+}
+
+Tree parse_tree(std::string_view bytes, const std::string& file, Escapes escapes) {
+  if (bytes.size() > kMaxFileBytes) {
     throw InputError(file, {}, fmt::format("larger than {} bytes (1 MiB)", kMaxFileBytes));
   }
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // byte order mark
-  require_text(text, file);
+  const std::string text = decode_text(bytes, file);
   const LineIndex lines(text);
   TreeBuilder builder(lines, file, escapes);
   try {
-    std::istringstream stream{std::string(text)};
+    std::istringstream stream(text);
     YAML::Parser parser(stream);
     TreeBuilder second(lines, file, escapes);
     if (parser.HandleNextDocument(builder) && parser.HandleNextDocument(second)) {
@@ -203,9 +219,7 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
           "multiple YAML documents: remove '---', or check the indentation of the first line");
     }
   } catch (const YAML::Exception& error) {
-    // Only an undefined alias gets here; a defined one was rejected at its anchor.
-    const bool alias = error.msg.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR);
-    builder.fail(error.mark, alias ? kNoAliases : "invalid YAML: " + error.msg);
+    builder.fail(error.mark, explain_syntax_error(error.msg, lines.from(error.mark)));
   }
   return std::move(builder.root);
 }
@@ -236,11 +250,13 @@ std::string read_file(const std::string& path, std::size_t max_bytes) {
     throw InputError(
         path, {},
         fmt::format("cannot be read: {}{}", std::strerror(open_errno), suggest_builtin(path)));
-  std::string bytes(max_bytes + 1, '\0');
-  in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  std::string bytes, block(std::size_t{1} << 16, '\0');
+  while (in && bytes.size() <= max_bytes) {
+    in.read(block.data(), static_cast<std::streamsize>(block.size()));
+    bytes.append(block, 0, static_cast<std::size_t>(in.gcount()));
+  }
   if (in.bad())
     throw InputError(path, {}, "cannot be read: it is a directory, or an I/O error occurred");
-  bytes.resize(static_cast<std::size_t>(in.gcount()));
   if (bytes.size() > max_bytes) {
     throw InputError(path, {},
                      fmt::format("larger than {} bytes ({} MiB)", max_bytes, max_bytes >> 20));

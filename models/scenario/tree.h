@@ -30,16 +30,23 @@ struct Tree {
   bool is_quoted = false;        // scalar written in quotes or as a block
   std::vector<Key> keys = {};    // map: the key of each item
   std::vector<Tree> items = {};  // list, map
+  // These two are only for format_yaml().
+  bool is_block = false;     // list, map: one item per line
+  std::string comment = {};  // at the end of its line
+
+  void add(std::string key, Tree value);  // REQUIRES: this is a map.
 };
+
+Tree make_scalar(std::string text, Position at = {});
 
 // The characters that escape sequences may produce. `any` allows control characters such as "\x1b",
 // which can occur in recorded server replies.
 enum class Escapes { text, any };
 
 // Also accepts JSON, which is a subset of YAML. `file` is the name used in errors.
-// ERRORS: throws InputError if the text is too large, is not valid UTF-8 or YAML, contains control
-// characters or uses an unsupported feature.
-Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes = Escapes::text);
+// ERRORS: throws InputError as decode_text() does, and if the text is too large, is not valid YAML
+// or uses an unsupported feature.
+Tree parse_tree(std::string_view bytes, const std::string& file, Escapes escapes = Escapes::text);
 
 // Returns the contents of a file or, if it does not exist, of the built-in scenario with that name.
 // ERRORS: throws InputError if the file is unreadable or exceeds `max_bytes`. The excess is not

@@ -16,7 +16,4 @@ struct YamlComments {
 // omitted, and comments are not preserved.
 std::string to_yaml(const Scenario& scenario, const YamlComments& comments = {});
 
-// Adds double quotes if YAML could interpret the text as anything but a string.
-std::string format_scalar(const std::string& text);
-
 }  // namespace slotlab::scenario

@@ -61,26 +61,6 @@ InputError::InputError(const std::string& file, Position at, std::string message
       at_(at),
       message_(std::move(message)) {}
 
-void require_utf8(std::string_view text, const std::string& file) {
-  const std::size_t valid_bytes = first_invalid_utf8(text);
-  if (valid_bytes == text.size()) return;
-  throw InputError(file, position_at_offset(text, valid_bytes),
-                   fmt::format("byte 0x{:02x} is not UTF-8; expected UTF-8 text",
-                               static_cast<unsigned char>(text[valid_bytes])));
-}
-
-void require_text(std::string_view text, const std::string& file) {
-  const std::size_t valid_bytes = first_invalid_utf8(text);
-  for (std::size_t at = 0; at < valid_bytes; ++at) {
-    const char c = text[at];
-    if (!is_control(c) || c == '\t' || c == '\n' || c == '\r') continue;
-    throw InputError(file, position_at_offset(text, at),
-                     fmt::format("control character 0x{:02x}; expected plain text",
-                                 static_cast<unsigned char>(c)));
-  }
-  require_utf8(text, file);
-}
-
 std::string format_alternatives(const std::vector<std::string>& candidates) {
   const auto quote = [](const std::string& name) { return '\'' + name + '\''; };
   return candidates.empty() ? "" : join_with_or(map_to_vector(candidates, quote));

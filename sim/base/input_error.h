@@ -36,11 +36,6 @@ class InputError : public std::runtime_error {
   std::string message_;
 };
 
-// ERRORS: throws InputError with the location if `text` is not valid UTF-8.
-void require_utf8(std::string_view text, const std::string& file);
-// Like require_utf8(), but also rejects control characters other than tab, CR and LF.
-void require_text(std::string_view text, const std::string& file);
-
 // Returns a list such as "'a', 'b' or 'c'".
 std::string format_alternatives(const std::vector<std::string>& candidates);
 // Returns a hint such as "; did you mean 'cluster'?" if a candidate is close to `input`, else "".

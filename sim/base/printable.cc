@@ -5,32 +5,31 @@
 #include "sim/base/text.h"
 
 namespace slotlab {
-namespace {
 
-// Length in bytes of the control character at the start of `text`; 0 if there is none.
-std::size_t control_length(std::string_view text) {
-  const auto within = [&](std::string_view first, std::string_view last) {
-    const std::string_view start = text.substr(0, first.size());
-    return first <= start && start <= last;
+bool is_printable(char32_t code) {
+  const auto is_within = [&](char32_t first, char32_t last) {
+    return first <= code && code <= last;
   };
-  if (is_control(text.front())) return 1;
-  if (within("\xc2\x80", "\xc2\x9f")) return 2;
-  return within("\xe2\x80\xa8", "\xe2\x80\xae") || within("\xe2\x81\xa6", "\xe2\x81\xa9") ? 3 : 0;
+  return !is_within(0x00, 0x1f) && !is_within(0x7f, 0x9f) && !is_within(0x2028, 0x202e) &&
+         !is_within(0x2066, 0x2069) && !is_within(0xfffe, 0xffff);
 }
 
-}  // namespace
-
 std::string printable(std::string_view text) {
-  const bool utf8 = first_invalid_utf8(text) == text.size();
+  const bool is_utf8 = first_invalid_utf8(text) == text.size();
   std::string out;
-  for (std::size_t i = 0, control_end = 0; i < text.size(); ++i) {
-    if (i >= control_end) control_end = i + control_length(text.substr(i));
-    const auto byte = static_cast<unsigned char>(text[i]);
-    if (i < control_end || (byte >= 0x80 && !utf8)) {
-      out += fmt::format("\\x{:02x}", byte);
-    } else {
-      out += text[i];
+  while (!text.empty()) {
+    std::string_view rest = is_utf8 ? text : text.substr(0, 1);
+    const std::size_t size = rest.size();
+    const std::optional<char32_t> code = take_character(rest);
+    const std::string_view bytes = text.substr(0, code ? size - rest.size() : 1);
+    for (const char byte : bytes) {
+      if (code && is_printable(*code)) {
+        out += byte;
+      } else {
+        out += fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
+      }
     }
+    text.remove_prefix(bytes.size());
   }
   return out;
 }

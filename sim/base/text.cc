@@ -2,35 +2,11 @@
 #include "sim/base/assert.h"
 
 #include <algorithm>
+#include <boost/locale/utf.hpp>
 #include <cstdint>
 
 namespace slotlab {
 namespace {
-
-// The length of the well-formed character at the start of `text`, 0 if there is none.
-// SOURCE: The Unicode Standard, table 3-7, well-formed UTF-8 byte sequences.
-std::size_t character_length(std::string_view text) {
-  const auto byte = [&](std::size_t i) {
-    return i < text.size() ? static_cast<std::uint8_t>(text[i]) : std::uint8_t{0};
-  };
-  const auto in = [&](std::size_t i, unsigned low, unsigned high) {
-    return byte(i) >= low && byte(i) <= high;
-  };
-  const std::uint8_t first = byte(0);
-  if (first < 0x80) return 1;
-  if (first >= 0xc2 && first <= 0xdf) return in(1, 0x80, 0xbf) ? 2 : 0;
-  if (first >= 0xe0 && first <= 0xef) {
-    const unsigned low = first == 0xe0 ? 0xa0 : 0x80;
-    const unsigned high = first == 0xed ? 0x9f : 0xbf;
-    return in(1, low, high) && in(2, 0x80, 0xbf) ? 3 : 0;
-  }
-  if (first >= 0xf0 && first <= 0xf4) {
-    const unsigned low = first == 0xf0 ? 0x90 : 0x80;
-    const unsigned high = first == 0xf4 ? 0x8f : 0xbf;
-    return in(1, low, high) && in(2, 0x80, 0xbf) && in(3, 0x80, 0xbf) ? 4 : 0;
-  }
-  return 0;
-}
 
 std::string join_with_conjunction(std::vector<std::string> parts, const std::string& conjunction) {
   SIM_ASSERT(!parts.empty());
@@ -104,14 +80,19 @@ bool is_control(char c) {
   return byte < 0x20 || byte == 0x7f;
 }
 
+std::optional<char32_t> take_character(std::string_view& text) {
+  namespace utf = boost::locale::utf;
+  auto next = text.begin();
+  const utf::code_point character = utf::utf_traits<char>::decode(next, text.end());
+  if (character == utf::illegal || character == utf::incomplete) return std::nullopt;
+  text = {next, text.end()};
+  return character;
+}
+
 std::size_t first_invalid_utf8(std::string_view text) {
-  std::size_t at = 0;
-  while (at < text.size()) {
-    const std::size_t length = character_length(text.substr(at));
-    if (length == 0) return at;
-    at += length;
-  }
-  return text.size();
+  std::string_view rest = text;
+  while (take_character(rest)) continue;
+  return text.size() - rest.size();
 }
 
 std::string join_with_and(std::vector<std::string> parts) {

@@ -73,6 +73,8 @@ bool is_name_character(char c);
 // Whether the byte is an ASCII control character: 0x00 to 0x1f, or 0x7f.
 bool is_control(char c);
 
+// Removes the first UTF-8 character of `text` and returns it, unless there is no well-formed one.
+std::optional<char32_t> take_character(std::string_view& text);
 // The offset of the first byte that does not belong to a well-formed UTF-8 character (overlong
 // forms, surrogates and values above U+10FFFF are not well-formed); text.size() if all do.
 std::size_t first_invalid_utf8(std::string_view text);

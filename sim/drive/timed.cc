@@ -188,7 +188,9 @@ class TimedDriver::Impl {
   }
 
   // The name is part of the seed, so renaming a stream changes the runs that use it.
-  Random stream(std::string_view name) const { return Random(options_.seed).stream(name); }
+  Random stream(std::string_view name) const {
+    return Random(options_.seed).stream(name).recorded_in(options_.draws, name);
+  }
 
   // Events without a trace have only these three members, and reuse their memory.
   World::Event& begin_event(TraceLevel level) {

@@ -56,6 +56,7 @@ struct SendTime {
 
 struct TimedOptions {
   std::uint64_t seed = 1;
+  Draws* draws = nullptr;  // Optional. Records or replays all that is drawn from the seed.
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
   std::function<SendTime(const Message&, Random&)> send_time = {};  // Optional.

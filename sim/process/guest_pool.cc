@@ -45,7 +45,11 @@ struct LinuxPool final : GuestPool, std::enable_shared_from_this<LinuxPool> {
       mapping =
           mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE, MAP_SHARED, memory.descriptor(), 0);
     }
-    if (mapping == MAP_FAILED) throw_system_error("cannot reserve the simulation's memory");
+    if (mapping == MAP_FAILED) {
+      throw_system_error(fmt::format(
+          "cannot reserve the {} GiB of address space that each simulation needs; see 'ulimit -v'",
+          kSharedBytes >> 30));
+    }
     control = static_cast<ControlBlock*>(mapping);
     control->coordinator_pid = getpid();
     control->debuggable = debuggable;

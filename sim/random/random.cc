@@ -35,6 +35,12 @@ Random Random::stream(std::string_view name) const {
   return Random(mixed);
 }
 
+Random Random::recorded_in(Draws* draws, std::string_view list) const {
+  Random copy = *this;
+  if (draws != nullptr) copy.recorded_ = &(*draws)[std::string(list)];
+  return copy;
+}
+
 std::uint64_t Random::below(std::uint64_t n) {
   SIM_ASSERT(n > 0);
   return between(0, n - 1);
@@ -42,7 +48,8 @@ std::uint64_t Random::below(std::uint64_t n) {
 
 std::uint64_t Random::between(std::uint64_t low, std::uint64_t high) {
   SIM_ASSERT(low <= high);
-  return boost::random::uniform_int_distribution<std::uint64_t>(low, high)(engine_);
+  const auto value = boost::random::uniform_int_distribution<std::uint64_t>(low, high)(engine_);
+  return recorded_ != nullptr ? recorded_->take(value, low, high) : value;
 }
 
 bool Random::bernoulli(std::uint64_t numerator, std::uint64_t denominator) {

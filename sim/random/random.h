@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/random/draws.h"
+
 namespace slotlab::sim {
 
 // The engine: Blackman and Vigna's xoshiro256** 1.0. A uniform random bit generator.
@@ -38,6 +40,9 @@ class Random {
   // Derives a stream from this stream's seed and `name`, regardless of how many values have been
   // generated. Distinct names give unrelated streams.
   Random stream(std::string_view name) const;
+  // Returns a copy whose numbers go through that list of `draws`, unless it is null. bits() and the
+  // derived streams do not. REQUIRES: `draws` outlives the result.
+  Random recorded_in(Draws* draws, std::string_view list) const;
 
   std::uint64_t bits() { return engine_(); }  // 64 bits
   // Uniform in [0, n). REQUIRES: n > 0.
@@ -51,6 +56,7 @@ class Random {
  private:
   std::uint64_t seed_;
   Xoshiro256 engine_;
+  DrawList* recorded_ = nullptr;
 };
 
 // Fisher-Yates, since std::shuffle differs between standard libraries.

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "sim/base/input_error.h"
+#include "sim/base/input_text.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
@@ -18,13 +18,15 @@ namespace {
 
 class Parser {
  public:
-  Parser(std::string_view text, const std::string& file) : rest_(text), file_(file) {}
+  // `text` is what decode_text() has made of `bytes`.
+  Parser(std::string_view bytes, std::string_view text, const std::string& file)
+      : bytes_(bytes), rest_(text), file_(file) {}
 
   Trace parse() {
-    check_file();
     read_first_line();
     read_headers();
     read_events();
+    if (current_ == kDrawsLine) read_draws();
     trace_.scenario_text = std::string(rest_);
     verify();
     return std::move(trace_);
@@ -45,19 +47,6 @@ class Parser {
         .column;
   }
 
-  void check_file() const {
-    if (rest_.size() > kMaxTraceBytes) {
-      throw InputError(
-          file_, {},
-          fmt::format("the file is larger than {} MiB; expected a trace", kMaxTraceBytes >> 20));
-    }
-    if (!rest_.starts_with(kTraceMagic)) {
-      throw InputError(file_, {.line = 1, .column = 1},
-                       fmt::format("expected `{}`; this is not a trace", kTraceFirstLine));
-    }
-    require_utf8(rest_, file_);
-  }
-
   // Advances to the next line. Returns false at the end of the file.
   bool next_line() {
     ++line_;
@@ -65,26 +54,21 @@ class Parser {
     const std::size_t end = rest_.find('\n');
     current_ = rest_.substr(0, end);
     rest_ = end == std::string_view::npos ? std::string_view() : rest_.substr(end + 1);
-    for (const char& c : current_) {
-      if (is_control(c)) {
-        fail(find_column({&c, 1}),
-             fmt::format("control character 0x{:02x}; expected plain text with "
-                         "LF line endings",
-                         static_cast<unsigned char>(c)));
-      }
-    }
     return true;
   }
 
   void read_first_line() {
-    next_line();
-    if (current_ != kTraceFirstLine) {
-      const std::string_view version = current_.substr(kTraceMagic.size());
-      fail(find_column(version),
-           fmt::format("unsupported version `{}`; expected version 2. Record the trace "
-                       "again with this release of slotlab",
-                       version));
-    }
+    while (next_line() && current_.empty()) continue;
+    const std::string_view first = skip_spaces(current_);
+    if (!first.starts_with(kTraceMagic))
+      fail(1, fmt::format("expected `{}{}`; this is not a trace", kTraceMagic, kTraceFormat));
+    const std::string_view version = first.substr(kTraceMagic.size());
+    trace_.format = read_number<std::uint32_t>(version).value_or(0);
+    if (trace_.format >= kOldestTraceFormat && trace_.format <= kTraceFormat) return;
+    fail(find_column(version),
+         fmt::format("unsupported version {}; expected {} to {}{}", quote_input(version),
+                     kOldestTraceFormat, kTraceFormat,
+                     trace_.format > kTraceFormat ? ". Open it with a newer Slotlab" : ""));
   }
 
   void read_headers() {
@@ -107,7 +91,11 @@ class Parser {
   }
 
   void read_header(std::string_view key, std::string_view value) {
-    if (key == kScenarioKey) {
+    if (key == kWriterKey) {
+      trace_.writer = unescape(value);
+    } else if (key == kDefaultsKey) {
+      trace_.defaults = unescape(value);
+    } else if (key == kScenarioKey) {
       trace_.scenario_path = unescape(value);
     } else if (key == kScenarioHashKey) {
       scenario_checksum_ = read_checksum(value);
@@ -132,9 +120,10 @@ class Parser {
       }
       trace_.settings.emplace_back(std::string(name), unescape(value));
     } else {
-      fail(1, fmt::format("unknown key `{}`; expected scenario, scenario-hash, driver, seed, "
-                          "property, clock, setting NAME or fingerprint",
-                          key));
+      fail(1, fmt::format(
+                  "unknown key `{}`; expected written-by, scenario, scenario-hash, driver, seed, "
+                  "property, clock, setting NAME, defaults or fingerprint",
+                  key));
     }
   }
 
@@ -159,7 +148,8 @@ class Parser {
         fail(1, fmt::format("unexpected end of file; expected event {} or `{}`",
                             trace_.events.size() + 1, kScenarioLine));
       }
-      if (current_ == kScenarioLine) break;
+      if (current_ == kScenarioLine || current_ == kDrawsLine) break;
+      if (current_.empty()) continue;
       if (current_ == kCycleLine) {
         if (trace_.cycle_start) fail(1, "duplicate cycle marker; expected at most one");
         trace_.cycle_start = trace_.events.size();
@@ -170,6 +160,21 @@ class Parser {
     if (trace_.cycle_start == trace_.events.size()) {
       fail(1, "expected at least one event after the cycle marker");
     }
+  }
+
+  void read_draws() {
+    while (next_line()) {
+      if (current_ == kScenarioLine) return;
+      const std::size_t colon = current_.find(':');
+      if (colon == std::string_view::npos) fail(1, "expected `NAME: NUMBER...`");
+      DrawList& list = trace_.draws[std::string(current_.substr(0, colon))];
+      for (const std::string_view word : split_whitespace(current_.substr(colon + 1))) {
+        const auto value = read_number<std::uint64_t>(word);
+        if (!value) fail(find_column(word), "expected an integer from 0 to 2^64-1");
+        list.append(*value);
+      }
+    }
+    fail(1, fmt::format("unexpected end of file; expected `{}`", kScenarioLine));
   }
 
   void read_event() {
@@ -218,8 +223,17 @@ class Parser {
     return part.substr(2);
   }
 
+  // The writer may have hashed a scenario with other white space at the ends of its lines.
+  bool is_scenario_hash(std::uint64_t hash) const {
+    const std::string_view text = trace_.scenario_text;
+    const std::size_t line_end =
+        bytes_.find('\n', bytes_.find(fmt::format("\n{}", kScenarioLine)) + 1);
+    return hash == xxhash64(text) || hash == xxhash64(text.substr(0, text.size() - 1)) ||
+           hash == xxhash64(bytes_.substr(line_end + 1));
+  }
+
   void verify() const {
-    if (scenario_checksum_ && scenario_checksum_->value != trace_.scenario_hash()) {
+    if (scenario_checksum_ && !is_scenario_hash(scenario_checksum_->value)) {
       throw InputError(file_, scenario_checksum_->at,
                        fmt::format("the scenario below was changed: expected {} here; remove "
                                    "this line to accept the edited scenario",
@@ -233,6 +247,7 @@ class Parser {
     }
   }
 
+  std::string_view bytes_;
   std::string_view rest_;
   std::string_view current_;
   std::string file_;
@@ -246,8 +261,19 @@ class Parser {
 
 }  // namespace
 
-Trace parse_trace(std::string_view text, const std::string& file) {
-  return Parser(text, file).parse();
+bool starts_like_trace(std::string_view bytes) {
+  const std::size_t start = bytes.find_first_not_of(" \t\r\n\xef\xbb\xbf");  // or a byte order mark
+  return start != std::string_view::npos && bytes.substr(start).starts_with(kTraceMagic);
+}
+
+Trace parse_trace(std::string_view bytes, const std::string& file) {
+  if (bytes.size() > kMaxTraceBytes) {
+    throw InputError(
+        file, {},
+        fmt::format("the file is larger than {} MiB; expected a trace", kMaxTraceBytes >> 20));
+  }
+  return parse_text(bytes, file,
+                    [&](const std::string& text) { return Parser(bytes, text, file).parse(); });
 }
 
 }  // namespace slotlab::sim

@@ -1,16 +1,14 @@
 #include "sim/trace/trace.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <memory>
 #include <set>
+#include <span>
 #include <stdexcept>
 
-#include "sim/base/atomic_file.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
@@ -23,11 +21,19 @@ namespace {
 
 constexpr std::size_t kIdentityColumns = 40;  // Shorter identities are padded to align the labels.
 
+// A reader drops white space at the end of a line.
+std::string escape_line_end(std::string_view text) {
+  std::string line = escape_line(text);
+  if (line.ends_with(' ')) line.replace(line.size() - 1, 1, "\\x20");
+  return line;
+}
+
 std::string format_trace_header(const Trace& trace) {
-  std::string text = fmt::format("{}\n", kTraceFirstLine);
+  std::string text = fmt::format("{}{}\n", kTraceMagic, trace.format);
   const auto line = [&](std::string_view key, std::string_view value) {
-    if (!value.empty()) text += fmt::format("{}: {}\n", key, escape_line(value));
+    if (!value.empty()) text += fmt::format("{}: {}\n", key, escape_line_end(value));
   };
+  line(kWriterKey, trace.writer);
   line(kScenarioKey, trace.scenario_path);
   line(kScenarioHashKey, to_hex(trace.scenario_hash()));
   line(kDriverKey, trace.driver);
@@ -35,16 +41,25 @@ std::string format_trace_header(const Trace& trace) {
   line(kPropertyKey, trace.property);
   if (!trace.events.empty() && trace.events[0].at) line(kClockKey, kVirtualClock);
   for (const auto& [name, value] : trace.settings) {
-    text += fmt::format("{}{}: {}\n", kSettingPrefix, name, escape_line(value));
+    text += fmt::format("{}{}: {}\n", kSettingPrefix, name, escape_line_end(value));
   }
+  line(kDefaultsKey, trace.defaults);
   line(kFingerprintKey, to_hex(trace.fingerprint()));
   return text;
 }
 
-using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
-
-[[noreturn]] void fail(const std::string& path, const std::string& message) {
-  throw InputError(path, {}, message);
+// A long list continues in further lines with the same name.
+std::string format_draws(const Draws& draws) {
+  constexpr std::size_t kValuesPerLine = 16;
+  std::string text;
+  for (const auto& [name, list] : draws) {
+    for (std::span rest = list.values(); !rest.empty();) {
+      const std::span line = rest.first(std::min(rest.size(), kValuesPerLine));
+      text += fmt::format("{}: {}\n", name, fmt::join(line, " "));
+      rest = rest.subspan(line.size());
+    }
+  }
+  return text.empty() ? "" : fmt::format("{}\n{}", kDrawsLine, text);
 }
 
 }  // namespace
@@ -53,6 +68,11 @@ std::string TraceEvent::text() const { return label.empty() ? format_event_id(id
 
 TraceEvent make_trace_event(const EventLabel& label, std::optional<Instant> at) {
   return {.at = at, .id = label.id, .label = label.text()};
+}
+
+std::optional<std::string> Trace::find_setting(std::string_view name) const {
+  const auto* found = find_first_if(settings, [&](const auto& each) { return each.first == name; });
+  return found ? std::optional(found->second) : std::nullopt;
 }
 
 std::uint64_t Trace::scenario_hash() const { return xxhash64(scenario_text); }
@@ -64,6 +84,14 @@ std::uint64_t Trace::fingerprint() const {
     hash = xxhash64(fmt::format("{} {} {}", i + 1, time, format_event_id(events[i].id)), hash);
   }
   return hash;
+}
+
+std::optional<TraceDifference> find_difference(const std::vector<TraceEvent>& recorded,
+                                               const std::vector<TraceEvent>& replayed) {
+  const auto [saved, other] = std::ranges::mismatch(recorded, replayed);
+  const auto event = static_cast<std::size_t>(saved - recorded.begin());
+  if (other != replayed.end()) return TraceDifference{event, {*other}};
+  return saved == recorded.end() ? std::nullopt : std::optional(TraceDifference{event});
 }
 
 std::string find_trace_error(const Trace& trace) {
@@ -104,41 +132,11 @@ std::string format_trace(const Trace& trace) {
     const std::string id = format_event_id(event.id);
     text += event.label.empty() ? id
                                 : fmt::format("{:<{}}{}{}", id, kIdentityColumns, kLabelSeparator,
-                                              escape_line(event.label));
+                                              escape_line_end(event.label));
     text += '\n';
   }
-  return text + fmt::format("{}\n", kScenarioLine) + trace.scenario_text;
-}
-
-Trace read_trace(const std::string& path) {
-  const File file(std::fopen(path.c_str(), "rb"), &std::fclose);
-  if (!file) fail(path, fmt::format("cannot open: {}", std::strerror(errno)));
-  std::string text;
-  std::string block(std::size_t{1} << 16, '\0');
-  // Read past the limit so that parse_trace() detects an oversized file.
-  while (text.size() <= kMaxTraceBytes) {
-    const std::size_t read = std::fread(block.data(), 1, block.size(), file.get());
-    text.append(block, 0, read);
-    if (read < block.size()) break;
-  }
-  if (std::ferror(file.get()) != 0) {
-    fail(path, fmt::format("cannot read: {}", std::strerror(errno)));
-  }
-  return parse_trace(text, path);
-}
-
-void write_trace(const Trace& trace, const std::string& path) {
-  if (first_invalid_utf8(trace.scenario_text) != trace.scenario_text.size()) {
-    fail(path, "cannot write the trace: the scenario is not valid UTF-8");
-  }
-  const std::string text = format_trace(trace);
-  if (text.size() > kMaxTraceBytes) {
-    fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(), kMaxTraceBytes));
-  }
-  // A session has the data of real clients.
-  const auto access = trace.driver == kSessionDriver ? FileAccess::owner : FileAccess::everyone;
-  if (const auto reason = write_file_atomically(path, kTraceFile, text, access))
-    fail(path, "cannot be written: " + *reason);
+  return text + format_draws(trace.draws) + fmt::format("{}\n", kScenarioLine) +
+         trace.scenario_text;
 }
 
 }  // namespace slotlab::sim

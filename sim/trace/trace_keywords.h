@@ -8,12 +8,13 @@
 namespace slotlab::sim {
 
 inline constexpr std::string_view kTraceMagic = "slotlab-trace ";
-inline constexpr std::string_view kTraceFirstLine = "slotlab-trace 2";
-inline constexpr FileKind kTraceFile{"a trace", "slotlab-trace [0-9]\n*"};
+inline constexpr FileKind kTraceFile{"a trace", "slotlab-trace [0-9]*"};
 inline constexpr std::string_view kLabelSeparator = "  # ";
+inline constexpr std::string_view kDrawsLine = "--- draws";
 inline constexpr std::string_view kScenarioLine = "--- scenario";
 inline constexpr std::string_view kCycleLine = "-- cycle starts here --";
 
+inline constexpr std::string_view kWriterKey = "written-by";
 inline constexpr std::string_view kScenarioKey = "scenario";
 inline constexpr std::string_view kScenarioHashKey = "scenario-hash";
 inline constexpr std::string_view kDriverKey = "driver";
@@ -22,6 +23,7 @@ inline constexpr std::string_view kPropertyKey = "property";
 inline constexpr std::string_view kClockKey = "clock";  // "virtual": every event has a timestamp
 inline constexpr std::string_view kVirtualClock = "virtual";
 inline constexpr std::string_view kSettingPrefix = "setting ";
+inline constexpr std::string_view kDefaultsKey = "defaults";
 inline constexpr std::string_view kFingerprintKey = "fingerprint";
 
 // The driver of a trace that records a session with external clients.

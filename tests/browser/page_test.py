@@ -421,6 +421,36 @@ def test_a_link_from_the_page_of_check_opens_in_learn(browser, slotlab, server, 
     assert (browser.text("#slot-status"), browser.text("#clock")) == seen
 
 
+def test_released_links_open(page, server):
+    """Each has what the page of that commit showed."""
+    for each in json.loads((ROOT / "tests/data/released/822612aa/links.json").read_text()):
+        page.open(server.url + each["link"])
+        shown = page.text("#slot-status"), page.text("#clock"), page.text("#feedback")
+        assert shown == (each["status"], each["clock"], ""), each["title"]
+
+
+@pytest.mark.parametrize("place", [{"level": "failover"}, {"finding": "fix-deletes-keys"}])
+def test_a_link_has_its_run_and_keeps_its_defaults(page, place):
+    go_to(page, **place)
+    if "level" in place:
+        enter(page, "crash B", "settle")
+    seen = page.text("#task"), page.text("#clock")
+    link = dict(urllib.parse.parse_qsl(copy_link(page).fragment))
+    assert link.items() >= place.items() and link["version"] and link["do"]
+    go_to(page, **link)
+    assert (page.text("#task"), page.text("#clock")) == seen
+    other = "servers.node-timeout-ms=2000" if "level" in place else "network.streams=3"
+    go_to(page, **link | {"defaults": f"{link['defaults']} {other}"})
+    assert (page.text("#task"), page.text("#clock")) != seen
+
+
+@pytest.mark.parametrize("place", [{"level": "16"}, {"level": "epoch"}, {"finding": "fix"}])
+def test_a_link_to_an_unknown_place_is_an_error(browser, server, place):
+    browser.open(f"{server.url}#{urllib.parse.urlencode(place)}")
+    ((kind, name),) = place.items()
+    assert browser.text("#feedback") == f"Error: there is no {kind} '{name}'."
+
+
 def test_a_link_is_untrusted(page, tmp_path):
     markup = "<img src=x onerror=alert(1)>"
     cluster = "cluster: {masters: 3}"

@@ -82,10 +82,10 @@ def test_search_finds_a_reference_page(browser, site):
 
 def test_the_tutorial_and_the_findings_lead_to_the_page(browser, site):
     tutorial = (SITE / "tutorial/index.html").read_text(encoding="utf-8")
-    assert sorted(map(int, re.findall(r"learn.html#level=(\d+)", tutorial))) == [*range(1, 16)]
+    assert len(set(re.findall(r"learn.html#level=([\w-]+)", tutorial)) - {"sandbox"}) == 15
     assert (SITE / "findings.html").read_text(encoding="utf-8").count("html#finding=") >= 17
     browser.get(f"{site}/tutorial/index.html")
-    browser.get(browser.find("a[href$='level=8']").get_attribute("href"))
+    browser.get(browser.find("a[href$='level=between-steps-4-and-5']").get_attribute("href"))
     browser.wait_for_text("#title", "Between steps 4 and 5")
 
 

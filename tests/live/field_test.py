@@ -76,7 +76,7 @@ def test_first_paragraph_says_that_the_binary_diverges(slotlab):
 
 
 def test_promoted_replica_trims_a_completed_export(slotlab):
-    trace = ROOT / "tests/data/field/promoted-replica-trims.trace"
+    trace = ROOT / "tests/data/released/106042ba/field/promoted-replica-trims.trace"
     slotlab.expect(1, "confirmed on", "check", trace, "--server", install_server(REDIS))
 
 

@@ -17,9 +17,9 @@ import threading
 import pytest
 
 import servers
-from harness import HANG_SECONDS, wait_until
+from harness import HANG_SECONDS, ROOT, wait_until
 from resume_cluster import (KEYS, SLOT, Cluster, Relay, get_field, make_command, name_gone,
-                            name_move, setslot, start)
+                            name_move, restore_file, run_standalone, setslot, start)
 
 
 def test_a_healthy_slot_stays_where_it_is(start):
@@ -303,6 +303,15 @@ def test_no_error_shows_the_password(start, password):
     text += cluster.resume("--password", password, status=2)
     text += cluster.resume(address=f"redis://:{password}@{a.address}", status=2)
     assert "s3" not in text and "cret" not in text
+
+
+def test_released_saved_values_are_restored(live_options, tmp_path):
+    path = tmp_path / "keys.redis"
+    path.touch(0o600)
+    path.write_bytes((ROOT / "tests/data/released/822612aa/replaced-keys.redis").read_bytes())
+    with run_standalone(live_options, tmp_path) as node:
+        restore_file(live_options, node, path)
+        assert node("GETRANGE", "b", 0, 7) == "original" and node("STRLEN", "b") == "19"
 
 
 def test_a_full_disk_leaves_no_cut_file(start):

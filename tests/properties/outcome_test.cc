@@ -186,7 +186,7 @@ std::pair<Json, Json> make_timed_run(const timed::Backend& backend, const std::s
   cluster::Cluster* cluster = nullptr;
   const auto start = [&](const scenario::Scenario& scenario, std::uint64_t seed) {
     source = backend.start(scenario, seed);
-    return [&]() -> cluster::Cluster& { return *(cluster = &source()); };
+    return [&](sim::Draws* draws) -> cluster::Cluster& { return *(cluster = &source(draws)); };
   };
   const timed::TimedScenario timed(target);
   const auto run = run_ordinary(timed, {start, backend.server}, {},

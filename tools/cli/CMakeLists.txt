@@ -1,5 +1,4 @@
 # The command line. It is built as a library so that tests can link it; the executable adds main().
-add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
 
 # Embed the page and its levels.
 file(GLOB page_parts CONFIGURE_DEPENDS ../learn/page/* ../learn/levels/*)

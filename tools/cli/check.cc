@@ -9,8 +9,8 @@
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
-#include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/question/check.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
@@ -154,9 +154,9 @@ TextOptions make_text_options(const CheckOptions& options, const std::string& fi
   std::string unused = "run.yaml";
   for (int number = 2; sim::path_exists(unused); ++number)
     unused = fmt::format("run-{}.yaml", number);
-  std::string show = "show " + shell_quote(is_file ? file : options.out.value_or(unused));
+  std::string show = "show " + quote_path(is_file ? file : options.out.value_or(unused));
   if (options.dialect) show += " --dialect " + shell_quote(*options.dialect);
-  std::string check = "check " + shell_quote(file);
+  std::string check = "check " + quote_path(file);
   if (options.dialect) check += " --dialect " + shell_quote(*options.dialect);
   if (options.search.max_delays) check += fmt::format(" --delays {}", *options.search.max_delays);
   return {.verbose = options.verbose,
@@ -190,7 +190,7 @@ CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detai
   CaseReport report = make_case_report(result, text);
   if (prints_all && options.out && !sim::is_stream(*options.out))
     report.result->text +=
-        "Saved      To check the file, run: slotlab check " + shell_quote(*options.out) + "\n";
+        "Saved      To check the file, run: slotlab check " + quote_path(*options.out) + "\n";
   if (options.open) open_answer_page(result);
   return report;
 }

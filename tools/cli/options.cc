@@ -279,7 +279,7 @@ void save_scenario(const std::optional<std::string>& out, const CheckTarget& tar
 std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
                                   std::optional<sim::Severity> fail_on) {
   std::string text = "slotlab " + words;
-  for (const std::string& server : servers) text += " --server " + shell_quote(server);
+  for (const std::string& server : servers) text += " --server " + quote_path(server);
   return fail_on ? fmt::format("{} --fail-on {}", text, severity_name(*fail_on)) : text;
 }
 

@@ -148,7 +148,9 @@ std::vector<std::string> sample_keys(Context& context, Slot slot, std::size_t co
   const auto length = static_cast<std::ptrdiff_t>(count);
   if (order.size() < count || !std::all_of(order.end() - length, order.end(), is_stored)) {
     order = keys_in_slot(context, slot);
-    sim::Random random = sim::Random(*context.settings.random_seed).stream(order.front());
+    sim::Random random = sim::Random(*context.settings.random_seed)
+                             .stream(order.front())
+                             .recorded_in(context.settings.draws, "key order");
     sim::shuffle_items(order, random);
   }
   return {order.rbegin(), order.rbegin() + length};

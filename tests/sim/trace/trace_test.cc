@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <rapidcheck/gtest.h>
-#include <cstdio>
 #include <fstream>
 #include <ostream>
 #include <sstream>
@@ -13,6 +12,7 @@
 #include <string>
 
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "sim/trace/fingerprint.h"
@@ -51,7 +51,7 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
   std::stringstream document;
   document << file.rdbuf();
   const std::string text = document.str();
-  const std::size_t begin = text.find("slotlab-trace 2\n");
+  const std::size_t begin = text.find("slotlab-trace 3\n");
   const std::size_t end = text.find("```", begin);
   ASSERT_NE(end, std::string::npos);
   const std::string example = text.substr(begin, end - begin);
@@ -60,7 +60,7 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
 
 TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {
   EXPECT_EQ(format_trace(small_trace()),
-            "slotlab-trace 2\n"
+            "slotlab-trace 3\n"
             "scenario: scenarios/wrong-order.yaml\n"
             "scenario-hash: " +
                 to_hex(xxhash64("title: The manual's wrong order\n")) +
@@ -162,8 +162,12 @@ Trace random_trace() {
   if (!trace.events.empty() && *rc::gen::arbitrary<bool>()) {
     trace.cycle_start = *rc::gen::inRange<std::size_t>(0, trace.events.size());
   }
-  const std::string text = *any_line();
-  trace.scenario_text = "#" + text.substr(0, first_invalid_utf8(text));
+  trace.writer = *any_line();
+  trace.defaults = *any_line();
+  for (const std::string& name :
+       *rc::gen::resize(3, rc::gen::container<std::set<std::string>>(any_setting_name())))
+    trace.draws[name] = DrawList(*rc::gen::nonEmpty<std::vector<std::uint64_t>>());
+  trace.scenario_text = "#" + printable(*any_line()) + ".\n";
   return trace;
 }
 
@@ -183,6 +187,25 @@ RC_GTEST_PROP(Trace, RoundTrips, ()) {
   RC_ASSERT(format_trace(parsed) == format_trace(trace));  // also compares the labels
 }
 
+RC_GTEST_PROP(Trace, IgnoresLineEndsAndWhiteSpaceAroundThem, ()) {
+  const Trace trace = random_trace();
+  std::string text = format_trace(trace);
+  text.pop_back();
+  replace_all(text, "\n", *rc::gen::element<std::string>("\r\n", "\r", " \n", "\t \r\n"));
+  text = *rc::gen::element<std::string>("", "\xef\xbb\xbf", "\n \n") + text +
+         *rc::gen::element<std::string>("", "\r\n", "\n\n  ");
+  RC_ASSERT(starts_like_trace(text));
+  RC_ASSERT(format_trace(parse_trace(text, "t")) == format_trace(trace));
+}
+
+TEST(ParseTrace, AcceptsTheHashOfAScenarioWithWhiteSpaceAtItsEnds) {
+  for (const char* scenario : {"title: T", "title: T \r\n\r\n", "\xef\xbb\xbftitle: T\n"}) {
+    Trace trace = small_trace();
+    trace.scenario_text = scenario;
+    EXPECT_EQ(parse_error(format_trace(trace)), "no error") << scenario;
+  }
+}
+
 RC_GTEST_PROP(Trace, ParserSurvivesSingleByteCorruption, ()) {
   std::string text = format_trace(random_trace());
   const auto at = *rc::gen::inRange<std::size_t>(0, text.size());
@@ -192,19 +215,19 @@ RC_GTEST_PROP(Trace, ParserSurvivesSingleByteCorruption, ()) {
 
 RC_GTEST_PROP(Trace, RejectsTruncatedFile, ()) {
   const std::string text = format_trace(random_trace());
-  const auto length = *rc::gen::inRange<std::size_t>(0, text.size());
+  const auto length = *rc::gen::inRange<std::size_t>(0, text.size() - 1);  // not only the last LF
   RC_ASSERT(parse_error(text.substr(0, length)) != "no error");
 }
 
 RC_GTEST_PROP(ParseTrace, SurvivesArbitraryBytes, (const std::string& junk)) {
   RC_ASSERT(parse_error(junk) != "no error");
-  parse_error("slotlab-trace 2\n" + junk);
-  parse_error("slotlab-trace 2\n\n" + junk);
+  parse_error("slotlab-trace 3\n" + junk);
+  parse_error("slotlab-trace 3\n\n" + junk);
 }
 
 // Returns a trace file without checksums that contains the given headers and events.
 std::string make_trace_text(const std::string& headers, const std::string& events) {
-  return "slotlab-trace 2\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
+  return "slotlab-trace 3\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
 }
 
 TEST(ParseTrace, AcceptsMissingChecksums) {
@@ -214,35 +237,30 @@ TEST(ParseTrace, AcceptsMissingChecksums) {
 
 TEST(ParseTrace, ReportsLocationAndExpectedInput) {
   const std::pair<std::string, std::string> cases[] = {
-      {"", "t:1:1: expected `slotlab-trace 2`; this is not a trace"},
-      {std::string("\x7f"
-                   "ELF\0\1",
-                   6),
-       "t:1:1: expected `slotlab-trace 2`; this is not a trace"},
-      {"slotlab-trace 1\n",
-       "t:1:15: unsupported version `1`; expected version 2. Record the trace again with this "
-       "release of slotlab"},
-      {"slotlab-trace 2", "t:2:1: unexpected end of file; expected a header or an empty line"},
-      {"slotlab-trace 2\nseed 4\n", "t:2:1: expected a header, `key: value`"},
-      {"slotlab-trace 2\nseed:4\n", "t:2:6: expected a space after the colon"},
-      {"slotlab-trace 2\nsede: 4\n",
-       "t:2:1: unknown key `sede`; expected scenario, scenario-hash, driver, seed, property, "
-       "clock, setting NAME or fingerprint"},
-      {"slotlab-trace 2\nseed: 4\nseed: 4\n", "t:3:1: duplicate header `seed`"},
-      {"slotlab-trace 2\nseed: -4\n", "t:2:7: expected an integer from 0 to 2^64-1"},
-      {"slotlab-trace 2\nseed: 18446744073709551616\n",
+      {"", "t:1:1: expected `slotlab-trace 3`; this is not a trace"},
+      {"slotlab-trace 1\n", "t:1:15: unsupported version '1'; expected 2 to 3"},
+      {"slotlab-trace 4\n",
+       "t:1:15: unsupported version '4'; expected 2 to 3. Open it with a newer Slotlab"},
+      {"slotlab-trace 3", "t:2:1: unexpected end of file; expected a header or an empty line"},
+      {"slotlab-trace 3\nseed 4\n", "t:2:1: expected a header, `key: value`"},
+      {"slotlab-trace 3\nseed:4\n", "t:2:6: expected a space after the colon"},
+      {"slotlab-trace 3\nsede: 4\n",
+       "t:2:1: unknown key `sede`; expected written-by, scenario, scenario-hash, driver, seed, "
+       "property, "
+       "clock, setting NAME, defaults or fingerprint"},
+      {"slotlab-trace 3\nseed: 4\nseed: 4\n", "t:3:1: duplicate header `seed`"},
+      {"slotlab-trace 3\nseed: -4\n", "t:2:7: expected an integer from 0 to 2^64-1"},
+      {"slotlab-trace 3\nseed: 18446744073709551616\n",
        "t:2:7: expected an integer from 0 to 2^64-1"},
-      {"slotlab-trace 2\nclock: wall\n", "t:2:8: expected `virtual`"},
-      {"slotlab-trace 2\nfingerprint: 12AB\n",
+      {"slotlab-trace 3\nclock: wall\n", "t:2:8: expected `virtual`"},
+      {"slotlab-trace 3\nfingerprint: 12AB\n",
        "t:2:14: expected sixteen lower-case hexadecimal digits"},
-      {"slotlab-trace 2\nsetting Big: 1\n",
+      {"slotlab-trace 3\nsetting Big: 1\n",
        "t:2:9: invalid setting name `Big`; expected lower-case letters, digits and hyphens"},
-      {"slotlab-trace 2\ndriver: a\\q\n",
+      {"slotlab-trace 3\ndriver: a\\q\n",
        "t:2:10: expected `\\\\` or `\\x` and two hexadecimal digits"},
-      {"slotlab-trace 2\r\n",
-       "t:1:16: control character 0x0d; expected plain text with LF line endings"},
-      {"slotlab-trace 2\ndriver: \xc3\x28\n", "t:2:9: byte 0xc3 is not UTF-8; expected UTF-8 text"},
-      {"slotlab-trace 2\n\n  1  crash A\n",
+      {make_trace_text("", "--- draws\nage: 1 x\n"), "t:4:8: expected an integer from 0 to 2^64-1"},
+      {"slotlab-trace 3\n\n  1  crash A\n",
        "t:4:1: unexpected end of file; expected event 2 or `--- scenario`"},
       {make_trace_text("", "  2  crash A\n"),
        "t:3:3: expected event number 1, a cycle marker or `--- scenario`"},
@@ -251,7 +269,8 @@ TEST(ParseTrace, ReportsLocationAndExpectedInput) {
       {make_trace_text("", "crash A\n"),
        "t:3:1: expected event number 1, a cycle marker or `--- scenario`"},
       {make_trace_text("", "  1 crash A\n"), "t:3:4: expected two spaces after the number"},
-      {make_trace_text("", "  1  \n"),
+      {make_trace_text("", "  1  \n"), "t:3:4: expected two spaces after the number"},
+      {make_trace_text("", "  1  ?\n"),
        "t:3:6: expected an event such as `crash A` or `step A -> B: ARGS`"},
       {make_trace_text("", "  1  crash A  # \\x4\n"),
        "t:3:17: expected `\\\\` or `\\x` and two hexadecimal digits"},
@@ -306,38 +325,8 @@ TEST(EventText, RejectsMalformedIdentities) {
 }
 
 TEST(ParseTrace, RejectsOversizedFile) {
-  const std::string text = "slotlab-trace 2\n" + std::string(kMaxTraceBytes, 'x');
+  const std::string text = "slotlab-trace 3\n" + std::string(kMaxTraceBytes, 'x');
   EXPECT_EQ(parse_error(text), "t: the file is larger than 64 MiB; expected a trace");
-}
-
-class TraceFile : public ::testing::Test {
- protected:
-  ~TraceFile() override { std::remove(path_.c_str()); }
-  std::string path_ = ::testing::TempDir() + "slotlab_trace_test.trace";
-};
-
-TEST_F(TraceFile, RoundTrips) {
-  write_trace(timed_trace(), path_);
-  EXPECT_EQ(read_trace(path_), timed_trace());
-}
-
-TEST_F(TraceFile, FailedWritePreservesExistingFile) {
-  write_trace(timed_trace(), path_);
-  Trace bad = small_trace();
-  bad.scenario_text = "title: \xff\n";
-  EXPECT_THROW(write_trace(bad, path_), InputError);
-  EXPECT_EQ(read_trace(path_), timed_trace());
-  EXPECT_THROW(write_trace(small_trace(), path_ + "/no/such/directory"), InputError);
-}
-
-TEST_F(TraceFile, RejectsMissingFileAndDirectory) {
-  try {
-    read_trace(path_ + "x");
-    FAIL();
-  } catch (const InputError& error) {
-    EXPECT_EQ(error.what(), path_ + "x: cannot open: No such file or directory");
-  }
-  EXPECT_THROW(read_trace(::testing::TempDir()), InputError);
 }
 
 }  // namespace trace_test

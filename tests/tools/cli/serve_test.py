@@ -385,9 +385,8 @@ def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     changed = tmp_path / "changed.trace"
     slotlab.expect_error("supports only", "show", path, "--trace", changed)
     changed.write_text(re.sub(r"fingerprint: .*\n", "", text).replace("-ASK 3300", "-ASK 7"))
-    result = slotlab.run("show", changed)
-    assert result.returncode == 2
-    assert re.search(r"changed.trace:\d+:\d+: .*diverges", result.stderr)
+    report = slotlab.output("show", changed, status=3)
+    assert re.search(r"-ASK 7 .*\n\^\^\^\^.*\n.*-ASK 3300", report)
 
 
 def test_replay_uses_the_recorded_clock_mode(slotlab, tmp_path):

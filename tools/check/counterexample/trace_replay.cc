@@ -2,9 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
-#include <fstream>
-
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
@@ -16,13 +13,6 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kMaxListedEvents = 10;
-
-// Valid values of the `driver` header, which says what has chosen the events of the trace.
-const std::vector<std::string> kTraceDrivers = {
-    "exhaustive",       "bounded",           "timed", "random", "replay", sim::kSessionDriver,
-    sim::kServerDriver, sim::kTimedRunDriver};
-
 std::optional<sim::Action> find_action_by_id(const sim::Space& space,
                                              const std::vector<std::uint32_t>& state,
                                              const sim::EventId& id) {
@@ -32,42 +22,16 @@ std::optional<sim::Action> find_action_by_id(const sim::Space& space,
   return std::nullopt;
 }
 
-std::string format_enabled_events(const sim::Space& space,
-                                  const std::vector<std::uint32_t>& state) {
-  const sim::Successors successors = sim::list_successors(space, state);
-  std::string text;
-  for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
-    text += "\n  " + sim::format_event_id(space.describe(state, successors.entries[i].action).id);
-  }
-  if (successors.entries.size() > kMaxListedEvents) {
-    text += fmt::format("\n  and {} more", successors.entries.size() - kMaxListedEvents);
-  }
-  return text;
-}
-
 }  // namespace
-
-bool is_trace_file(const std::string& path) {
-  if (std::error_code error; std::filesystem::is_fifo(path, error))
-    return false;  // It would drain.
-  std::string prefix(sim::kTraceMagic.size(), '\0');
-  std::ifstream file(path, std::ios::binary);
-  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
-  return prefix == sim::kTraceMagic;
-}
-
-sim::Trace read_trace_file(const std::string& path) {
-  sim::Trace trace = sim::read_trace(path);
-  if (!contains(kTraceDrivers, trace.driver)) {
-    throw InputError(fmt::format("{}: unknown driver {}{}", path, quote_input(trace.driver),
-                                 format_name_hint(trace.driver, kTraceDrivers)));
-  }
-  return trace;
-}
 
 std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event) {
   if (event.position.line == 0) return path;
   return fmt::format("{}:{}:{}", path, event.position.line, event.position.column);
+}
+
+InputError locate_in_trace(const InputError& error) {
+  const std::string line = error.at().line == 0 ? "" : fmt::format("line {} of ", error.at().line);
+  return InputError(fmt::format("{}the scenario embedded in the trace: {}", line, error.message()));
 }
 
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
@@ -82,18 +46,13 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
         "replay them with 'slotlab show'");
   }
   if (is_textbook(trace.scenario_path)) return load_target(trace.scenario_path, {}, search);
-  std::optional<std::string> dialect;
-  for (const auto& [name, value] : trace.settings) {
-    if (name == "dialect") dialect = value;
-  }
   CheckTarget target;
   try {
-    target = parse_target(trace.scenario_path, trace.scenario_text, dialect, search);
+    target = parse_target(trace.scenario_path, trace.scenario_text, trace.find_setting("dialect"),
+                          search, trace.defaults);
     if (trace.property == properties::kNoLastingDamage) add_end_property(target);
   } catch (const InputError& error) {
-    // The error location refers to the embedded text, not to the original scenario file.
-    throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
-                                 error.at().line, error.message()));
+    throw locate_in_trace(error);
   }
   for (const auto& [name, value] : trace.settings) {
     if (name == "keys") target.has_fewer_keys = true;
@@ -107,22 +66,32 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   return target;
 }
 
-sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
-                               const std::string& path) {
+FollowedTrace follow_trace(const sim::Space& space, const sim::Trace& trace) {
   sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
   std::vector<std::uint32_t> state = space.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = find_action_by_id(space, state, event.id);
     if (!action) {
-      throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
-                                   locate_trace_event(path, event), run.actions.size() + 1,
-                                   sim::format_event_id(event.id),
-                                   format_enabled_events(space, state)));
+      sim::TraceDifference difference{run.actions.size()};
+      for (const auto& entry : sim::list_successors(space, state).entries)
+        difference.instead.push_back({.id = space.describe(state, entry.action).id});
+      return {run, difference};
     }
     run.actions.push_back(*action);
     state = successor(space, state, *action);
   }
-  return run;
+  return {run};
+}
+
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
+                               const std::string& path) {
+  const auto [run, difference] = follow_trace(space, trace);
+  if (!difference) return run;
+  const sim::TraceEvent& event = trace.events[difference->event];
+  throw InputError(fmt::format(
+      "{}: event {} is not enabled: {}; 'slotlab show' prints the trace "
+      "as it was recorded",
+      locate_trace_event(path, event), difference->event + 1, sim::format_event_id(event.id)));
 }
 
 std::size_t find_property_index(const sim::Space& space, const std::string& name,

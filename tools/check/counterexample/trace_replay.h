@@ -1,4 +1,4 @@
-// Loads trace files and maps their events to the actions of a state space.
+// Maps the events of a trace to the actions of a state space, and back.
 #pragma once
 
 #include <string>
@@ -10,23 +10,24 @@
 
 namespace slotlab {
 
-// Returns true if the file is readable and starts with the trace header.
-bool is_trace_file(const std::string& path);
-
-// ERRORS: throws InputError for an unreadable or malformed trace, or an unknown `driver` header.
-sim::Trace read_trace_file(const std::string& path);
-
 // Returns the source location of `event`, such as "run.trace:14:3", or just `path` if the event was
 // not read from a file.
 std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event);
+
+// Returns an error of the loader, whose line counts from the start of a trace's scenario, as such.
+InputError locate_in_trace(const InputError& error);
 
 // Compiles the scenario or textbook model that the trace was recorded from.
 // ERRORS: throws InputError for an invalid scenario or property, or a run of `serve` or binaries.
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search);
 
-// Returns the actions that correspond to the trace's events.
+struct FollowedTrace {
+  sim::Run run;  // the actions that correspond to the events, as far as they are enabled
+  std::optional<sim::TraceDifference> difference = {};  // with the events that are enabled instead
+};
 // REQUIRES: `space` is the unreduced state space of the trace's target.
-// ERRORS: throws InputError if an event is not enabled, with its location and the enabled events.
+FollowedTrace follow_trace(const sim::Space& space, const sim::Trace& trace);
+// Likewise. ERRORS: throws InputError, with its location, if an event is not enabled.
 sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
                                const std::string& path);
 

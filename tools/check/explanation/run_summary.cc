@@ -373,7 +373,9 @@ std::optional<std::vector<Need>> find_needs(const CheckTarget& target, std::size
 
 std::optional<Finding> summarize_run(const CheckTarget& target, std::size_t property,
                                      const sim::Run& run) {
-  return RunDescriber(target, property).describe(run);
+  std::optional<Finding> finding = RunDescriber(target, property).describe(run);
+  if (finding) finding->violation.report_as(target.properties[property].name);
+  return finding;
 }
 
 std::string name_mechanism(const CheckTarget& target, std::size_t property, const sim::Run& run) {

@@ -3,11 +3,8 @@
 #include <fmt/format.h>
 
 #include "models/scenario/ranges.h"
-#include "models/scenario/write.h"
 #include "sim/base/text.h"
-#include "sim/trace/trace_keywords.h"
 #include "tools/check/counterexample/step_coverage.h"
-#include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/explanation/run_summary.h"
 
 namespace slotlab {
@@ -79,42 +76,6 @@ CheckResult answer_question(Question given, const AnalysisContext& plain_context
     result.alternatives = try_alternatives(result.target(), *result.estimate, *wants.alternatives,
                                            question.search, context);
   return result;
-}
-
-sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun& run,
-                            const std::string& server, std::optional<sim::Severity> fail_on) {
-  sim::Trace trace = make_trace(target, sim::kTimedRunDriver);
-  trace.settings.resize(1);  // The dialect remains. A timed run has all keys.
-  if (target.unreduced) trace.scenario_text = scenario::to_yaml(target.whole());
-  trace.seed = run.seed;
-  trace.events = run.events;
-  if (is_failed_run(run, *target.scenario, fail_on)) trace.property = run.violation->property;
-  const auto add = [&](const char* name, const std::string& text) {
-    if (!text.empty()) trace.settings.emplace_back(name, text);
-  };
-  add("backend", server.empty() ? "the model of " + target.dialect : server);
-  if (run.violation) {
-    Finding finding = make_timed_finding(run, !trace.property.empty());
-    finding.names_outcome = checks_outcome(target);
-    const CheckAnswer answer = make_answer(finding);
-    add("answer", answer_name(finding.is_failure ? Answer::fail
-                                                 : make_documented_answer(run.outcome.kind())));
-    add("outcome",
-        describe_headline(answer) +
-            (answer.names_outcome ? ""
-                                  : fmt::format(" ({})", severity_name(run.violation->severity))));
-  } else if (run.unchecked.empty()) {
-    const std::string extent = describe_extent(run.outcome, /*fewer_keys=*/false);
-    const std::string stop = run.stop.empty() ? "" : ": the procedure stops " + run.stop;
-    add("outcome",
-        fmt::format("{}{}", outcome_name(run.outcome.kind()),
-                    extent.empty() ? stop : ", which the checked properties permit: " + extent));
-  }
-  add("cause", join_with_spaces(describe_chain(run.chain)));
-  std::string unchecked = server.empty() ? describe_unhonoured(target) : "";
-  if (unchecked.empty()) unchecked = run.lacks_fault ? "a fault could not occur" : run.unchecked;
-  add("unchecked", unchecked);
-  return trace;
 }
 
 }  // namespace slotlab

@@ -8,6 +8,7 @@
 
 #include "tools/check/question/alternatives.h"
 #include "tools/check/question/procedure_comparison.h"
+#include "tools/check/question/timed_trace.h"
 #include "tools/check/question/verdict.h"
 
 namespace slotlab {
@@ -28,10 +29,5 @@ struct CheckResult : CheckVerdict {
 // REQUIRES: the question has a target, or a file and servers.
 // ERRORS: throws as prepare_question() and Servers do.
 CheckResult answer_question(Question question, const AnalysisContext& context = {});
-
-// Returns the trace of a timed run of `target`, with the settings "backend", "answer", "outcome",
-// "cause" and "unchecked". It names a property if the run is a failure.
-sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun& run,
-                            const std::string& server, std::optional<sim::Severity> fail_on);
 
 }  // namespace slotlab

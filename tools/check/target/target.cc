@@ -16,7 +16,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "sim/statespace/system_space.h"
-#include "sim/trace/trace_keywords.h"
+#include "sim/trace/trace.h"
 #include "tools/check/reduction/bystander_reduction.h"
 #include "tools/check/reduction/slot_reduction.h"
 
@@ -62,7 +62,7 @@ std::string read_scenario_text(const std::string& path) {
         path));
   }
   std::string text = scenario::read_file(path);
-  if (text.starts_with(sim::kTraceMagic)) {
+  if (sim::starts_like_trace(text)) {
     throw InputError(path +
                      ": expected a scenario file, found a trace; use 'slotlab show' on it, or "
                      "repeat it with 'slotlab check --server'");
@@ -288,8 +288,8 @@ CheckTarget make_target(const scenario::Scenario& scenario,
 
 CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
-                         std::optional<SearchKind> search) {
-  CheckTarget target = compile_target(scenario::load_text(text, name), dialect, search);
+                         std::optional<SearchKind> search, std::string_view defaults) {
+  CheckTarget target = compile_target(scenario::load_text(text, name, defaults), dialect, search);
   target.scenario_text = text;
   return target;
 }

@@ -131,10 +131,11 @@ CheckTarget make_target(const scenario::Scenario& scenario,
                         const std::optional<std::string>& dialect = {},
                         std::optional<SearchKind> search = {},
                         const scenario::SlotReductionOptions& reduction = {});
-// Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
+// Like load_target(), but parses the YAML in `text`. `name` is the file name to report. For
+// `defaults`, see scenario::load_text().
 CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
-                         std::optional<SearchKind> search);
+                         std::optional<SearchKind> search, std::string_view defaults = {});
 // ERRORS: throws InputError for an unreadable or invalid file.
 std::vector<std::string> read_scenario_dialects(const std::string& file);
 bool is_textbook(const std::string& path);

@@ -16,6 +16,7 @@
 #include "sim/time/time_text.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/model_history.h"
+#include "tools/check/timed/recorded_plan.h"
 #include "tools/check/timed/run_story.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/run/execution.h"
@@ -132,8 +133,9 @@ struct EndlessPoll {
 
 // All that the runs of one seed share.
 struct SeedSetup {
-  SeedSetup(const TimedScenario& timed, const Backend& backend, std::uint64_t seed)
-      : scenario(timed.shuffle(sim::Random(seed).stream("order"))),
+  SeedSetup(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
+            sim::Draws* draws = nullptr)
+      : scenario(timed.shuffle(sim::Random(seed).stream("order").recorded_in(draws, "order"))),
         compiled(compile_actors(scenario)),
         restore(backend.start(scenario, seed)),
         request{
@@ -141,9 +143,9 @@ struct SeedSetup {
             .ordinary = {{.is_model = backend.server.empty(), .traffic = timed.size().traffic}}} {}
 
   cluster::Cluster& prepare_cluster() const {
-    cluster::Cluster& nodes = restore();
-    if (run::has_stable_start(scenario, nodes))
-      nodes.advance({sim::Random(request.seed).stream("age").below(kHeartbeatRound.us)});
+    cluster::Cluster& nodes = restore(request.draws);
+    sim::Random random = sim::Random(request.seed).stream("age").recorded_in(request.draws, "age");
+    if (run::has_stable_start(scenario, nodes)) nodes.advance({random.below(kHeartbeatRound.us)});
     return nodes;
   }
 
@@ -374,10 +376,25 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
   return run;
 }
 
+// Takes the plan from `draws`, or else makes one and adds it to them. The next run draws from them.
+OrdinaryRun plan_recorded_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& setup,
+                              sim::Draws& draws) {
+  OrdinaryRun run{.seed = setup.request.seed};
+  if (has_plan(draws)) {
+    run.lacks_fault = !restore_plan(timed, draws, *setup.request.ordinary);
+  } else {
+    run = plan_run(timed, pilot, setup);
+    record_plan(timed, *setup.request.ordinary, draws);
+  }
+  setup.request.draws = &draws;
+  return run;
+}
+
 RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
-                     std::uint64_t seed, bool records, bool has_plot = false) {
-  SeedSetup setup(timed, backend, seed);
-  OrdinaryRun run = plan_run(timed, pilot, setup);
+                     std::uint64_t seed, sim::Draws* draws, bool records, bool has_plot = false) {
+  SeedSetup setup(timed, backend, seed, draws);
+  OrdinaryRun run =
+      draws ? plan_recorded_run(timed, pilot, setup, *draws) : plan_run(timed, pilot, setup);
   setup.request.records = records;
   setup.request.ordinary->has_plot = has_plot;
   StartedRun started(setup, records ? &backend : nullptr);
@@ -434,13 +451,14 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
 }
 
 std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
-                                                             std::uint64_t seed,
+                                                             std::uint64_t seed, sim::Draws* draws,
                                                              sim::StepObserver observer = {}) {
   const cluster::ClusterOptions options{.seed = seed,
                                         .slots = scenario::named_slots(scenario),
                                         .settle = false,
                                         .observer = std::move(observer),
-                                        .timing = scenario.timing};
+                                        .timing = scenario.timing,
+                                        .draws = draws};
   scenario.clients = {};  // The run drives them from outside, as it does on binaries.
   scenario.checks.clear();
   scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
@@ -544,10 +562,10 @@ RecordedRun explain_timed_run(const TimedScenario& timed, RecordedRun run,
 
 Backend make_model_backend() {
   return {[](const scenario::Scenario& scenario, std::uint64_t seed) -> ClusterSource {
-    return [&scenario, seed,
-            nodes = std::shared_ptr<cluster::Cluster>()]() mutable -> cluster::Cluster& {
+    return [&scenario, seed, nodes = std::shared_ptr<cluster::Cluster>()](
+               sim::Draws* draws) mutable -> cluster::Cluster& {
       nodes.reset();  // first, since a large cluster takes much memory
-      nodes = start_model_nodes(scenario, seed);
+      nodes = start_model_nodes(scenario, seed, draws);
       return *nodes;
     };
   }};
@@ -608,7 +626,7 @@ Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
 
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
                          std::uint64_t seed) {
-  return run_seed(timed, backend, pilot, seed, /*records=*/false);
+  return run_seed(timed, backend, pilot, seed, /*draws=*/nullptr, /*records=*/false);
 }
 
 RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
@@ -643,12 +661,14 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
 }
 
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
-                            const OrdinaryRun& known, bool has_plot) {
+                            const OrdinaryRun& known, bool has_plot, const sim::Draws& earlier) {
   constexpr std::size_t kMaxChangesOfOtherKeys = 10'000;
   const std::uint64_t seed = known.seed;
   RecordedRun run;
+  const auto draws = std::make_shared<sim::Draws>(earlier);
   const auto repeat = [&] {
-    run = run_seed(timed, backend, pilot, seed, /*records=*/true, has_plot);
+    run = run_seed(timed, backend, pilot, seed, draws.get(), /*records=*/true, has_plot);
+    run.draws = draws;
     if (known.violation && contains(run.named_violations, *known.violation))
       run.violation = known.violation;
   };
@@ -679,9 +699,9 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
     }
   };
   backend.start = [&](const scenario::Scenario& scenario, std::uint64_t) -> ClusterSource {
-    return [&]() -> cluster::Cluster& {
+    return [&](sim::Draws* own_draws) -> cluster::Cluster& {
       nodes.reset();
-      nodes = start_model_nodes(scenario, seed, record);
+      nodes = start_model_nodes(scenario, seed, own_draws, record);
       const auto slot = known.violation
                             ? nodes->roles()->slots.find_class(cause::select_slot(*known.violation))
                             : std::nullopt;
@@ -709,6 +729,18 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
   append_range(history, changes);
   return explain_timed_run(timed, std::move(run), history);
+}
+
+RecordedRun replay_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
+                            const sim::Draws& earlier, const std::string& property) {
+  const Pilot pilot = has_plan(earlier) ? Pilot() : make_pilot(timed, backend);
+  OrdinaryRun known{.seed = seed};
+  if (sim::Draws draws = earlier; backend.server.empty())
+    known = run_seed(timed, backend, pilot, seed, &draws, /*records=*/false);
+  if (const auto* named =
+          find_by(known.named_violations, &properties::Violation::property, property))
+    known.violation = *named;
+  return record_ordinary(timed, backend, pilot, known, /*has_plot=*/false, earlier);
 }
 
 }  // namespace slotlab::timed

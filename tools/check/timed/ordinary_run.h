@@ -21,7 +21,8 @@
 namespace slotlab::timed {
 
 // Each call returns the cluster in the same state, and invalidates the result of the previous one.
-using ClusterSource = std::function<cluster::Cluster&()>;
+// The model takes its random numbers through `draws`, if they are given. Binaries use the seed.
+using ClusterSource = std::function<cluster::Cluster&(sim::Draws* draws)>;
 
 struct Backend {
   // The cluster is in the scenario's initial state, and has the latency of its `timing`.
@@ -127,9 +128,16 @@ struct RecordedRun : OrdinaryRun {
   cause::Chain chain = {};        // empty if no reason is known
   std::vector<StoryLine> story = {};
   RunPlot plot = {};
+  std::shared_ptr<const sim::Draws> draws = {};  // with its plan; see recorded_plan.h
 };
 // Repeats and records a run. On a binary, `known` needs only its seed.
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
-                            const OrdinaryRun& known, bool has_plot = false);
+                            const OrdinaryRun& known, bool has_plot = false,
+                            const sim::Draws& earlier = {});
+
+// Records a run that takes the `earlier` draws, and from its seed only what they lack. It reports
+// a violation of `property`, if it has several.
+RecordedRun replay_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
+                            const sim::Draws& earlier = {}, const std::string& property = {});
 
 }  // namespace slotlab::timed

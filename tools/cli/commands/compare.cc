@@ -84,9 +84,9 @@ compare::Side load_new_side(const CompareArguments& args) {
 
 CompareInvocation describe_invocation(const CompareArguments& args) {
   std::string command = "slotlab compare";
-  for (const std::string& path : args.paths) command += " " + shell_quote(path);
-  if (args.against) command += " --against " + shell_quote(*args.against);
-  if (args.own_runs) command += " --run " + shell_quote(*args.own_runs);
+  for (const std::string& path : args.paths) command += " " + quote_path(path);
+  if (args.against) command += " --against " + quote_path(*args.against);
+  if (args.own_runs) command += " --run " + quote_path(*args.own_runs);
   if (args.options.seed != 1) command += fmt::format(" --seed {}", args.options.seed);
   const std::string new_name = args.paths[0] + (args.paths.size() > 1 ? " and others" : "");
   return {new_name, args.against.value_or(kMeasuredModel), command, args.accepted, args.verbose};

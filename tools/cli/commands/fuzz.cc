@@ -161,7 +161,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options,
   if (options.out) {
     const std::string stem = save_finding(*options.out, finding.scenario,
                                           make_trace(finding.target, finding.result, property));
-    reported.commands.reproduce = "slotlab check " + shell_quote(stem + ".yaml");
+    reported.commands.reproduce = "slotlab check " + quote_path(stem + ".yaml");
   }
   reported.text =
       format_answer_text(word_answer(finding.target, make_answer(finding.target, finding.result))) +
@@ -274,8 +274,8 @@ FindingCommands save_server_finding(const FuzzOptions& options, const run::Shrun
   if (!options.out) return {format_run_command(options, "fuzz", finding.occurrences.seed)};
   const std::string stem =
       save_finding(*options.out, finding.trace.scenario_text, finding.trace, finding.logs);
-  return {format_run_command(options, "check " + shell_quote(stem + ".yaml"), *finding.trace.seed),
-          "slotlab show " + shell_quote(stem + ".trace")};
+  return {format_run_command(options, "check " + quote_path(stem + ".yaml"), *finding.trace.seed),
+          "slotlab show " + quote_path(stem + ".trace")};
 }
 
 run::CampaignOptions make_campaign(const FuzzOptions& options, cluster::ServerBinaries binaries) {
@@ -340,13 +340,6 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
 }
 
 void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
-  const auto reject_file = [](const std::string& file) {
-    throw InputError(
-        fmt::format("fuzz generates its own scenarios; use 'slotlab check {}', with --server PATH "
-                    "for random runs on a binary",
-                    shell_quote(file)));
-  };
-  command.add_option_function<std::string>("FILE", reject_file)->group("");  // hidden
   add_dialect(command, options.dialect,
               fmt::format("Server version to model (default: {})", protocol::kDefaultDialect));
   add_count(command, "--count", options.count, {.min = 1, .max = 1'000'000'000},

@@ -24,13 +24,13 @@ struct LearnOptions {
 };
 
 ExitStatus run_learn(const LearnOptions& options) {
-  std::string list;
-  bool is_known = options.level.empty() || options.level == "sandbox";
+  std::string list, name = options.level == "sandbox" ? options.level : "";
   for (std::size_t i = 1; i < level_files().size(); ++i) {  // File 0 is the sandbox.
-    list += fmt::format("{:>7}  {}\n", i, learn::parse_level(level_files()[i], "level").title);
-    is_known = is_known || options.level == std::to_string(i);
+    const learn::Level level = learn::parse_level(level_files()[i], "level");
+    list += fmt::format("{:>7}  {}\n", i, level.title);
+    if (options.level == std::to_string(i)) name = level.name;
   }
-  if (!is_known) {
+  if (!options.level.empty() && name.empty()) {
     throw InputError(fmt::format("learn: unknown level {}; expected 1 to {} or 'sandbox'",
                                  quote_input(options.level), level_files().size() - 1));
   }
@@ -46,7 +46,7 @@ ExitStatus run_learn(const LearnOptions& options) {
   // The browser holds all the state, so a signal may end the server at once, even during a search.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
   serve_page(options.port, [&](const std::string& root) {
-    const std::string url = options.level.empty() ? root : root + "#level=" + options.level;
+    const std::string url = name.empty() ? root : root + "#level=" + name;
     write_out(fmt::format("Slotlab is running at {}\n", url));
     const bool is_opening = !options.no_open && open_in_browser(url);
     write_out(fmt::format("{} Press Ctrl-C to stop.\n",

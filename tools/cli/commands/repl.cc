@@ -17,6 +17,7 @@
 #include "sim/parallel/budget.h"
 #include "tools/check/counterexample/run_verdicts.h"
 #include "tools/check/counterexample/timeline.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/commands/report/node_table.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/colour.h"
@@ -297,7 +298,7 @@ std::string Repl::save(const std::string& path) const {
     write_file("save", path, kScenarioFile, trace.scenario_text);
     return fmt::format("saved the scenario to {}\n", path);
   }
-  sim::write_trace(trace, path);
+  write_trace_file(trace, path);
   return fmt::format("saved {} to {}\n", format_count(trace.events.size(), "event"), path);
 }
 

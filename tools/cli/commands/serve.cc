@@ -7,6 +7,7 @@
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/os/descriptors.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/commands/report/node_table.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
@@ -126,7 +127,7 @@ ExitStatus serve(const ServeOptions& args) {
                     [&](const std::string& error) { input_error = input_error.value_or(error); }});
   write_out(format_startup_info(frontend, options));
   const bool is_complete = frontend.run();
-  if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
+  if (args.trace) write_trace_file(serve::make_session_trace(frontend.server(), text), *args.trace);
   std::string problems = is_complete ? "" : "slotlab: a control command was interrupted\n";
   for (const serve::UnfiredFault& fault : frontend.server().unfired_faults()) {
     problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);

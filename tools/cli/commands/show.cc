@@ -14,8 +14,9 @@
 #include "sim/trace/trace_keywords.h"
 #include "tools/check/counterexample/step_coverage.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/check/show/run_selection.h"
-#include "tools/cli/commands/report/server_fuzz_report.h"
+#include "tools/cli/commands/report/trace_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_text.h"
@@ -116,7 +117,7 @@ ExitStatus show_model_run(const CheckTarget& target, show::SelectedRun run,
                           const ShowOptions& options) {
   const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
   name_violation(replayed, run);
-  if (options.trace) sim::write_trace(run.trace, *options.trace);
+  if (options.trace) write_trace_file(run.trace, *options.trace);
   const ExitStatus status =
       run.verdict == sim::Verdict::inconclusive || replayed.has_unknown_property
           ? ExitStatus::inconclusive
@@ -130,11 +131,20 @@ ExitStatus show_model_run(const CheckTarget& target, show::SelectedRun run,
     } else if (run.verdict == sim::Verdict::inconclusive) {
       write_err(fmt::format("slotlab: {}\n", run.origin));
     }
+    if (options.open && !open_in_browser(std::filesystem::absolute(*options.out).string()))
+      write_err(fmt::format("slotlab: cannot start a browser; open {} in one\n", *options.out));
     return status;
   }
   write_result(options, options.json ? format_json(shown_run_to_json(target, run, replayed))
                                      : format_shown_run(target, run, replayed));
   return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
+}
+
+// If a run cannot be exported, its report is printed, and --out gets nothing.
+ExitStatus show_report(const CommandReport& report, const ShowOptions& options) {
+  const std::string text = options.json ? format_json(report_to_json(report)) : report.text;
+  options.format == "text" ? write_result(options, text) : write_out(text);
+  return to_exit_status(report.status);
 }
 
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
@@ -143,15 +153,12 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
     throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
                                  options.file));
   }
-  if (const auto mismatch =
-          serve::replay_session(trace, options.file, load_servers(options.servers))) {
-    const std::size_t event = mismatch->event;
-    std::string location = options.file;
-    if (event < trace.events.size())
-      location = locate_trace_event(options.file, trace.events[event]);
-    throw InputError(fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
-                                 location, event + 1, mismatch->saved, mismatch->replayed));
-  }
+  if (const std::string servers = serve::find_session_servers(trace);
+      !servers.empty() && options.servers.empty())
+    return show_report(make_missing_server_report(trace, servers), options);
+  if (const auto difference =
+          serve::replay_session(trace, options.file, load_servers(options.servers)))
+    return show_report(make_changed_run_report(trace, options.file, *difference), options);
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));
   for (const sim::TraceEvent& event : trace.events) {
@@ -163,35 +170,41 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
 
 // Prints a saved random run on binaries. It needs no binary, and replays nothing.
 ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
-  const bool supports_format = options.format == "text" || options.format == "scenario";
-  if (!supports_format || options.trace || options.property) {
+  if (options.format != "text" || options.trace || options.property) {
     throw InputError(
         fmt::format("show: {} is a run on server binaries, which supports only --format text, "
                     "--format scenario, --json and --out",
                     options.file));
   }
-  if (options.format == "scenario") {
-    write_result(options, trace.scenario_text);
-  } else {
-    write_result(options, options.json ? format_json(server_trace_to_json(trace, options.file))
-                                       : format_server_trace(trace, options.file));
-  }
+  write_result(options, options.json ? format_json(server_trace_to_json(trace, options.file))
+                                     : format_server_trace(trace, options.file));
   return ExitStatus::success;
 }
 
 // A timed run has every heartbeat and a clock, so the model of the page cannot replay it.
 ExitStatus show_timed_run(const sim::Trace& trace, const ShowOptions& options) {
-  if (options.format == "scenario") return show_server_run(trace, options);
   if (options.format != "text") {
     throw InputError(
         fmt::format("show: the run is the timed run with --seed {}, which supports only --format "
                     "text and --json",
                     trace.seed.value_or(0)));
   }
-  if (options.trace) sim::write_trace(trace, *options.trace);
-  const CommandReport report = make_timed_run_report(trace);
-  write_result(options, options.json ? format_json(report_to_json(report)) : report.text);
-  return to_exit_status(report.status);
+  if (options.trace) write_trace_file(trace, *options.trace);
+  return show_report(make_timed_run_report(trace), options);
+}
+
+ExitStatus show_saved_timed_run(const sim::Trace& saved, const ShowOptions& options) {
+  if (options.property) throw InputError("show: a timed run has one verdict; omit --property");
+  const std::string server = find_timed_server(saved);
+  if (server.empty() && !options.servers.empty())
+    throw InputError("show: this timed run was made on the model; omit --server");
+  if (!server.empty() && options.servers.empty())
+    return show_report(make_missing_server_report(saved, server), options);
+  const auto servers = server.empty() ? nullptr : load_checked_servers({options.servers});
+  const auto [replayed, difference] =
+      replay_timed_trace(saved, servers ? servers->make_backend() : timed::make_model_backend());
+  if (!difference) return show_timed_run(replayed, options);
+  return show_report(make_changed_run_report(saved, options.file, *difference), options);
 }
 
 ExitStatus show_seed(const ShowOptions& options) {
@@ -199,11 +212,7 @@ ExitStatus show_seed(const ShowOptions& options) {
   const auto dialect = servers && !options.dialect ? servers->measure_dialect({}) : options.dialect;
   const CheckTarget target = load_target(options.file, dialect, SearchKind::exact);
   const timed::Backend backend = servers ? servers->make_backend() : timed::make_model_backend();
-  const timed::TimedScenario timed(target);
-  const timed::Pilot pilot = make_pilot(timed, backend);
-  const timed::OrdinaryRun known = servers ? timed::OrdinaryRun{.seed = *options.seed}
-                                           : run_ordinary(timed, backend, pilot, *options.seed);
-  const auto run = record_ordinary(timed, backend, pilot, known);
+  const auto run = replay_ordinary(timed::TimedScenario(target), backend, *options.seed);
   return show_timed_run(make_timed_trace(target, run, backend.server, /*fail_on=*/{}), options);
 }
 
@@ -216,6 +225,43 @@ show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& opti
       answer_question(std::move(question), ProgressLine().make_context()));
 }
 
+ExitStatus show_scenario_text(const std::string& text, const ShowOptions& options) {
+  write_result(options, text);
+  return ExitStatus::success;
+}
+
+// A textbook model (models/textbook) has no nodes, so it can be shown only as a text trace.
+[[noreturn]] void reject_textbook(const ShowOptions& options) {
+  throw InputError(fmt::format(
+      "show: '{}' uses a textbook model, which has no nodes to show; expected a scenario",
+      options.file));
+}
+
+void reject_servers(const ShowOptions& options) {
+  if (options.servers.empty()) return;
+  throw InputError(
+      "show: --server applies only to --seed, and to a timed run or a session on binaries; omit "
+      "it");
+}
+
+ExitStatus show_trace(const sim::Trace& saved, const ShowOptions& options) {
+  if (options.dialect || options.seed)
+    throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
+  if (is_textbook(saved.scenario_path) && options.format != "text") reject_textbook(options);
+  if (const std::string others = list_other_defaults(saved); !others.empty())
+    write_err(fmt::format("slotlab: the trace keeps the defaults of its version: {}\n", others));
+  if (options.format == "scenario") return show_scenario_text(saved.scenario_text, options);
+  if (saved.driver == sim::kSessionDriver) return show_session(saved, options);
+  if (saved.driver == sim::kTimedRunDriver) return show_saved_timed_run(saved, options);
+  reject_servers(options);
+  if (saved.driver == sim::kServerDriver) return show_server_run(saved, options);
+  const CheckTarget target = load_trace_target(saved, SearchKind::exact);
+  if (const auto difference = follow_trace(*target.full_space(), saved).difference)
+    return show_report(make_changed_run_report(saved, options.file, *difference), options);
+  return show_model_run(
+      target, show::select_saved_run(target, saved, options.property, options.file), options);
+}
+
 ExitStatus show_file(const ShowOptions& options) {
   const Interrupt interrupt;  // Ctrl-C ends a check, whose run is still shown if that is quick.
   const sim::BudgetScope scope({.interrupt = &Interrupt::flag()}, sim::kGraceSeconds);
@@ -224,37 +270,13 @@ ExitStatus show_file(const ShowOptions& options) {
   }
   if (options.out) require_writable("--out", *options.out, select_file_kind(options));
   if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
-  std::optional<sim::Trace> saved;
-  if (is_trace_file(options.file)) saved = read_trace_file(options.file);
-  if (saved && (options.dialect || options.seed)) {
-    throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
-  }
-  if (saved && saved->driver == sim::kSessionDriver) return show_session(*saved, options);
-  if (saved && saved->driver == sim::kTimedRunDriver && options.property)
-    throw InputError("show: a timed run has one verdict; omit --property");
-  if (options.seed && !is_textbook(options.file)) return show_seed(options);
-  if (!options.servers.empty()) {
-    throw InputError(
-        "show: --server applies only to --seed and a session of 'serve --server'; omit it");
-  }
-  if (saved && saved->driver == sim::kTimedRunDriver) return show_timed_run(*saved, options);
-  if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
-  CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
-                             : load_target(options.file, options.dialect, SearchKind::exact);
-  // A textbook model (models/textbook) has no nodes, so it can be shown only as a text trace.
-  if (!target.system && (!saved || options.format != "text")) {
-    throw InputError(
-        fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
-                    "expected a scenario",
-                    options.file));
-  }
-  if (options.format == "scenario") {
-    write_result(options, target.scenario_text);
-    return ExitStatus::success;
-  }
-  if (saved)
-    return show_model_run(
-        target, show::select_saved_run(target, *saved, options.property, options.file), options);
+  if (is_trace_file(options.file)) return show_trace(read_trace_file(options.file), options);
+  const bool runs = options.format != "scenario";
+  if (options.seed && runs && !is_textbook(options.file)) return show_seed(options);
+  reject_servers(options);
+  CheckTarget target = load_target(options.file, options.dialect, SearchKind::exact);
+  if (target.is_textbook()) reject_textbook(options);
+  if (!runs) return show_scenario_text(target.scenario_text, options);
   const show::SelectedRun run = check_shown_target(std::move(target), options);
   if (run.trace.driver == sim::kTimedRunDriver) return show_timed_run(run.trace, options);
   return show_model_run(load_trace_target(run.trace, SearchKind::exact), run, options);
@@ -268,11 +290,7 @@ ExitStatus run_show(const ShowOptions& options) {
   ShowOptions page = options;
   page.format = "html";
   if (!page.out) page.out = choose_page_path();
-  const ExitStatus status = show_file(page);
-  if (!open_in_browser(std::filesystem::absolute(*page.out).string())) {
-    write_err(fmt::format("slotlab: cannot start a browser; open {} in one\n", *page.out));
-  }
-  return status;
+  return show_file(page);
 }
 
 void declare(CLI::App& command, ShowOptions& options) {
@@ -294,7 +312,7 @@ void declare(CLI::App& command, ShowOptions& options) {
       ->excludes(seed);
   add_dialect(command, options.dialect);
   add_server(command, options.servers,
-             "Server binary for --seed, or on which to replay a serve session");
+             "Server binary for --seed, or on which to replay a timed run or a serve session");
   add_trace(command, options.trace);
   add_json(command, options.json)->excludes(format_option)->excludes(open);
 }

@@ -10,8 +10,10 @@
 
 #include "models/scenario/step_syntax.h"
 #include "sim/base/input_error.h"
+#include "sim/base/input_text.h"
 #include "sim/base/text.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/commands/repl.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/output.h"
@@ -34,6 +36,16 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
   const auto goes_on = [&] { return !repl.has_quit() && !Interrupt::flag(); };
   std::string line;
   for (std::size_t number = 1; goes_on() && std::getline(script, line, separator); ++number) {
+    const auto report = [&](const InputError& error) {
+      write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.message()));
+      status = ExitStatus::bad_input;
+    };
+    try {
+      line = decode_text(line, location);
+    } catch (const InputError& error) {
+      report(error);
+      continue;
+    }
     for (const std::string& command : scenario::split_steps(line)) {
       if (!goes_on()) break;
       write_out(fmt::format("\n> {}\n", command));
@@ -41,8 +53,7 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
       try {
         output = repl.execute(command);
       } catch (const InputError& error) {
-        write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.what()));
-        status = ExitStatus::bad_input;
+        report(name_invisible_character(InputError(error.what()), command, location));
       }
       write_out(output);  // outside the try block: a write error ends the script
     }
@@ -117,7 +128,10 @@ Repl open_repl(const StepOptions& options) {
     throw InputError(
         fmt::format("step: '{}' is a textbook model, expected a scenario file", target.name));
   }
-  const learn::Setup setup{target.name, target.scenario_text, target.dialect};
+  const learn::Setup setup{.name = target.name,
+                           .text = target.scenario_text,
+                           .dialect = target.dialect,
+                           .defaults = trace ? trace->defaults : ""};
   if (!trace) return Repl(setup, /*future=*/{});
   resolve_trace_actions(*target.space, *trace, options.file);      // throws unless it replays
   return Repl(setup, /*future=*/learn::list_trace_lines(*trace));  // for `goto` and `redo`

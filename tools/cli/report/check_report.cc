@@ -170,7 +170,7 @@ std::string format_check(const CheckResult& check, const TextOptions& options,
   std::string text = format_answer_text(answer);
   if (!options.trace.empty() && report.trace && report.trace->driver != sim::kServerDriver &&
       report.trace->driver != sim::kTimedRunDriver) {
-    text += fmt::format("Watch      slotlab show {} --open{}\n", shell_quote(options.trace),
+    text += fmt::format("Watch      slotlab show {} --open{}\n", quote_path(options.trace),
                         check.tells_timed_run() ? "  # a run of the search that ends alike" : "");
   }
   return options.verbose ? text + format_details(check, options) : text;

@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/property_tree/ptree.hpp>
+#include <boost/property_tree/xml_parser.hpp>
 #include <cctype>
+#include <sstream>
 
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -12,18 +15,7 @@
 namespace slotlab::cli {
 namespace {
 
-// For element text and attribute values. XML 1.0 cannot represent most control characters.
-std::string escape_xml(std::string text) {
-  if (first_invalid_utf8(text) < text.size()) text = printable_lines(text);
-  std::ranges::replace_if(
-      text, [](char c) { return is_control(c) && c != '\n' && c != '\t'; }, '?');
-  replace_all(text, "&", "&amp;");
-  replace_all(text, "<", "&lt;");
-  replace_all(text, ">", "&gt;");
-  replace_all(text, "\"", "&quot;");
-  replace_all(text, "'", "&apos;");
-  return text;
-}
+using XmlElement = boost::property_tree::ptree;
 
 const char* sarif_rule_id(ExitStatus status) {
   if (status == ExitStatus::bad_input) return "bad-input";
@@ -46,18 +38,28 @@ std::string encode_uri(const std::string& path) {
   return uri;
 }
 
-// Returns the element within <testcase>, or "" for a success without a note.
-std::string format_junit_child(const TestReportCase& test_case) {
+// SOURCE: SARIF 2.1.0, section 3.11.5. Single braces enclose a placeholder.
+std::string double_braces(std::string text) {
+  replace_all(text, "{", "{{");
+  replace_all(text, "}", "}}");
+  return text;
+}
+
+// XML 1.0 cannot represent what is not printable.
+XmlElement make_junit_case(const TestReportCase& test_case) {
+  XmlElement element;
+  element.put("<xmlattr>.classname", printable(test_case.file + test_case.run));
+  element.put("<xmlattr>.name", printable(format_test_case_name(test_case)));
   if (test_case.status == ExitStatus::success) {
-    if (test_case.note.empty()) return "";
-    return "<system-out>" + escape_xml(test_case.note) + "</system-out>";
+    if (!test_case.note.empty()) element.put("system-out", printable_lines(test_case.note));
+    return element;
   }
   // Inconclusive is an error: CI systems show a skipped case as a pass.
-  const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
-  const std::string type =
-      test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
-  return fmt::format("<{0}{1} message=\"{2}\">{3}</{0}>", element, type,
-                     escape_xml(test_case.summary), escape_xml(test_case.text));
+  XmlElement& problem = element.put(test_case.status == ExitStatus::failure ? "failure" : "error",
+                                    printable_lines(test_case.text));
+  if (test_case.severity) problem.put("<xmlattr>.type", severity_name(*test_case.severity));
+  problem.put("<xmlattr>.message", printable_lines(test_case.summary));
+  return element;
 }
 
 }  // namespace
@@ -66,20 +68,19 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
   const auto count = [&](ExitStatus status) {
     return std::ranges::count(cases, status, &TestReportCase::status);
   };
-  std::string text = fmt::format(
-      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-      "<testsuites>\n  <testsuite name=\"slotlab\" tests=\"{}\" failures=\"{}\" errors=\"{}\" "
-      "skipped=\"0\">\n",
-      cases.size(), count(ExitStatus::failure),
-      count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
-  for (const TestReportCase& test_case : cases) {
-    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"",
-                        escape_xml(test_case.file + test_case.run),
-                        escape_xml(format_test_case_name(test_case)));
-    const std::string child = format_junit_child(test_case);
-    text += child.empty() ? "/>\n" : ">\n      " + child + "\n    </testcase>\n";
-  }
-  return text + "  </testsuite>\n</testsuites>\n";
+  XmlElement document;
+  XmlElement& suite = document.put_child("testsuites.testsuite", {});
+  suite.put("<xmlattr>.name", "slotlab");
+  suite.put("<xmlattr>.tests", cases.size());
+  suite.put("<xmlattr>.failures", count(ExitStatus::failure));
+  suite.put("<xmlattr>.errors", count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
+  suite.put("<xmlattr>.skipped", 0);
+  for (const TestReportCase& test_case : cases)
+    suite.add_child("testcase", make_junit_case(test_case));
+  std::ostringstream text;
+  write_xml(text, document,
+            boost::property_tree::xml_writer_settings<std::string>(' ', 2, "UTF-8"));
+  return text.str();
 }
 
 Json make_sarif_report(const std::vector<TestReportCase>& cases) {
@@ -99,7 +100,8 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
     Json& result = results.emplace_back();
     result["ruleId"] = sarif_rule_id(test_case.status);
     result["level"] = test_case.status == ExitStatus::inconclusive ? "warning" : "error";
-    result["message"]["text"] = format_test_case_name(test_case) + ": " + test_case.summary;
+    result["message"]["text"] =
+        double_braces(format_test_case_name(test_case) + ": " + test_case.summary);
     result["locations"] = Json::array({location});
     if (test_case.severity) result["properties"]["severity"] = severity_name(*test_case.severity);
   }

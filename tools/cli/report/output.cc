@@ -28,12 +28,9 @@ using sim::write_all;
 
 // Returns \uNNNN if the UTF-8 sequence `bytes` is a control character, or else `bytes`.
 std::string escape_character(std::string_view bytes) {
-  if (printable(bytes) == bytes) return std::string(bytes);
-  // Decode it: the first byte has the high bits, and each further byte has six more.
-  unsigned code = static_cast<unsigned char>(bytes[0]) & (0xffU >> bytes.size());
-  for (const char byte : bytes.substr(1))
-    code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
-  return fmt::format("\\u{:04x}", code);
+  std::string_view rest = bytes;
+  const char32_t code = take_character(rest).value();
+  return is_printable(code) ? std::string(bytes) : fmt::format("\\u{:04x}", unsigned{code});
 }
 
 // A CI runner executes "::name ...::" after leading white space, and "##[name]" or "##vso[name]"

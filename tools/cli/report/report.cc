@@ -8,6 +8,7 @@
 #include "sim/base/text.h"
 #include "tools/check/answer/search_result.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
@@ -89,7 +90,7 @@ void require_writable_logs(const std::string& trace, const std::vector<std::stri
 void save_run(const std::string& path, const sim::Trace& trace,
               const std::map<std::string, std::string>& logs) {
   for (const auto& [name, log] : logs) require_writable_logs(path, {name});
-  if (is_root_rank()) sim::write_trace(trace, path);
+  if (is_root_rank()) write_trace_file(trace, path);
   if (sim::is_stream(path)) return;
   for (const auto& [name, log] : logs) {
     write_file("--trace", make_log_path(path, name), kLogFile,

@@ -4,12 +4,14 @@
 
 #include "models/protocol/reason.h"
 #include "models/scenario/build.h"
+#include "models/scenario/load.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "sim/trace/event_text.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/crash_points/crash_analysis.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/web/cluster_json.h"
 #include "tools/learn/session/level.h"
@@ -42,7 +44,7 @@ std::optional<std::string> read_page_dialect(const Json& request) {
 // Returns a cache key: the members of a request that determine a session's initial state.
 std::vector<std::string> identify_page_session(const Json& request) {
   return {request.value("level", ""), request.value("scenario", ""), request.value("name", ""),
-          request.value("dialect", "")};
+          request.value("dialect", ""), request.value("defaults", "")};
 }
 
 std::optional<protocol::Slot> find_first_single_slot(
@@ -83,11 +85,12 @@ Json answer_search(const Json& request) {
 }
 
 Json answer_trace(const Json& request) {
-  const sim::Trace trace = sim::parse_trace(request.value("text", ""), "trace");
+  const sim::Trace trace = parse_trace_file(request.value("text", ""), "trace");
   if (is_textbook(trace.scenario_path)) throw InputError("expected the trace of a scenario");
   const std::string dialect = load_trace_target(trace, SearchKind::full).dialect;
   return {{"dialect", dialect},
           {"name", trace.scenario_path},
+          {"defaults", trace.defaults},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};
 }
@@ -251,7 +254,9 @@ class PageApi::Attempt {
     Json json;
     json["title"] = session_.scenario().title;
     json["description"] = session_.scenario().description;
-    json["scenario"] = session_.setup().text;
+    const learn::Setup& setup = session_.setup();
+    json["scenario"] = setup.text;
+    json["defaults"] = scenario::list_defaults(setup.text, setup.name, setup.defaults);
     json["dialect"] = session_.executor().model().dialect;
     json["base_dialect"] = protocol::strip_switches(session_.executor().model().dialect);
     json["allows_all_faults"] = session_.setup().allows_all_faults;
@@ -275,7 +280,7 @@ class PageApi::Attempt {
 
   Json export_trace() const {
     const sim::Trace trace = session_.export_trace();
-    return {{"trace", sim::format_trace(trace)}, {"scenario", trace.scenario_text}};
+    return {{"trace", format_trace_file(trace)}, {"scenario", trace.scenario_text}};
   }
 
  private:
@@ -332,10 +337,11 @@ class PageApi::Attempt {
   }
 
   learn::Setup make_setup(const Json& request) const {
-    const std::string dialect = request.value("dialect", "");
-    if (!level_) return {request.value("name", "scenario"), request.value("scenario", ""), dialect};
-    const bool is_sandbox = level_->goals.empty();
-    return {"level", level_->scenario, dialect, /*allows_all_faults=*/is_sandbox};
+    return {.name = level_ ? "level" : request.value("name", "scenario"),
+            .text = level_ ? level_->scenario : request.value("scenario", ""),
+            .dialect = request.value("dialect", ""),
+            .allows_all_faults = !level_ || level_->goals.empty(),  // as in the sandbox
+            .defaults = request.value("defaults", "")};
   }
 
   learn::Referee make_referee() const { return {*level_, session_.executor().model()}; }

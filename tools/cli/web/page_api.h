@@ -3,8 +3,9 @@
 // have been executed on it, such as "A> GET k" or "crash B".
 //
 // A request describes its whole session: either "level" (the text of a level file) or "scenario"
-// and "name"; optionally "dialect"; and "lines". The last session is cached. The request's "op" is
-// one of the following operations. Braces list keys of the response.
+// and "name"; optionally "dialect" and the "defaults" of a link or trace; and "lines". The last
+// session is cached. The request's "op" is one of the following operations. Braces list keys of the
+// response.
 //
 //   open       executes "lines"; {"info", "entries"}, with one entry for the start and one per
 //              line. If a line fails, execution ends there and "stopped" has the error.
@@ -14,7 +15,8 @@
 //              suggests a change to it instead; {"status", "reason", "advice", "text"}
 //   export     returns the session as the text of two files; {"trace", "scenario"}
 //   search     checks "scenario"; {"scenario", "lines", "origin", "violation", "causes"}
-//   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
+//   trace      converts the trace file "text" to {"name", "scenario", "dialect", "defaults",
+//              "lines"}
 //   procedure  model-checks the procedure "text" for the level; {"status", "reason", "extent",
 //              "scenario", "lines"}
 //   crashes    checks the "cell" with this number in the crash map of "process" and the procedure

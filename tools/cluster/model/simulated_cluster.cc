@@ -78,10 +78,10 @@ void prepare_for_timed_runs(scenario::Scenario& scenario) {
 
 // The copies of the result share one random stream.
 std::function<sim::Duration(bool fsync)> make_save_sampler(const scenario::TimingSpec& timing,
-                                                           std::uint64_t seed) {
+                                                           const sim::Random& stream) {
   return [write = timing.get(scenario::Delay::config_write),
           sync = timing.get(scenario::Delay::config_fsync),
-          random = std::make_shared<sim::Random>(sim::Random(seed).stream("saves"))](bool fsync) {
+          random = std::make_shared<sim::Random>(stream)](bool fsync) {
     const std::uint64_t us = random->between(write.min.us, write.max.us);
     return sim::Duration{us + (fsync ? random->between(sync.min.us, sync.max.us) : 0)};
   };
@@ -102,8 +102,11 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
       .has_unlisted_commands = !options.timing || options.has_unlisted_steps};
   if (options.timing) {
     live.random_seed = options.seed;
+    live.draws = options.draws;
     live.clock = clock;
-    live.sample_save_time = make_save_sampler(*options.timing, options.seed);
+    live.sample_save_time = make_save_sampler(
+        *options.timing,
+        sim::Random(options.seed).stream("saves").recorded_in(options.draws, "saves"));
   }
   if (options.unix_time_ms) {
     live.served = std::make_shared<node::ServedSettings>(
@@ -170,7 +173,8 @@ sim::Duration compute_work_time(const ClusterOptions& options, const sim::Proces
   if (!options.timing) return {};
   const auto& node = static_cast<const node::Node&>(receiver);
   const auto get_times = [&](const std::string& key) {
-    const scenario::KeyTimes times = options.timing->sample_key_times(key, options.seed);
+    const scenario::KeyTimes times =
+        options.timing->sample_key_times(key, options.seed, options.draws);
     // SOURCE: Valkey 8.0, the default of lazyfree-lazy-server-del.
     const bool frees_lazily = node.settings().dialect.descends_from(protocol::Release::valkey_8_0);
     return frees_lazily ? scenario::KeyTimes{times.dump, times.restore + times.removal, {}} : times;
@@ -242,6 +246,7 @@ SimulatedCluster::SimulatedCluster(scenario::Scenario scenario, const ClusterOpt
   const auto work_time = std::bind_front(compute_work_time, std::cref(options_));
   driver_ = std::make_unique<sim::TimedDriver>(
       *world_, sim::TimedOptions{.seed = options.seed,
+                                 .draws = options.draws,
                                  .latency_min = get_latency(options).min,
                                  .latency_max = get_latency(options).max,
                                  .send_time = send_time,

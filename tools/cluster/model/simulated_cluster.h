@@ -38,6 +38,7 @@ struct ClusterOptions {
   std::optional<scenario::TimingSpec> timing = {};
   // A timed run may get commands that its scenario lacks, and partitions in one direction.
   bool has_unlisted_steps = false;
+  sim::Draws* draws = nullptr;  // optional; records or replays all that is drawn from the seed
 };
 
 // A reply, push message or connection failure delivered to an external client.

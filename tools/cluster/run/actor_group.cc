@@ -83,7 +83,8 @@ CommandTime ActorGroup::sample_command_time(const Member& member) {
   const std::optional<oper::PlanCommand>& command = op->plan()[op->phase()].send;
   CommandTime time{fixed, fixed};
   for (const std::string& key : command ? list_migrated_keys(*command) : op->state().keys) {
-    const scenario::KeyTimes parts = timing.sample_key_times(key, context_.request.seed);
+    const scenario::KeyTimes parts =
+        timing.sample_key_times(key, context_.request.seed, context_.request.draws);
     time = {time.receiver + parts.dump, time.total + parts.dump + parts.restore + parts.removal};
   }
   // A binary spends the parts of the destination on the source, which is blocked in any case.

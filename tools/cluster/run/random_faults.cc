@@ -47,8 +47,11 @@ RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
     : context_(context), actors_(actors) {
   if (context.request.ordinary) {
     sim::Random random = context.make_random("planned faults");
-    for (const auto& [rule, window, offset] : context.request.ordinary->faults)
-      injections_.push_back({rule, sim::Random(random.bits()), window, window.first, offset});
+    for (const auto& [rule, window, offset] : context.request.ordinary->faults) {
+      const sim::Random own =
+          sim::Random(random.bits()).recorded_in(context.request.draws, "targets and lengths");
+      injections_.push_back({rule, own, window, window.first, offset});
+    }
     return;
   }
   std::map<std::string, unsigned> rules_by_name;  // gives rules of equal name separate streams

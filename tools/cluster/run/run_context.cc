@@ -199,7 +199,7 @@ void RunContext::update_node_timeout(const std::string& option, const std::strin
 }
 
 sim::Random RunContext::make_random(std::string_view purpose) const {
-  return sim::Random(request.seed).stream(purpose);
+  return sim::Random(request.seed).stream(purpose).recorded_in(request.draws, purpose);
 }
 
 sim::Duration RunContext::sample_round_trip(sim::Random& random) const {

@@ -96,6 +96,7 @@ struct RunRequest {
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
   bool takes_optional_steps = true;           // false: operators and clients idle where they may
   std::optional<OrdinaryTiming> ordinary = {};
+  sim::Draws* draws = nullptr;  // optional; records or replays what the run draws from the seed
   bool has_program = false;  // A foreign program is the operator, and has connections of its own.
 
   bool reports_all_violations() const { return ordinary || has_program; }  // not only the worst

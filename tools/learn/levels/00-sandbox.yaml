@@ -1,3 +1,4 @@
+name: sandbox
 title: Sandbox
 intro: |
   Three masters with one replica each. Send any command to any node, and use a node's **⋯** menu to

@@ -1,3 +1,4 @@
+name: keys-and-slots
 title: Keys and slots
 intro: |
   A Redis Cluster spreads its keys over several servers, called **nodes**. This one has three: A, B

@@ -1,3 +1,4 @@
+name: hash-tags
 title: Hash tags
 intro: |
   `MGET` reads several keys at once. In a cluster, they must all be in the same slot. See what

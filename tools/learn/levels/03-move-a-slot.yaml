@@ -1,3 +1,4 @@
+name: move-a-slot
 title: Move a slot
 intro: |
   Move slot 749 from A, the **source**, to B, the **destination**. That takes the six steps below;

@@ -1,3 +1,4 @@
+name: ask
 title: ASK and ASKING
 intro: |
   This time you are the client. The move has stopped halfway: `alice` is already on B, but A still

@@ -1,3 +1,4 @@
+name: tryagain
 title: TRYAGAIN
 intro: |
   The slot is open, and both keys are still on A, so `MGET alice {alice}:cart` works. If the keys

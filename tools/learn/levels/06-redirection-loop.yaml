@@ -1,3 +1,4 @@
+name: redirection-loop
 title: Swap steps 1 and 2
 intro: |
   Why does B prepare first? Find out by breaking the rule: run step 2, and leave out step 1.

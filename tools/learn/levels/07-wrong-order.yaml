@@ -1,3 +1,4 @@
+name: wrong-order
 title: Swap steps 4 and 5
 intro: |
   A node that owns slots is a **master**. Each now has a **replica** that copies its keys. If a

@@ -1,3 +1,4 @@
+name: between-steps-4-and-5
 title: Between steps 4 and 5
 intro: |
   Is the right order safe? After step 4, B sends its claim to the other nodes. These messages need

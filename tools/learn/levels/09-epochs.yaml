@@ -1,3 +1,4 @@
+name: epochs
 title: Config epochs
 intro: |
   Masters keep repeating their claims in messages called **heartbeats**. Each claim carries the

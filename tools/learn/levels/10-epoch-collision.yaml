@@ -1,3 +1,4 @@
+name: epoch-collision
 title: Equal epochs
 intro: |
   A and B have the same config epoch: a **collision**. As soon as A hears from B, it ends the

@@ -1,3 +1,4 @@
+name: failover
 title: Failover
 intro: |
   No slot moves in this level. A master replies to a write at once, and sends it to its replica only

@@ -1,3 +1,4 @@
+name: repair
 title: Repair
 intro: |
   Someone stopped halfway through a move. As with real servers, you cannot see inside the nodes.

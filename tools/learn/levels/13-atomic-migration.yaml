@@ -1,3 +1,4 @@
+name: atomic-migration
 title: Atomic migration
 intro: |
   Redis 8 and its relative Valkey 9 can move a slot with one command: an **atomic migration**. B

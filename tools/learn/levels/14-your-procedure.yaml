@@ -1,3 +1,4 @@
+name: your-procedure
 title: Write a procedure
 intro: |
   Edit the list of commands, your **procedure**, so that it moves slot 749 to B. The

@@ -1,3 +1,4 @@
+name: a-protocol-that-holds
 title: A protocol that holds
 intro: |
   These nodes run **handover**, a proposal that no server implements. Each slot has a **record**

@@ -45,13 +45,13 @@ export function openNodeMenu(name) {
 export const openMessages = (name, messages, cluster) =>
   openDialog(`Messages to ${name}`, "small", messages.map((each) => drawMessage(each, cluster)));
 
-function drawLevelTile({ title }, number) {
+function drawLevelTile({ name, title }, number) {
   if (number === 0) return null; // the sandbox
   const isDone = listSolved().includes(number);
   return el("a", {
     class: `button ${isDone ? "done" : ""}`,
-    href: `#level=${number}`,
-    "aria-current": app.place.level === `${number}` && "page",
+    href: `#level=${name}`,
+    "aria-current": app.place.level === name && "page",
   }, el("span", { class: "mark" }, number),
   el("span", {}, title, isDone && el("small", {}, "solved")));
 }
@@ -90,12 +90,12 @@ byId("open-editor").onclick = () => {
   const load = async ({ target }) => {
     if (target.files.length === 0) return;
     const text = await target.files[0].text();
-    if (!text.startsWith("slotlab-trace ")) {
+    if (!text.trimStart().startsWith("slotlab-trace ")) {
       editor.value = text;
       return validate();
     }
     callEngine({ op: "trace", text }).then(
-      ({ scenario, dialect, lines }) => open({ scenario, dialect, do: lines.join("\n") }),
+      ({ name, lines, ...place }) => open({ ...place, do: lines.join("\n") }),
       showError);
   };
   openDialog("Edit the scenario", "", editor, problem, el("div", { class: "row" },

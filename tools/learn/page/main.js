@@ -12,7 +12,7 @@ import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
 import { drawReport } from "./plot.js";
 import { layOutStage } from "./stage.js";
-import { app, getOwnEntry, listLines, listSolved, saveProgress, shows,
+import { app, findLevel, getOwnEntry, listLines, listSolved, saveProgress, shows,
   subscribe } from "./state.js";
 import { drawTask } from "./task.js";
 
@@ -20,7 +20,7 @@ function drawProgress() {
   const solved = listSolved(); // Level 0 is the sandbox, which does not count.
   byId("solved-count").textContent = `${solved.length}/${catalog.levels.length - 1}`;
   setChildren(byId("progress"), catalog.levels.map((_, i) => i > 0 && el("i", {
-    class: `${solved.includes(i) ? "done" : ""} ${app.place.level === `${i}` ? "current" : ""}`,
+    class: `${solved.includes(i) ? "done" : ""} ${findLevel() === i ? "current" : ""}`,
   })));
 }
 

@@ -10,7 +10,7 @@ import { hues, loadStored, store } from "./dom.js";
 import { callEngine, catalog } from "./engine.js";
 
 export const app = {
-  place: {}, // the URL parameters that open this session, such as {level: "3"}
+  place: {}, // the URL parameters that open this session, such as {level: "epochs"}
   source: null, // the fields that identify the session in each request to the engine
   info: null, // the `info` field of the engine's response to the "open" request
   level: null, // the open level; stays set while it shows a run of the checker
@@ -37,14 +37,17 @@ export const notify = (topic, ...details) => views.get(topic)(...details);
 // Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
-export const getLevelText = () => catalog.levels[Number(app.place.level) || 0].text; // 0: sandbox
+// Returns the number of a level, which is 0 for the sandbox, or -1.
+export const findLevel = (name = app.place.level) =>
+  catalog.levels.findIndex((level) => level.name === name);
+export const getLevelText = () => catalog.levels[Math.max(findLevel(), 0)].text;
 export const getOwnEntry = () => (app.crashReplay?.ownSession ?? app).current;
 export const isSolved = () => Boolean(app.passedProcedure || getOwnEntry().progress?.solved);
 // The numbers of the solved levels. flat() gives an array even if the stored value is not one.
 export const listSolved = () => [loadStored("solved", [])].flat();
 
 export function saveProgress() {
-  if (isSolved()) store("solved", [...new Set([...listSolved(), Number(app.place.level)])]);
+  if (isSolved()) store("solved", [...new Set([...listSolved(), findLevel()])]);
 }
 
 export function listPath(entry = app.current) { // the entries from the root to `entry`

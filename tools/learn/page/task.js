@@ -12,11 +12,11 @@ import { findCounterexample } from "./links.js";
 import { returnToMap } from "./map.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
 import { drawTerms } from "./plot.js";
-import { app, findLast, isSolved, listLines, listPath } from "./state.js";
+import { app, findLast, findLevel, isSolved, listLines, listPath } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
-const isSandbox = () => app.place.level === "sandbox"; // the other levels have a number
+const isSandbox = () => app.place.level === "sandbox";
 const LAST_LEVEL = catalog.levels.length - 1;
 
 // Returns the level's steps. The first of its solution that is not done is offered on a button.
@@ -45,8 +45,8 @@ function drawStep({ text, line, number, isDone, isOffered }, i) {
 function listLevelActions(level, offeredStep) {
   const restart = button("restart", "Restart", () => goTo(() => app.root));
   if (isSolved()) {
-    const next = Number(app.place.level) + 1;
-    const [name, label] = next <= LAST_LEVEL ? [next, "Next level →"] : ["sandbox", "Sandbox →"];
+    const next = catalog.levels[findLevel() + 1];
+    const [name, label] = next ? [next.name, "Next level →"] : ["sandbox", "Sandbox →"];
     return [el("a", { id: "next-level", class: "button primary", href: `#level=${name}` }, label),
       level.procedure ? button("check", "Check again", checkProcedure) : restart];
   }
@@ -66,7 +66,7 @@ function listLevelActions(level, offeredStep) {
 
 function makeLevelPanel(level, progress) {
   const steps = listSteps(level, progress);
-  const position = `Level ${app.place.level} of ${LAST_LEVEL}${isSolved() ? " · solved" : ""}`;
+  const position = `Level ${findLevel()} of ${LAST_LEVEL}${isSolved() ? " · solved" : ""}`;
   const lesson = [el("h3", {}, "What you have learned"), paragraphs(level.lesson)];
   const isRemoved = ([rule]) => app.info.dialect === `${app.info.base_dialect}-${rule}`;
   const intro = level.removable_rules.find(isRemoved)?.[1] ?? level.intro;

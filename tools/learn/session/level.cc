@@ -8,7 +8,7 @@
 #include "models/properties/goal.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/reader.h"
-#include "models/scenario/write.h"
+#include "models/scenario/tree_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
@@ -91,12 +91,13 @@ std::string normalize_line(const std::string& line) {
 
 Level parse_level(std::string_view text, const std::string& file) {
   const scenario::Tree tree = scenario::parse_tree(text, file);
-  const MapReader top =
-      Value(tree, tree.at, file, "the level")
-          .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals", "any-order",
-                "mistakes", "moves", "solution", "hide", "procedure", "node", "slot", "commands",
-                "steps-in-order", "crash-map", "without"});
+  const MapReader top = Value(tree, tree.at, file, "the level")
+                            .map({"name",  "title",    "intro",          "lesson",    "scenario",
+                                  "setup", "steps",    "goals",          "any-order", "mistakes",
+                                  "moves", "solution", "hide",           "procedure", "node",
+                                  "slot",  "commands", "steps-in-order", "crash-map", "without"});
   Level level;
+  level.name = read_text(top, "name");
   level.title = top.require("title").text();
   level.intro = top.require("intro").text();
   level.lesson = read_text(top, "lesson");

@@ -34,6 +34,7 @@ struct RemovableRule {
 };
 
 struct Level {
+  std::string name;  // in links; it never changes
   std::string title, intro, lesson;
   std::string scenario;            // YAML
   std::vector<std::string> setup;  // lines that run before the learner's

@@ -8,6 +8,7 @@
 #include "models/properties/violation_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "models/scenario/tree_text.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"

@@ -70,8 +70,8 @@ void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::Wor
 
 Session::Session(Setup setup)
     : setup_(std::move(setup)),
-      scenario_(std::make_shared<const scenario::Scenario>(
-          scenario::load_for_serving(setup_.text, setup_.name))),  // needs no `check` or `expect`
+      scenario_(std::make_shared<const scenario::Scenario>(scenario::load_for_serving(
+          setup_.text, setup_.name, setup_.defaults))),  // needs no `check` or `expect`
       executor_(steps::build_model(*scenario_, setup_.dialect, extensions_)) {}
 
 scenario::Step Session::parse(std::string_view text, const std::string& default_node) const {
@@ -176,6 +176,9 @@ sim::Trace Session::export_trace() const {
   std::vector<std::string> texts = {setup_.text, scenario::to_yaml(extended)};
   steps::allow_many_elections(extended);
   texts.push_back(scenario::to_yaml(extended));
+  // The original text does not say that the session has the defaults of another version.
+  if (scenario::load_for_serving(setup_.text, setup_.name) != *scenario_)
+    texts.erase(texts.begin());
   std::string problem;
   for (const std::string& text : texts) {
     try {

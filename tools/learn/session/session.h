@@ -17,6 +17,7 @@ struct Setup {
   std::string dialect = {};  // if empty, the first that the scenario lists
   // Allows crashes, pauses and partitions that the scenario does not list.
   bool allows_all_faults = true;
+  std::string defaults = {};  // of a trace or link; see scenario::load_text()
   bool operator==(const Setup&) const = default;
 };
 

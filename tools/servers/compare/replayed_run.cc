@@ -15,6 +15,7 @@
 #include "sim/drive/run.h"
 #include "sim/parallel/budget.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/servers/replay/observer.h"
 
 namespace slotlab::compare {
@@ -251,7 +252,7 @@ std::string ReplayedRun::format_trace() const {
   for (const sim::RunStep& step : sim::execute_actions(world, actions_)) {
     trace.events.push_back(sim::make_trace_event(step.event.label));
   }
-  return sim::format_trace(trace);
+  return format_trace_file(trace);
 }
 
 }  // namespace slotlab::compare

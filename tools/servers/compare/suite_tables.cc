@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <functional>
 #include <ranges>
 
 #include "models/scenario/load.h"
@@ -11,6 +12,7 @@
 #include "models/scenario/script.h"
 #include "models/scenario/server_options.h"
 #include "models/scenario/step_syntax.h"
+#include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/steps/directed_run.h"
@@ -208,6 +210,16 @@ SuiteFile parse_suite_file(std::string_view text, const std::string& name,
   return file;
 }
 
+// Returns no runs if the file is of another kind.
+std::vector<Transcript> parse_own_runs(const std::string& path, const std::string& text) {
+  if (!contains(scenario::parse_tree(text, path).keys, "runs", &scenario::Key::text)) return {};
+  const SuiteFile file =
+      parse_suite_file(text, path, parse_suite_file(read_timed_runs(), "timed.runs").definitions);
+  return map_to_vector(file.entries, [&](const SuiteEntry& each) {
+    return read_all_replies(make_timed_transcript(each, path));
+  });
+}
+
 }  // namespace
 
 std::vector<SuiteEntry> list_directed_runs() {
@@ -224,13 +236,8 @@ std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect) {
 
 OwnRuns load_own_runs(const std::string& path) {
   const std::string text = scenario::read_file(path);
-  if (contains(scenario::parse_tree(text, path).keys, "runs", &scenario::Key::text)) {
-    const SuiteFile file =
-        parse_suite_file(text, path, parse_suite_file(read_timed_runs(), "timed.runs").definitions);
-    return {.timed = map_to_vector(file.entries, [&](const auto& each) {
-              return read_all_replies(make_timed_transcript(each, path));
-            })};
-  }
+  std::vector<Transcript> runs = parse_text(text, path, std::bind_front(parse_own_runs, path));
+  if (!runs.empty()) return {.timed = std::move(runs)};
   const scenario::Scenario scenario = scenario::load_for_serving(text, path);
   if (scenario.script) return {.timed = {make_script_transcript(scenario, path)}};
   if (const Words ignored = scenario::list_unmodelled(scenario); !ignored.empty()) {

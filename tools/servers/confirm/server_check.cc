@@ -13,6 +13,7 @@
 #include "sim/trace/trace_keywords.h"
 #include "tools/check/answer/check_answer.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/saved/trace_file.h"
 #include "tools/servers/campaign/failure.h"
 #include "tools/servers/confirm/counterexample.h"
 #include "tools/servers/replay/probes.h"
@@ -169,10 +170,10 @@ ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options
   if (trace.driver == sim::kServerDriver) {
     campaign.runs = 1;
     campaign.seed = trace.seed.value_or(campaign.seed);
-    for (const auto& [name, value] : trace.settings) {
-      if (name == "severity" && !campaign.fail_on) campaign.fail_on = sim::parse_severity(value);
-    }
-    return run_randomly(scenario::load_text(trace.scenario_text, path), options, context);
+    if (!campaign.fail_on)
+      campaign.fail_on = sim::parse_severity(trace.find_setting("severity").value_or(""));
+    return run_randomly(scenario::load_text(trace.scenario_text, path, trace.defaults), options,
+                        context);
   }
   const CheckTarget target = load_trace_target(trace, SearchKind::full);
   const sim::BudgetScope scope(options.search.budget);
@@ -385,12 +386,12 @@ timed::Backend make_server_backend(const cluster::ServerBinaries& binaries) {
     const auto servers = std::make_shared<cluster::ProcessCluster>(
         scenario::state_sync_delay(scenario),
         cluster::ProcessClusterOptions{.binaries = binaries, .simulation = {.seed = seed}});
-    return
-        [servers, timing = scenario.timing, seed, saved = servers->save()]() -> cluster::Cluster& {
-          servers->restore(*saved);
-          servers->begin_timed_run(timing, seed);
-          return *servers;
-        };
+    return [servers, timing = scenario.timing, seed,
+            saved = servers->save()](sim::Draws*) -> cluster::Cluster& {
+      servers->restore(*saved);
+      servers->begin_timed_run(timing, seed);
+      return *servers;
+    };
   };
   return {start, binaries.at("").description(),
           [](run::RunContext& context) { return std::make_unique<ServerObserver>(context); }};

@@ -3,14 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "sim/time/time_text.h"
 #include "tools/servers/serve/control.h"
 
 namespace slotlab::serve {
@@ -22,11 +19,9 @@ constexpr const char* kClock = "clock";
 constexpr const char* kStartTimes = "start-times";
 constexpr const char* kServers = "servers";
 
-std::string find_setting(const sim::Trace& trace, const std::string& name,
-                         const std::string& path) {
-  for (const auto& [key, value] : trace.settings) {
-    if (key == name) return value;
-  }
+std::string require_setting(const sim::Trace& trace, const std::string& name,
+                            const std::string& path) {
+  if (const auto value = trace.find_setting(name)) return *value;
   throw InputError(fmt::format("{}: expected the line 'setting {}: ...'", path, name));
 }
 
@@ -42,7 +37,7 @@ std::string describe_backend(const cluster::ServerBinaries& binaries) {
 std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
                                                    const std::string& path) {
   constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;  // plausibility bounds
-  const std::string text = find_setting(trace, kStartTimes, path);
+  const std::string text = require_setting(trace, kStartTimes, path);
   std::vector<std::uint64_t> times;
   for (const std::string_view token : split_whitespace(text)) {
     times.push_back(read_number<std::uint64_t>(token).value_or(0));
@@ -55,21 +50,21 @@ std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
 
 ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path,
                                          const cluster::ServerBinaries& binaries) {
-  const std::string recorded = find_setting(trace, kServers, path);
+  const std::string recorded = require_setting(trace, kServers, path);
   if (recorded != describe_backend(binaries)) {
     throw InputError(fmt::format(
         "{}: the session ran on {}, not on {}; use the same --server options as for 'serve'", path,
         printable(recorded), describe_backend(binaries)));
   }
-  ClusterServerOptions options{
-      .scenario = prepare_for_serving(scenario::load_for_serving(trace.scenario_text, path)),
-      .dialect = find_setting(trace, kDialect, path),
-      .seed = trace.seed.value_or(1),
-      .record = true,
-      .manual_clock = find_setting(trace, kClock, path) == "manual",
-      .wall_clock = make_recorded_clock(trace, path),
-      .binaries = binaries};
-  const std::string ports = find_setting(trace, kPorts, path);
+  ClusterServerOptions options{.scenario = prepare_for_serving(scenario::load_for_serving(
+                                   trace.scenario_text, path, trace.defaults)),
+                               .dialect = require_setting(trace, kDialect, path),
+                               .seed = trace.seed.value_or(1),
+                               .record = true,
+                               .manual_clock = require_setting(trace, kClock, path) == "manual",
+                               .wall_clock = make_recorded_clock(trace, path),
+                               .binaries = binaries};
+  const std::string ports = require_setting(trace, kPorts, path);
   for (const std::string_view token : split(ports, ' ')) {
     const auto port = read_number<std::uint16_t>(token);
     if (port) options.ports.push_back(*port);
@@ -94,11 +89,6 @@ void replay_client_input(ClusterServer& server, const sim::EventId& event) {
   } else if (event.kind == sim::EventKind::command) {
     if (!event.args.empty() && server.is_ready(*client)) server.submit(*client, event.args);
   }
-}
-
-std::string format_session_event(const std::vector<sim::TraceEvent>& events, std::size_t number) {
-  if (number >= events.size()) return "end of session";
-  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].text());
 }
 
 }  // namespace
@@ -126,8 +116,13 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   return trace;
 }
 
-std::optional<SessionMismatch> replay_session(const sim::Trace& trace, const std::string& path,
-                                              const cluster::ServerBinaries& binaries) {
+std::string find_session_servers(const sim::Trace& trace) {
+  const std::string servers = trace.find_setting(kServers).value_or("");
+  return servers == describe_backend({}) ? "" : servers;
+}
+
+std::optional<sim::TraceDifference> replay_session(const sim::Trace& trace, const std::string& path,
+                                                   const cluster::ServerBinaries& binaries) {
   Transport transport;  // It discards all output. The recorded events are compared instead.
   ClusterServer server(make_replay_options(trace, path, binaries), transport);
   for (const sim::TraceEvent& event : trace.events) {
@@ -141,13 +136,7 @@ std::optional<SessionMismatch> replay_session(const sim::Trace& trace, const std
       replay_client_input(server, event.id);
     }
   }
-  const std::vector<sim::TraceEvent>& replayed = server.session();
-  const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
-  if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
-  const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());
-  return SessionMismatch{.event = number,
-                         .saved = format_session_event(trace.events, number),
-                         .replayed = format_session_event(replayed, number)};
+  return sim::find_difference(trace.events, server.session());
 }
 
 }  // namespace slotlab::serve

@@ -14,16 +14,13 @@ namespace slotlab::serve {
 // `text` is the content of the scenario file. REQUIRES: the session was recorded.
 sim::Trace make_session_trace(const ClusterServer& server, const std::string& text);
 
-// The first event at which a replay diverges from the saved session.
-struct SessionMismatch {
-  std::size_t event = 0;        // 0-based index in the trace
-  std::string saved, replayed;  // "end of session" if that side has no such event
-};
+// Returns the binaries on which the session ran, or "" for the model.
+std::string find_session_servers(const sim::Trace& trace);
 
 // Replays a session and compares its events with the trace. Returns nullopt if they are equal.
 // ERRORS: throws InputError, naming `path`, if settings or timestamps are missing, or if
 // `binaries` are not the versions of the session.
-std::optional<SessionMismatch> replay_session(const sim::Trace& trace, const std::string& path,
-                                              const cluster::ServerBinaries& binaries = {});
+std::optional<sim::TraceDifference> replay_session(const sim::Trace& trace, const std::string& path,
+                                                   const cluster::ServerBinaries& binaries = {});
 
 }  // namespace slotlab::serve

@@ -31,7 +31,7 @@ using crash_points::kFaultsPerMethod, crash_points::kMethods;
 std::vector<std::string> make_check_command(const CheckArguments& check, const Variation& fault) {
   if (check.needs_file) return {};
   std::vector<std::string> parts = {"slotlab check"};
-  if (check.file) parts.push_back(shell_quote(*check.file));
+  if (check.file) parts.push_back(quote_path(*check.file));
   const auto add = [&](const char* flag, const auto& value) {
     if (value) parts.push_back(fmt::format("{} {}", flag, shell_quote(fmt::format("{}", *value))));
   };
@@ -43,7 +43,7 @@ std::vector<std::string> make_check_command(const CheckArguments& check, const V
   add("--dialect", check.dialect);
   if (check.variation.atomic) parts.emplace_back("--atomic");
   add("--order", check.variation.order);
-  if (check.variation.nodes) add("--nodes", &check.variation.nodes->file);
+  if (check.variation.nodes) parts.push_back("--nodes " + quote_path(check.variation.nodes->file));
   if (check.variation.shard) add("--shard", &*check.variation.shard);
   add("--masters", check.variation.masters);
   add("--replicas", check.variation.replicas);

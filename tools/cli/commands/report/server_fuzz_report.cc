@@ -17,6 +17,7 @@
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/cli/commands/report/trace_report.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -34,24 +35,12 @@ std::string format_occurrences(const run::Occurrences& occurrences) {
                      occurrences.runs > 1 ? " and others" : "");
 }
 
-std::string format_server_events(const sim::Trace& trace, std::size_t max_count) {
-  const std::size_t first = trace.events.size() - std::min(trace.events.size(), max_count);
-  std::string text =
-      first == 0 ? "" : fmt::format("  ({})\n", format_count(first, "earlier event"));
-  for (std::size_t i = first; i < trace.events.size(); ++i) {
-    const sim::TraceEvent& event = trace.events[i];
-    const std::string time = event.at ? fmt::format("{:>14}", sim::to_text(*event.at)) : "";
-    text += fmt::format("{:>4}{}  {}\n", i + 1, time, printable(event.text()));
-  }
-  return text;
-}
-
 // Formats what leads to the violation: a script, which is shorter, or else the end of the run.
 std::string format_trigger(const run::ShrunkFailure& finding) {
   const scenario::Scenario& scenario = finding.scenario;
   const bool has_only_script =
       scenario.operators.empty() && scenario.faults.empty() && scenario.clients.sessions.empty();
-  if (!has_only_script) return format_server_events(finding.trace, kMaxReportedServerEvents);
+  if (!has_only_script) return format_trace_events(finding.trace, kMaxReportedServerEvents);
   std::string text;
   std::size_t number = 0;
   for (scenario::Step step : scenario::script_steps(scenario)) {
@@ -96,10 +85,6 @@ Json occurrences_to_json(const run::Signature& signature, const run::Occurrences
           {"runs", occurrences.runs},    {"seed", occurrences.seed}};
 }
 
-Json server_event_to_json(const sim::TraceEvent& event) {
-  return {{"at_us", event.at.value_or(sim::Instant{}).us}, {"text", event.text()}};
-}
-
 ReportedFinding report_server_finding(const run::ShrunkFailure& finding,
                                       const FindingCommands& commands) {
   ReportedFinding reported{.property = finding.signature.check,
@@ -114,7 +99,7 @@ ReportedFinding report_server_finding(const run::ShrunkFailure& finding,
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
-  json["events"] = map_to_vector(finding.trace.events, server_event_to_json);
+  json["events"] = trace_events_to_json(finding.trace);
   return reported;
 }
 
@@ -134,16 +119,6 @@ Json server_campaign_to_json(const run::CampaignResult& result) {
         format_with_excuse(result.tolerated_outcomes.at(signature));
   }
   return json;
-}
-
-std::string find_trace_setting(const sim::Trace& trace, const std::string& name,
-                               const char* fallback = "unknown") {
-  const auto* found = find_first_if(trace.settings, [&](auto& each) { return each.first == name; });
-  return found ? printable(found->second) : fallback;
-}
-
-std::string make_reproduce_command(const std::string& path) {
-  return "slotlab check " + shell_quote(path) + " --server SERVER";
 }
 
 }  // namespace
@@ -237,58 +212,6 @@ CommandReport make_campaign_report(const run::CampaignResult& result,
                   {.dialect = result.server,
                    .summary = join(clauses, " "),
                    .note = scope + format_campaign_details(result)});
-  return report;
-}
-
-std::string format_server_trace(const sim::Trace& trace, const std::string& path) {
-  const auto setting = [&](const char* name) { return find_trace_setting(trace, name); };
-  std::string text = "Recorded run on " + setting("server") + "\n\n";
-  text += red("VIOLATED") + ": " + printable(trace.property) + "\n\n";
-  text += format_server_events(trace, /*max_count=*/SIZE_MAX) + "\n";
-  text += wrap_text("Severity:   ", setting("severity") + ": " + setting("outcome"));
-  text += wrap_text("Cause:      ", setting("cause"));
-  text += "Logs:       in the .log files beside this trace\n";
-  return text + "Reproduce:  " + make_reproduce_command(path) + "\n";
-}
-
-Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
-  Json json{{"format", "slotlab-show-server/1"}, {"property", trace.property}};
-  for (const char* name : {"server", "severity", "outcome", "cause"}) {
-    json[name] = find_trace_setting(trace, name);
-  }
-  json["reproduce"] = make_reproduce_command(path);
-  json["events"] = map_to_vector(trace.events, server_event_to_json);
-  return json;
-}
-
-CommandReport make_timed_run_report(const sim::Trace& trace) {
-  const auto setting = [&](const char* name) { return find_trace_setting(trace, name, ""); };
-  CommandReport report{.format = "slotlab-show-timed/1", .status = AnalysisStatus::passed};
-  std::vector<std::string> clauses = {fmt::format("This is the timed run with --seed {} on {}.",
-                                                  trace.seed.value_or(0), setting("backend"))};
-  if (!setting("cause").empty()) clauses.push_back(setting("cause"));
-  if (!setting("unchecked").empty()) {
-    report.status = AnalysisStatus::inconclusive;
-    clauses.insert(clauses.begin(),
-                   make_sentence(report.unchecked.emplace_back(setting("unchecked"))));
-  }
-  if (!trace.property.empty()) {
-    report.status = AnalysisStatus::failed;
-    report.findings = {{.property = trace.property,
-                        .outcome = setting("outcome"),
-                        .cause = setting("cause"),
-                        .seed = trace.seed}};
-  }
-  if (!setting("outcome").empty())
-    clauses.insert(clauses.begin(), make_sentence(setting("outcome")));
-  report.text = report.status == AnalysisStatus::passed && !setting("answer").empty()
-                    ? format_banner(yellow(setting("answer")), join(clauses, "\n"))
-                    : format_sample_banner(report.status, {}, clauses);
-  report.text += "\n" + format_server_events(trace, /*max_count=*/SIZE_MAX);
-  for (const char* name : {"dialect", "backend", "outcome"})
-    report.details[name] = text_or_null(setting(name));
-  report.details["seed"] = value_or_null(trace.seed);
-  report.details["events"] = map_to_vector(trace.events, server_event_to_json);
   return report;
 }
 

@@ -31,10 +31,4 @@ std::string format_campaign_details(const run::CampaignResult& result);
 // Returns a phrase such as "50 runs with random timing on Redis 8.8.0".
 std::string describe_campaign(const run::CampaignResult& result);
 
-// Format a trace whose driver is kServerDriver, as it was recorded.
-std::string format_server_trace(const sim::Trace& trace, const std::string& path);
-Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
-
-CommandReport make_timed_run_report(const sim::Trace& trace);  // for a result of make_timed_trace()
-
 }  // namespace slotlab::cli

@@ -158,7 +158,7 @@ std::vector<FindingCommands> list_finding_commands(const ServerAnswer& answer) {
     if (is_trace) return FindingCommands{parts.check_command};
     return FindingCommands{
         fmt::format("{} --seed {} --runs 1", parts.check_command, each.occurrences.seed),
-        parts.trace.empty() ? "" : "slotlab show " + shell_quote(parts.trace)};
+        parts.trace.empty() ? "" : "slotlab show " + quote_path(parts.trace)};
   });
 }
 

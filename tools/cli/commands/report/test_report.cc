@@ -589,7 +589,7 @@ ReportedFinding report_test_finding(const ToolTestOptions& options, const TestAn
 }  // namespace
 
 std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run) {
-  std::string text = "slotlab test " + shell_quote(options.scenario.file);
+  std::string text = "slotlab test " + quote_path(options.scenario.file);
   text += format_test_options(options) + " " + format_run_selection(run);
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);

@@ -12,6 +12,7 @@
 #include "tools/check/answer/need_text.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/counterexample/violation.h"
+#include "tools/check/saved/migration.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/question_text.h"
 #include "tools/cli/report/report.h"
@@ -57,6 +58,8 @@ Json list_page_findings() {
 
 Json make_page_catalog(bool has_engine) {
   Json data;
+  data["version"] = SLOTLAB_VERSION;
+  data["unrecorded_defaults"] = get_unrecorded_defaults();
   data["dialects"] = protocol::dialect_names();
   data["commands"] = scenario::list_redis_commands();
   for (const scenario::StepHelp& control : scenario::list_step_words(scenario::kInSession)) {
@@ -65,7 +68,8 @@ Json make_page_catalog(bool has_engine) {
   data["levels"] = data["findings"] = Json::array();
   if (!has_engine) return data;  // Such a page can only replay its own run.
   for (const std::string_view text : level_files()) {
-    data["levels"].push_back({{"title", learn::parse_level(text, "level").title}, {"text", text}});
+    const learn::Level level = learn::parse_level(text, "level");
+    data["levels"].push_back({{"name", level.name}, {"title", level.title}, {"text", text}});
   }
   data["findings"] = list_page_findings();
   return data;
@@ -79,6 +83,7 @@ Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run)
                {"name", target.name},
                {"scenario", target.scenario_text},
                {"dialect", target.dialect},
+               {"defaults", run.trace.defaults},
                {"lines", data["run"]["lines"]}};
   data["opened"] = PageApi().dispatch(request);  // lets the page replay without an engine
   if (data["opened"].contains("stopped")) {      // the first line that failed, with its error

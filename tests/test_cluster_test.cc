@@ -69,7 +69,7 @@ TEST_P(Fixture, FailsAtAnImpossibleStepUnlessItIsOptional) {
   }
   cluster.run("crash A forever");
   EXPECT_THAT([&] { cluster.run("restart A"); }, fails_with("A is permanently down"));
-  EXPECT_THAT([&] { cluster.run("kill B"); }, fails_with("did you mean 'crash'?"));
+  EXPECT_THAT([&] { cluster.run("crsh B"); }, fails_with("did you mean 'crash'?"));
   EXPECT_THAT([&] { cluster.run("GET k"); }, fails_with("'A> GET k'"));
   EXPECT_THAT([&] { cluster.run("deliver A B"); }, fails_with("available only in"));
   EXPECT_THAT([&] { cluster.claimants(16384); }, fails_with("is not a slot"));

@@ -194,7 +194,7 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
   if (const auto binary = map.find("binary")) node.binary = read_binary_name(*binary);
   if (const auto dialect = map.find("dialect")) node.dialect = read_dialect(*dialect);
-  if (const auto flag = map.find("upgrade")) {
+  if (const auto flag = map.find("upgrade", node.upgrade ? "true" : "false")) {
     node.upgrade = flag->flag();
     if (node.upgrade && node.dialect.value.empty() && node.binary.value.empty()) {
       flag->fail("'upgrade' needs the 'dialect' or 'binary' that the node runs before it");

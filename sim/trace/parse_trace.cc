@@ -28,6 +28,7 @@ class Parser {
     read_events();
     if (current_ == kDrawsLine) read_draws();
     trace_.scenario_text = std::string(rest_);
+    trace_.is_edited = !scenario_checksum_;
     verify();
     return std::move(trace_);
   }

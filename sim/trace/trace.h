@@ -48,6 +48,7 @@ struct Trace {
   std::optional<std::size_t> cycle_start;
   Draws draws;                // of a timed run; a name has no colon
   std::string scenario_text;  // the whole scenario file; parse_trace() decodes it like all text
+  bool is_edited = false;     // parse_trace() has found no hash of the scenario
   bool operator==(const Trace&) const = default;
 
   std::optional<std::string> find_setting(std::string_view name) const;

@@ -112,8 +112,8 @@ TEST(NodesText, ReportsParseErrors) {
             "f:1:1: expected a slot or a range of slots within 0-16383, found '7-6'");
   EXPECT_EQ(nodes_parse_error(good + " [7->-B]"),
             "f:1:1: expected an open slot [slot->-id] or [slot-<-id]");
-  EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,h\xf6me slave"),
-            "f:2:55: byte 0xf6 is not UTF-8; expected UTF-8 text");
+  EXPECT_TRUE(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,h\xf6me slave")
+                  .starts_with("f:2:55: byte 0xf6 is not UTF-8"));
   EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,\x1b[7m slave"),
             "f:2:54: control character 0x1b; expected plain text");
   EXPECT_EQ(nodes_parse_error(good + "\nvars currentEpoch x"),

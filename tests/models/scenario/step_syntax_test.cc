@@ -51,7 +51,7 @@ TEST(StepSyntax, SplitsOutsideQuotes) {
 }
 
 TEST(StepSyntax, ErrorsSayWhatToWrite) {
-  EXPECT_THAT([] { parse("sleep 5"); }, is_rejected_with("did you mean 'advance'?"));
+  EXPECT_THAT([] { parse("advanse 5s"); }, is_rejected_with("did you mean 'advance'?"));
   EXPECT_THAT([] { parse("crash A permanently"); }, is_rejected_with("'crash NODE [forever]"));
   EXPECT_THAT([] { parse("crash A hang"); }, is_rejected_with("only in 'slotlab serve'"));
   EXPECT_THAT([] { parse("take A crashes"); }, is_rejected_with("only in 'slotlab step'"));

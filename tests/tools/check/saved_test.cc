@@ -73,7 +73,7 @@ RC_GTEST_PROP(SavedFiles, HaveTheSameValuesWhenTheyAreRead, ()) {
   RC_ASSERT(scenario::load_text(text, "written") == scenario);
 
   learn::Session session({.name = generate_awkward_text(), .text = text});
-  session.execute(session.parse("advance 2s"));
+  session.execute(session.parse("step of first"));
   const sim::Trace written = session.export_trace();
   const sim::Trace read = parse_trace_file(format_trace_file(written), "written.trace");
   RC_ASSERT(read.scenario_path == written.scenario_path);

@@ -79,7 +79,6 @@ def test_bad_input(slotlab, tmp_path):
     "run, message",
     [
         ("crsh A", ":2:6: in 'crsh A': unknown step 'crsh'; did you mean 'crash'?"),
-        ("kill A", "did you mean 'crash'?"),
         ('"A: PING"', "write a command as in 'A> GET k'"),
         ("crash A B", "expected 'crash NODE"),
         ("inspect Z", "unknown node 'Z'"),

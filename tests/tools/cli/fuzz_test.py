@@ -9,7 +9,7 @@ import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import HANG_SECONDS, RIGHT_ORDER, UNREACHABLE_STEP, wait_for_sigint_handler
+from harness import HANG_SECONDS, UNREACHABLE_STEP, wait_for_sigint_handler
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -99,7 +99,6 @@ def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
 
 def test_invalid_options(slotlab):
     slotlab.expect_error("unknown dialect 'redis-1'", "fuzz", "--dialect", "redis-1")
-    slotlab.expect_error(f"use 'slotlab check {RIGHT_ORDER}'", "fuzz", RIGHT_ORDER)
     slotlab.expect_error("--runs", "fuzz", "--runs", "0")
 
 

@@ -97,7 +97,7 @@ def test_a_released_scenario_opens(slotlab, name):
 def test_released_files_run_on_a_binary(slotlab):
     server, directory = install_server("redis-8.8.0"), RELEASED / "822612aa"
     timed = directory / "timed-on-a-binary.trace"
-    slotlab.expect(3, "only with --server", "show", timed)
+    slotlab.expect(3, "needs --server", "show", timed)
     slotlab.expect(1, "unreadable", "show", timed, "--server", server)
     for name in (*list_released("binaries.trace"), "822612aa/script.yaml"):
         slotlab.expect(1, "slot 7 has no owner", "check", RELEASED / name, "--server", server)

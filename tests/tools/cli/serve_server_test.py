@@ -86,7 +86,7 @@ def test_commands_without_a_reply(cluster, connect):
 
 def test_resp3_pushes_and_attributes_are_not_replies(cluster, connect):
     connection = connect("A")
-    cluster.next("A", "SUBSCRIBE", "delay", "10ms")
+    cluster.intercept("A", "SUBSCRIBE", "delay", "10ms")
     connection.socket.sendall(
         b"HELLO 3\r\nSUBSCRIBE a b\r\nPUBLISH a x\r\nDEBUG PROTOCOL attrib\r\nQUIT\r\n"
     )

@@ -256,21 +256,21 @@ def reopen(connection):
 
 def test_injected_replies(cluster, connect):
     connection = connect("A")
-    cluster.next("A", "GET", "reply", "-MOVED 7 127.0.0.1:1", "times", 2)
+    cluster.intercept("A", "GET", "reply", "-MOVED 7 127.0.0.1:1", "times", 2)
     assert [connection.call("GET", "{b}1") for _ in range(3)] == ["-MOVED 7 127.0.0.1:1"] * 2 + [
         None
     ]
     assert [item["injected"] for item in cluster.log("A")] == [True, True, False]
-    cluster.next("A", "*", "delay", "150ms")
+    cluster.intercept("A", "*", "delay", "150ms")
     start = time.monotonic()
     assert connection.call("PING") == "+PONG"
     assert time.monotonic() - start > 0.14
-    cluster.next("A", "SET", "drop-reply")
+    cluster.intercept("A", "SET", "drop-reply")
     with pytest.raises(ConnectionError):
         connection.call("SET", "{b}1", "v")
     connection = connect("A")
     assert connection.call("GET", "{b}1") == "v", "it was executed"
-    cluster.next("A", "GET", "truncate-reply", 5)
+    cluster.intercept("A", "GET", "truncate-reply", 5)
     connection.send("GET", "{b}1")
     assert connection.source.read() == b"$1\r\nv"
 

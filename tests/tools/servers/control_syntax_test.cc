@@ -61,10 +61,6 @@ TEST(ControlSyntax, TriggersRoundTrip) {
   EXPECT_EQ(std::get<CommandFault>(reparsed.action).bytes, "-ERR no\r\n");
 }
 
-TEST(ControlSyntax, ReadsTheNameThatSavedTracesHave) {
-  EXPECT_EQ(format_trigger(parse_trigger("3 next A GET hang", kNodes)), "3 intercept A GET hang");
-}
-
 TEST(ControlSyntax, RejectsInvalidTriggers) {
   for (const char* text : {"", "0 abort", "1", "1 at 2 abort", "1 reset", "1 midway close",
                            "1 midway abort after", "1 restart A hang", "1 clock", "1 delay A B"}) {

@@ -12,6 +12,7 @@ constexpr std::string_view kDefaultsOf822612aa =
     "cluster.keys=3 cluster.replicas=0 fault.heals=anytime fault.max=1 fault.max-delay-ms=1000 "
     "fault.power-loss=false fault.restart=anytime fault.symmetric=true network.heartbeats=merged "
     "network.max-heartbeats-in-flight=1 network.streams=2 node.joined=true node.no-failover=false "
+    "node.upgrade=false "
     "operator.may-abort=false operator.on-error=stop operator.on-no-reply=wait "
     "operator.replace=false operator.retries=3 operator.search-multiple-owners=false "
     "operator.threshold=2 operator.use-empty-masters=false operator.with-unreachable-masters=false "
@@ -31,9 +32,11 @@ constexpr std::string_view kDefaultsOf822612aa =
 constexpr std::string_view kDifferencesOf106042ba = " network.streams=1";
 
 // Returns the number of events that the model can follow.
-std::size_t count_followed_events(const sim::Trace& trace) {
+std::size_t count_followed_events(const sim::Trace& trace) try {
   const CheckTarget target = load_trace_target(trace, SearchKind::full);
   return follow_trace(*target.space, trace).run.actions.size();
+} catch (const InputError&) {
+  return 0;
 }
 
 }  // namespace
@@ -47,8 +50,9 @@ sim::Trace migrate_trace(sim::Trace trace) {
   trace.defaults = kDefaultsOf822612aa;
   for (sim::TraceEvent& event : trace.events) {
     std::vector<std::string>& words = event.id.args;
-    const bool is_control = event.id.kind == sim::EventKind::control;
-    if (is_control && words.size() > 1 && words[0] == "next") words[0] = "intercept";
+    if (event.id.kind != sim::EventKind::control || words.size() < 2) continue;
+    const auto end = words[0] == "at" ? words.end() : words.begin() + 1;
+    if (const auto word = std::find(words.begin(), end, "next"); word != end) *word = "intercept";
   }
   const bool is_replayed_by_event = trace.driver != sim::kSessionDriver &&
                                     trace.driver != sim::kServerDriver &&

@@ -10,7 +10,7 @@ namespace slotlab {
 // Returns the defaults of commit 822612aa, in the form of scenario::list_defaults().
 std::string_view get_unrecorded_defaults();
 
-// Returns the trace in the present format. ERRORS: throws InputError if its scenario is invalid.
+// Returns the trace in the present format.
 sim::Trace migrate_trace(sim::Trace trace);
 
 }  // namespace slotlab

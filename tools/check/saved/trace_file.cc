@@ -9,19 +9,19 @@
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_text.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/saved/migration.h"
 
 namespace slotlab {
 namespace {
 
+// A scenario that cannot be loaded has none, and nor has a textbook model. A replay says why.
 std::string list_trace_defaults(const sim::Trace& trace, std::string_view recorded) try {
-  if (is_textbook(trace.scenario_path)) return {};
   return scenario::list_defaults(trace.scenario_text, trace.scenario_path, recorded);
-} catch (const InputError& error) {
-  throw locate_in_trace(error);
+} catch (const InputError&) {
+  return {};
 }
 
 }  // namespace

@@ -17,10 +17,9 @@ sim::Trace read_trace_file(const std::string& path);
 sim::Trace parse_trace_file(std::string_view bytes, const std::string& path);
 
 // Returns the file for `trace`, with the version of this program and all defaults in force.
-// ERRORS: throws InputError if its scenario could not be read again.
 std::string format_trace_file(sim::Trace trace);
 // Writes it atomically; on failure an existing file is unchanged.
-// ERRORS: also throws InputError on an I/O error, or if the file would exceed kMaxTraceBytes.
+// ERRORS: throws InputError on an I/O error, or if the file would exceed kMaxTraceBytes.
 void write_trace_file(const sim::Trace& trace, const std::string& path);
 
 // Returns those defaults of the trace that this version does not have, or "".

@@ -147,6 +147,10 @@ ExitStatus show_report(const CommandReport& report, const ShowOptions& options) 
   return to_exit_status(report.status);
 }
 
+std::string describe_missing_server(const std::string& server) {
+  return fmt::format("it was made on {}, so it needs --server PATH", server);
+}
+
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
 ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   if (options.format != "text" || options.json || options.trace || options.property) {
@@ -155,7 +159,7 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   }
   if (const std::string servers = serve::find_session_servers(trace);
       !servers.empty() && options.servers.empty())
-    return show_report(make_missing_server_report(trace, servers), options);
+    return show_report(make_unreplayed_report(trace, describe_missing_server(servers)), options);
   if (const auto difference =
           serve::replay_session(trace, options.file, load_servers(options.servers)))
     return show_report(make_changed_run_report(trace, options.file, *difference), options);
@@ -199,7 +203,7 @@ ExitStatus show_saved_timed_run(const sim::Trace& saved, const ShowOptions& opti
   if (server.empty() && !options.servers.empty())
     throw InputError("show: this timed run was made on the model; omit --server");
   if (!server.empty() && options.servers.empty())
-    return show_report(make_missing_server_report(saved, server), options);
+    return show_report(make_unreplayed_report(saved, describe_missing_server(server)), options);
   const auto servers = server.empty() ? nullptr : load_checked_servers({options.servers});
   const auto [replayed, difference] =
       replay_timed_trace(saved, servers ? servers->make_backend() : timed::make_model_backend());
@@ -255,7 +259,13 @@ ExitStatus show_trace(const sim::Trace& saved, const ShowOptions& options) {
   if (saved.driver == sim::kTimedRunDriver) return show_saved_timed_run(saved, options);
   reject_servers(options);
   if (saved.driver == sim::kServerDriver) return show_server_run(saved, options);
-  const CheckTarget target = load_trace_target(saved, SearchKind::exact);
+  CheckTarget target;
+  try {
+    target = load_trace_target(saved, SearchKind::exact);
+  } catch (const InputError& error) {
+    if (saved.is_edited) throw;
+    return show_report(make_unreplayed_report(saved, error.what()), options);
+  }
   if (const auto difference = follow_trace(*target.full_space(), saved).difference)
     return show_report(make_changed_run_report(saved, options.file, *difference), options);
   return show_model_run(

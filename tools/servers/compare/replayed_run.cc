@@ -11,6 +11,7 @@
 #include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/build.h"
+#include "models/scenario/ranges.h"
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/parallel/budget.h"
@@ -247,7 +248,14 @@ std::vector<std::size_t> ReplayedRun::list_commands_without_effect() const {
 
 std::string ReplayedRun::format_trace() const {
   if (scenario_.checks.empty()) return {};  // a script has no check, which `check` requires
-  sim::Trace trace = make_trace(make_target(scenario_, dialect, SearchKind::full), "random");
+  scenario::Scenario saved = scenario_;
+  std::set<std::string> labels;  // A file needs different ones for all its operators.
+  for (scenario::OperatorSpec& op : saved.operators) {
+    for (oper::PlanStep& step : op.steps) {
+      if (!labels.insert(step.label.value).second) scenario::qualify_label(step, op.name.value);
+    }
+  }
+  sim::Trace trace = make_trace(make_target(saved, dialect, SearchKind::full), "random");
   sim::World world(system_);
   for (const sim::RunStep& step : sim::execute_actions(world, actions_)) {
     trace.events.push_back(sim::make_trace_event(step.event.label));

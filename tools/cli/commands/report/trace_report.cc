@@ -56,12 +56,12 @@ std::string format_alternatives_to_event(const std::vector<sim::TraceEvent>& ins
 
 // The text has everything but the events.
 CommandReport make_recorded_report(const sim::Trace& trace, const std::string& reason,
-                                   const std::string& advice) {
+                                   const std::string& advice = "") {
   CommandReport report{.format = "slotlab-show-recorded/1", .unchecked = {reason}};
   const std::string writer = trace.writer.empty() ? "an unknown version" : printable(trace.writer);
   report.text = format_sample_banner(report.status, {},
                                      {make_sentence(reason),
-                                      "It is shown as " + writer + " recorded it. " + advice}) +
+                                      "It is shown as " + writer + " recorded it." + advice}) +
                 "\n";
   report.text += format_answer_line("Violated", printable(trace.property));
   report.text += format_answer_line("Ended in", find_trace_setting(trace, "outcome", ""));
@@ -152,7 +152,7 @@ CommandReport make_changed_run_report(const sim::Trace& trace, const std::string
                            printable(locate_trace_event(path, trace.events[event])));
   CommandReport report = make_recorded_report(
       trace, "the run has changed: the replay first differs from the trace " + place,
-      "If the change is intended, record it again.");
+      " If the change is intended, record it again.");
   const std::size_t marked = std::min(event + 1, count);
   report.text +=
       format_events_between(trace, 0, marked) + format_alternatives_to_event(instead, is_end);
@@ -163,9 +163,9 @@ CommandReport make_changed_run_report(const sim::Trace& trace, const std::string
   return report;
 }
 
-CommandReport make_missing_server_report(const sim::Trace& trace, const std::string& server) {
-  CommandReport report = make_recorded_report(trace, "the run was made on " + printable(server),
-                                              "It is replayed only with --server PATH.");
+CommandReport make_unreplayed_report(const sim::Trace& trace, const std::string& reason) {
+  CommandReport report =
+      make_recorded_report(trace, "the run is not replayed: " + printable(reason));
   report.text += format_trace_events(trace);
   return report;
 }

@@ -22,6 +22,6 @@ CommandReport make_timed_run_report(const sim::Trace& trace);  // for a result o
 // These two are inconclusive, and have the trace as it was recorded.
 CommandReport make_changed_run_report(const sim::Trace& trace, const std::string& path,
                                       const sim::TraceDifference& difference);
-CommandReport make_missing_server_report(const sim::Trace& trace, const std::string& server);
+CommandReport make_unreplayed_report(const sim::Trace& trace, const std::string& reason);
 
 }  // namespace slotlab::cli

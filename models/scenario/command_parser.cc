@@ -57,6 +57,7 @@ class CommandParser {
     out_.command_text = {.value = value.text(), .at = value.at()};
     for (CommandToken& token : tokens_) {
       // A script expands placeholders such as <A.id> when it sends the command.
+      if (allows_unknown && !token.verbatim) check_placeholders(value, token.text, nodes);
       if (allows_unknown && token.text.starts_with('<') && token.text.ends_with('>')) {
         token.verbatim = true;
       }
@@ -85,8 +86,12 @@ class CommandParser {
  private:
   // A server would get this text as it is, and two builds would agree in their errors.
   void reject_transcript_notation(const std::string& text) const {
-    for (const std::string& node : text.starts_with('%') ? nodes_ : std::vector<std::string>()) {
-      if (text.find("%" + node + ".ip") != 0 && text.find("%" + node + ".port") != 0) continue;
+    if (!text.starts_with('%') && !text.starts_with('@')) return;
+    for (const std::string& node : nodes_) {
+      if (text == "@" + node)
+        value_.fail(fmt::format("{} is no placeholder; write <{}.id>", quote_input(text), node));
+      if (!text.starts_with("%" + node + ".ip") && !text.starts_with("%" + node + ".port"))
+        continue;
       value_.fail(fmt::format("{0} is no placeholder; write <{1}.host> or <{1}.port>",
                               quote_input(text), node));
     }
@@ -243,6 +248,23 @@ class CommandParser {
 };
 
 }  // namespace
+
+void check_placeholders(const Value& value, std::string_view text,
+                        const std::vector<std::string>& nodes) {
+  for (const std::string_view part : split(text, '>')) {
+    const std::size_t start = part.rfind('<');
+    const std::size_t dot = part.find('.', start);
+    if (dot == part.npos || part.data() + part.size() == text.data() + text.size()) continue;
+    const std::string_view name = part.substr(start + 1, dot - start - 1);
+    const std::string_view field = part.substr(dot + 1);
+    const bool is_field = field == "id" || field == "host" || field == "port" || field == "old.id";
+    if (is_field == contains(nodes, name)) continue;
+    value.fail(
+        fmt::format("unknown placeholder {}; expected a node, then .id, .host, .port or "
+                    ".old.id",
+                    quote_input(std::string(part.substr(start)) + ">")));
+  }
+}
 
 oper::PlanCommand parse_command(const Value& value, const std::vector<std::string>& nodes,
                                 bool allows_unknown) {

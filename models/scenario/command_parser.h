@@ -16,6 +16,11 @@ namespace slotlab::scenario {
 oper::PlanCommand parse_command(const Value& value, const std::vector<std::string>& nodes,
                                 bool allows_unknown = false);
 
+// A misspelt placeholder in `text` would be sent as it is, and would satisfy any `lacks`.
+// ERRORS: throws InputError at the position of `value`.
+void check_placeholders(const Value& value, std::string_view text,
+                        const std::vector<std::string>& nodes);
+
 // Parses a slot number, 0..16383.
 // ERRORS: throws InputError at the position of `value`.
 protocol::Slot parse_slot(const Value& value, const std::string& token);

@@ -119,7 +119,11 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
                             .with_defaults("clients");
   map.read_flag("shared-connection", clients.shared_connection);
   map.read_number("max-redirects", 0, 100, clients.max_redirects);
-  map.read_number("max-moved", 0, 100, clients.max_moved);
+  if (const auto limit = map.find("max-moved", "unlimited")) {
+    limit->suggest({"unlimited"}, /*allow_others=*/false);
+    if (limit->tree().text != "unlimited")
+      clients.max_moved = static_cast<std::uint8_t>(limit->number(0, 100));
+  }
   const Value sessions = map.require("sessions");
   const MapReader by_name = sessions.open_map();
   if (by_name.size() == 0) sessions.expected("at least one session");

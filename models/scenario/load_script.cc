@@ -55,7 +55,8 @@ class ScriptStepReader {
     if (kind == "sleep") return {.after = read_script_duration(value)};
     Step step{.action = read_action(kind, value)};
     for (const char* key : {"send", "cli", "assert", "replace", "with"}) {
-      if (const auto text = map_.find(key); text && text->is_scalar()) check_placeholders(*text);
+      if (const auto text = map_.find(key); text && text->is_scalar())
+        check_placeholders(*text, text->text(), nodes_);
     }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
     map_.read_flag("background", step.background);
@@ -88,25 +89,6 @@ class ScriptStepReader {
     if (kind == "cli") return read_cli(value);
     if (kind == "workload") return read_workload(value);
     return read_fault(value);
-  }
-
-  // A misspelt placeholder would be sent as it is, and would satisfy any `lacks`.
-  void check_placeholders(const Value& value) const {
-    const std::string text = value.text();
-    for (const std::string_view part : split(text, '>')) {
-      const std::size_t start = part.rfind('<');
-      const std::size_t dot = part.find('.', start);
-      if (dot == part.npos || part.data() + part.size() == text.data() + text.size()) continue;
-      const std::string_view name = part.substr(start + 1, dot - start - 1);
-      const std::string_view field = part.substr(dot + 1);
-      const bool is_field =
-          field == "id" || field == "host" || field == "port" || field == "old.id";
-      if (is_field == contains(nodes_, name)) continue;
-      value.fail(
-          fmt::format("unknown placeholder {}; expected a node, then .id, .host, .port or "
-                      ".old.id",
-                      quote_input(std::string(part.substr(start)) + ">")));
-    }
   }
 
   std::vector<std::string> read_nodes(const Value& value) const {

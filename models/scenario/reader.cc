@@ -43,7 +43,8 @@ std::string Value::text(const std::string& expectation) const {
 std::uint64_t Value::number(std::uint64_t min, std::uint64_t max) const {
   if (schema_ != nullptr) schema_->add_number(min, max);
   const std::string expectation = fmt::format("an integer from {} to {}", min, max);
-  if (!is_scalar() || tree_->is_quoted) expected(expectation);
+  if (!is_scalar()) expected(expectation);
+  if (tree_->is_quoted) expected(expectation + " without quotes");
   const auto n = read_number<std::uint64_t>(tree_->text);
   if (!n || *n < min || *n > max) expected(expectation);
   return *n;

@@ -1,6 +1,7 @@
 // Strict parser for trace files. Any deviation from docs/reference/formats.md is an error with
 // a source location, because a misread trace would replay a different run.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 
@@ -226,11 +227,21 @@ class Parser {
 
   // The writer may have hashed a scenario with other white space at the ends of its lines.
   bool is_scenario_hash(std::uint64_t hash) const {
-    const std::string_view text = trace_.scenario_text;
+    if (hash == xxhash64(trace_.scenario_text)) return true;
     const std::size_t line_end =
         bytes_.find('\n', bytes_.find(fmt::format("\n{}", kScenarioLine)) + 1);
-    return hash == xxhash64(text) || hash == xxhash64(text.substr(0, text.size() - 1)) ||
-           hash == xxhash64(bytes_.substr(line_end + 1));
+    const std::string_view tail = bytes_.substr(line_end + 1);
+    if (hash == xxhash64(tail)) return true;
+    std::string lines(tail.substr(0, tail.find_last_not_of("\r\n") + 1));
+    std::erase(lines, '\r');
+    constexpr int kMaxFinalLineEnds = 4;
+    for (const std::string_view end : {"\n", "\r\n"}) {
+      std::string text = fmt::to_string(fmt::join(split(lines, '\n'), end));
+      for (int count = 0; count <= kMaxFinalLineEnds; ++count, text += end) {
+        if (hash == xxhash64(text)) return true;
+      }
+    }
+    return hash == xxhash64(trace_.scenario_text.substr(0, trace_.scenario_text.size() - 1));
   }
 
   void verify() const {

@@ -44,8 +44,10 @@ void fuzz_scenario(std::string_view text) {
 }
 
 void fuzz_trace(std::string_view text) {
-  const auto read = try_parse(text, [&] { return sim::parse_trace(text, kFile); });
-  if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
+  auto read = try_parse(text, [&] { return sim::parse_trace(text, kFile); });
+  if (!read) return;
+  read->is_edited = false;  // The writer adds the missing hash.
+  SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
 }
 
 void fuzz_nodes(std::string_view text) {

@@ -105,10 +105,12 @@ def test_released_files_run_on_a_binary(slotlab):
     slotlab.expect(0, "SAME", "compare", server, "--against", server, *runs)
 
 
-def test_an_address_in_the_notation_of_a_transcript_is_refused_on_a_binary(slotlab, write_file):
+@pytest.mark.parametrize("argument, hint", [
+    ("%A.port", "<A.port>"), ("@A", "<A.id>"), ("<A.ip>", ".host")])
+def test_a_wrong_placeholder_is_refused_on_a_binary(slotlab, write_file, argument, hint):
     server = install_server("redis-8.8.0")
-    path = write_file("runs: {meet: B> CLUSTER MEET 127.0.0.1 %A.port}", "old.runs")
-    slotlab.expect_error("<A.port>", "compare", server, "--against", server, "--run", path)
+    path = write_file(f"runs: {{kill: B> DEBUG CLUSTERLINK KILL ALL {argument}}}", "old.runs")
+    slotlab.expect_error(hint, "compare", server, "--against", server, "--run", path)
 
 
 def test_a_trace_keeps_the_defaults_that_it_has_recorded(slotlab, write_file, tmp_path):
@@ -149,6 +151,19 @@ def test_a_generated_timed_run_replays_without_its_seed(slotlab, tmp_path, case)
 def test_a_timed_run_that_has_changed_is_no_success(slotlab, timed_trace, pattern, replacement):
     slotlab.output("show", timed_trace, status=1)
     slotlab.expect(3, "the run has changed", "show", edit(timed_trace, pattern, replacement))
+
+
+def test_more_damage_after_the_same_events_is_a_change(slotlab, write_file, tmp_path):
+    text = CRASH.replace("replicas: 1", "keys: {7: 3, 16000: 1}").replace("crash: B", "crash: C")
+    path = tmp_path / "run.trace"
+    slotlab.output("show", write_file(text), "--seed", SEED, "--trace", path)
+    slotlab.output("show", path)
+    slotlab.expect(3, "the run has changed", "show", edit(path, "16000: 1", "16000: 500"))
+
+
+def test_step_saves_under_a_quoted_name(slotlab, tmp_path):
+    slotlab.output("step", "--do", f'SET a 1; save "{tmp_path}/my run.trace"')
+    assert list_events(tmp_path / "my run.trace")
 
 
 def test_the_missing_fault_is_the_first_difference(slotlab, write_file):

@@ -383,7 +383,8 @@ def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     assert "the same replies" in result.stdout
     assert "command 1 -> A: GET {b}1\n" in result.stdout
     changed = tmp_path / "changed.trace"
-    slotlab.expect_error("supports only", "show", path, "--trace", changed)
+    slotlab.output("show", path, "--trace", changed)
+    assert changed.read_text() == text
     changed.write_text(re.sub(r"fingerprint: .*\n", "", text).replace("-ASK 3300", "-ASK 7"))
     report = slotlab.output("show", changed, status=3)
     assert re.search(r"-ASK 7 .*\n\^\^\^\^.*\n.*-ASK 3300", report)

@@ -33,6 +33,22 @@ std::optional<sim::TraceDifference> find_difference_in_actions(const sim::Trace&
   return difference;
 }
 
+// Returns the numbers that are not 0, as in "lost-keys=3 down-slots=1".
+std::string format_damage(const Outcome& outcome) {
+  const std::pair<const char*, std::uint64_t> counts[] = {
+      {"lost-keys", outcome.count(&properties::SlotKeys::lost)},
+      {"lost-writes", outcome.count(&properties::SlotKeys::lost_writes)},
+      {"unreadable-keys", outcome.count_unreadable_keys()},
+      {"lost-slots", protocol::count_slots(outcome.lost_slots)},
+      {"unowned-slots", protocol::count_slots(outcome.unowned_slots)},
+      {"down-slots", protocol::count_slots(outcome.list_down_slots())}};
+  std::vector<std::string> parts;
+  for (const auto& [name, count] : counts) {
+    if (count > 0) parts.push_back(fmt::format("{}={}", name, count));
+  }
+  return join_with_spaces(parts);
+}
+
 }  // namespace
 
 sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun& run,
@@ -50,6 +66,7 @@ sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun&
   };
   add("backend", server.empty() ? kModelBackend + target.dialect : server);
   add("ending", outcome_name(run.outcome.kind()));
+  add("damage", format_damage(run.outcome));
   if (run.violation) {
     Finding finding = make_timed_finding(run, !trace.property.empty());
     finding.names_outcome = checks_outcome(target);
@@ -92,9 +109,11 @@ TimedReplay replay_timed_trace(const sim::Trace& saved, const timed::Backend& ba
   std::optional<sim::TraceDifference> difference;
   if (trace.property != saved.property) difference = find_difference_in_actions(saved, trace);
   if (!difference) difference = sim::find_difference(saved.events, trace.events);
-  const std::optional<std::string> ending = saved.find_setting("ending");
-  const bool ends_alike =
-      trace.property == saved.property && (!ending || ending == trace.find_setting("ending"));
+  const auto agrees = [&](const char* name) {
+    return saved.find_setting(name) == trace.find_setting(name);
+  };
+  const bool ends_alike = trace.property == saved.property &&
+                          (!saved.find_setting("ending") || (agrees("ending") && agrees("damage")));
   if (!difference && !ends_alike) difference = {saved.events.size()};
   return {std::move(trace), difference};
 }

@@ -1,5 +1,6 @@
 #include "tools/check/saved/migration.h"
 
+#include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/check/counterexample/trace_replay.h"
 
@@ -8,7 +9,7 @@ namespace {
 
 // These never change. A default that depends on the scenario is not among them.
 constexpr std::string_view kDefaultsOf822612aa =
-    "clients.max-moved=255 clients.max-redirects=2 clients.shared-connection=false "
+    "clients.max-moved=unlimited clients.max-redirects=2 clients.shared-connection=false "
     "cluster.keys=3 cluster.replicas=0 fault.heals=anytime fault.max=1 fault.max-delay-ms=1000 "
     "fault.power-loss=false fault.restart=anytime fault.symmetric=true network.heartbeats=merged "
     "network.max-heartbeats-in-flight=1 network.streams=2 node.joined=true node.no-failover=false "
@@ -16,8 +17,13 @@ constexpr std::string_view kDefaultsOf822612aa =
     "operator.may-abort=false operator.on-error=stop operator.on-no-reply=wait "
     "operator.replace=false operator.retries=3 operator.search-multiple-owners=false "
     "operator.threshold=2 operator.use-empty-masters=false operator.with-unreachable-masters=false "
+    "policy.careful.asking=true policy.careful.attempts=5 policy.careful.follows-unknown=true "
+    "policy.careful.map-on-ask=false policy.careful.map-on-moved=true "
+    "policy.careful.pipeline-asking=true policy.careful.refresh-on-moved=false "
+    "policy.careful.resends=false policy.careful.sticky=false "
     "policy.extends=careful scenario.dialect=redis-8 script.atomic=false script.background=false "
-    "script.delete=none script.last-step=6 script.on-error=stop script.power-loss=false "
+    "script.delete=none script.for=1s script.last-step=6 script.on-error=stop "
+    "script.power-loss=false "
     "servers.allow-reads-when-down=false servers.allow-replica-migration=true "
     "servers.blacklist-ttl-ms=60000 servers.max-false-suspicions=0 servers.max-migrate-timeouts=0 "
     "servers.node-timeout-ms=15000 servers.partial-resync=true servers.persist-keys=true "
@@ -51,8 +57,10 @@ sim::Trace migrate_trace(sim::Trace trace) {
   for (sim::TraceEvent& event : trace.events) {
     std::vector<std::string>& words = event.id.args;
     if (event.id.kind != sim::EventKind::control || words.size() < 2) continue;
-    const auto end = words[0] == "at" ? words.end() : words.begin() + 1;
-    if (const auto word = std::find(words.begin(), end, "next"); word != end) *word = "intercept";
+    const auto end = equals_ignore_case(words[0], "at") ? words.end() : words.begin() + 1;
+    const auto is_next = [](const std::string& word) { return equals_ignore_case(word, "next"); };
+    if (const auto word = std::find_if(words.begin(), end, is_next); word != end)
+      *word = "intercept";
   }
   const bool is_replayed_by_event = trace.driver != sim::kSessionDriver &&
                                     trace.driver != sim::kServerDriver &&

@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iomanip>
 #include <set>
+#include <sstream>
 #include <utility>
 
 #include "models/properties/membership_change.h"
@@ -160,6 +162,15 @@ std::string format_session_event(const scenario::Step& line, const steps::EventE
 }
 
 // Throws unless the words after the command's name match its usage, such as "FILE" or "[N]".
+// `text` is one word, or is in quotes.
+std::string read_path(const std::string& text) {
+  std::istringstream in(text);
+  std::string path, rest;
+  in >> std::quoted(path, text.starts_with('\'') ? '\'' : '"') >> rest;
+  if (!rest.empty()) throw InputError("expected 'save FILE'; quote a name that has a space");
+  return path;
+}
+
 void validate_repl_arguments(const ReplCommand& command,
                              const std::vector<std::string_view>& words) {
   const auto& [usage, min_count, max_count, is_number] = command.argument;
@@ -327,6 +338,8 @@ std::string Repl::dispatch(const std::string& line, std::string& events) {
   }
   const ReplCommand* command = find_by(kReplCommands, &ReplCommand::name, name);
   if (command == nullptr) return run_session_line(line, events);
+  if (name == "save" && words.size() > 1)
+    return save(read_path(line.substr(static_cast<std::size_t>(words[1].data() - line.data()))));
   validate_repl_arguments(*command, words);
   const std::string argument(words.size() > 1 ? words[1] : "");
   const std::optional<std::size_t> count =
@@ -343,7 +356,6 @@ std::string Repl::dispatch(const std::string& line, std::string& events) {
   if (name == "state") return format_state();
   if (name == "view") return format_views(argument);
   if (name == "check") return format_properties();
-  if (name == "save") return save(argument);
   if (name == "help") return format_repl_help();
   if (name == "log") return format_history(history_, position);
   if (name == "events") return format_enabled_events(session_.executor().world());

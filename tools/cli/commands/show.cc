@@ -147,22 +147,30 @@ ExitStatus show_report(const CommandReport& report, const ShowOptions& options) 
   return to_exit_status(report.status);
 }
 
+// For a trace that is printed as it was recorded.
+ExitStatus show_recorded(const CommandReport& report, const ShowOptions& options) {
+  if (options.trace)
+    write_err("slotlab: --trace has saved nothing, since the run did not replay\n");
+  return show_report(report, options);
+}
+
 std::string describe_missing_server(const std::string& server) {
   return fmt::format("it was made on {}, so it needs --server PATH", server);
 }
 
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
 ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
-  if (options.format != "text" || options.json || options.trace || options.property) {
+  if (options.format != "text" || options.json || options.property) {
     throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
                                  options.file));
   }
   if (const std::string servers = serve::find_session_servers(trace);
       !servers.empty() && options.servers.empty())
-    return show_report(make_unreplayed_report(trace, describe_missing_server(servers)), options);
+    return show_recorded(make_unreplayed_report(trace, describe_missing_server(servers)), options);
   if (const auto difference =
           serve::replay_session(trace, options.file, load_servers(options.servers)))
-    return show_report(make_changed_run_report(trace, options.file, *difference), options);
+    return show_recorded(make_changed_run_report(trace, options.file, *difference), options);
+  if (options.trace) write_trace_file(trace, *options.trace);
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));
   for (const sim::TraceEvent& event : trace.events) {
@@ -174,12 +182,13 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
 
 // Prints a saved random run on binaries. It needs no binary, and replays nothing.
 ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
-  if (options.format != "text" || options.trace || options.property) {
+  if (options.format != "text" || options.property) {
     throw InputError(
         fmt::format("show: {} is a run on server binaries, which supports only --format text, "
-                    "--format scenario, --json and --out",
+                    "--format scenario, --json, --trace and --out",
                     options.file));
   }
+  if (options.trace) write_trace_file(trace, *options.trace);
   write_result(options, options.json ? format_json(server_trace_to_json(trace, options.file))
                                      : format_server_trace(trace, options.file));
   return ExitStatus::success;
@@ -203,12 +212,12 @@ ExitStatus show_saved_timed_run(const sim::Trace& saved, const ShowOptions& opti
   if (server.empty() && !options.servers.empty())
     throw InputError("show: this timed run was made on the model; omit --server");
   if (!server.empty() && options.servers.empty())
-    return show_report(make_unreplayed_report(saved, describe_missing_server(server)), options);
+    return show_recorded(make_unreplayed_report(saved, describe_missing_server(server)), options);
   const auto servers = server.empty() ? nullptr : load_checked_servers({options.servers});
   const auto [replayed, difference] =
       replay_timed_trace(saved, servers ? servers->make_backend() : timed::make_model_backend());
   if (!difference) return show_timed_run(replayed, options);
-  return show_report(make_changed_run_report(saved, options.file, *difference), options);
+  return show_recorded(make_changed_run_report(saved, options.file, *difference), options);
 }
 
 ExitStatus show_seed(const ShowOptions& options) {
@@ -264,10 +273,10 @@ ExitStatus show_trace(const sim::Trace& saved, const ShowOptions& options) {
     target = load_trace_target(saved, SearchKind::exact);
   } catch (const InputError& error) {
     if (saved.is_edited) throw;
-    return show_report(make_unreplayed_report(saved, error.what()), options);
+    return show_recorded(make_unreplayed_report(saved, error.what()), options);
   }
   if (const auto difference = follow_trace(*target.full_space(), saved).difference)
-    return show_report(make_changed_run_report(saved, options.file, *difference), options);
+    return show_recorded(make_changed_run_report(saved, options.file, *difference), options);
   return show_model_run(
       target, show::select_saved_run(target, saved, options.property, options.file), options);
 }

@@ -1,6 +1,7 @@
 #include "tools/servers/serve/control.h"
 
 #include "models/protocol/server_text.h"
+#include "sim/base/input_text.h"
 #include "sim/base/text.h"
 #include "tools/servers/serve/control_syntax.h"
 
@@ -121,7 +122,9 @@ Json run_control_request(ClusterServer& server, std::uint64_t request_id, Contro
 Json execute_control(ClusterServer& server, std::uint64_t request_id, const ControlInput& input) {
   try {
     const auto* line = std::get_if<std::string_view>(&input);
-    const Args args = line != nullptr ? split_control_line(*line) : std::get<Args>(input);
+    const Args args = line != nullptr
+                          ? split_control_line(decode_text(*line, "the control command"))
+                          : std::get<Args>(input);
     if (args.empty()) throw InputError("expected a control command; 'help' lists them");
     server.record_event({.kind = sim::EventKind::control, .args = args});
     const ControlRequest request = parse_control_request(args, server.endpoints());

@@ -152,7 +152,7 @@ CommandReport make_changed_run_report(const sim::Trace& trace, const std::string
                            printable(locate_trace_event(path, trace.events[event])));
   CommandReport report = make_recorded_report(
       trace, "the run has changed: the replay first differs from the trace " + place,
-      " If the change is intended, record it again.");
+      " If the change is intended, record it again; --format scenario prints its scenario.");
   const std::size_t marked = std::min(event + 1, count);
   report.text +=
       format_events_between(trace, 0, marked) + format_alternatives_to_event(instead, is_end);

@@ -63,6 +63,11 @@ struct NodeSettings {
   // Time for which FORGET blacklists a node. nullopt means that the entry never expires.
   std::optional<sim::Duration> blacklist_ttl = sim::seconds(60);
   bool persist_keys = true;      // keys survive a restart (an append-only file)
+  bool has_save_points = false;  // `save` is not empty, but time never reaches one
+  bool may_restart = true;       // If not, a crashed node need not fall back to its dump.rdb.
+  bool loads_dump() const { return !persist_keys && may_restart; }
+  // A full sync takes two requests even without `sync_delay`, since INFO can see the time between.
+  bool defers_snapshots = false;
   bool reads_when_down = false;  // cluster-allow-reads-when-down
   bool reports_link = false;     // notice the crash of the master, for INFO replication
   bool uses_wait = false;        // track the replication offsets that WAIT needs

@@ -87,6 +87,8 @@ EventArgs StepIdentifier::identify_step() const {
       return {b == kProcessEnded ? "validity-timeout" : "validity-timeout-unresponsive"};
     case StepKind::detached:
       return with_node(std::array{"replica-timeout", "replica-crashed", "master-crashed"}.at(b));
+    case StepKind::end_of_save:
+      return {"end-of-save"};
     case StepKind::key_expiry:
       return with_key(b == kKeyExpires ? "expire" : "delete-expired");
     case StepKind::suspect:

@@ -17,6 +17,7 @@
 #include "models/node/heartbeat_timers.h"
 #include "models/node/migration/commands.h"
 #include "models/node/migration/exchange.h"
+#include "models/node/persistence/snapshot.h"
 #include "models/node/receive.h"
 #include "models/node/replica_validity.h"
 #include "models/node/replication.h"
@@ -49,6 +50,7 @@ constexpr Module kModules[] = {
     {.commands = dump_commands},
     {.steps = migrate_steps, .messages = migrate_messages, .commands = migrate_commands},
     {.commands = server_commands},
+    {.steps = snapshot_steps, .commands = snapshot_commands},
     {.commands = session_commands},
     {.messages = channel_messages, .commands = channel_commands},
     {.commands = table_commands},

@@ -11,6 +11,7 @@
 #include "models/node/blocked_clients.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
+#include "models/node/persistence/snapshot.h"
 #include "models/node/replication_history.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
@@ -23,8 +24,8 @@ using protocol::ReplicatedCommand;
 
 // True if SETSLOT, WAIT or the times of a timed run may depend on the attached replicas.
 bool counts_replicas(const NodeSettings& settings) {
-  return settings.uses_wait || settings.random_seed || settings.mixed_versions ||
-         settings.dialect.has(Rule::setslot_replicated_first);
+  return settings.uses_wait || settings.reports_link || settings.random_seed ||
+         settings.mixed_versions || settings.dialect.has(Rule::setslot_replicated_first);
 }
 
 void detach_from_master(Context& context) {
@@ -62,7 +63,7 @@ void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSt
     out.back().delay_min = sim::microseconds(1300);
     out.back().delay_max = sim::microseconds(4200);
   }
-  if (state.memory.awaits_snapshot) {
+  if (state.memory.awaits_snapshot && settings.sync_delay.us > 0) {
     // The master compares whole seconds, once per second. With the wait for the first request, the
     // snapshot is thus due within a second of the delay.
     // SOURCE: Redis 7.0.15, shouldStartChildReplication.
@@ -190,7 +191,9 @@ void enable_detach(const NodeState& state, const NodeSettings& settings, Enabled
                    .delay_max = kResetDetectionDelay});
   }
   if (!counts_replicas(settings)) return;
-  for (const NodeId replica : state.memory.attached) {
+  NodeSet replicas = state.memory.attached;
+  for (const NodeId replica : state.memory.announced) replicas.insert(replica);
+  for (const NodeId replica : replicas) {
     // A crash closes the connection and is detected immediately. A partition needs a timeout.
     const sim::ActorId peer = settings.directory[replica].actor;
     if (setslot_waits) {
@@ -208,6 +211,7 @@ void enable_detach(const NodeState& state, const NodeSettings& settings, Enabled
 
 void erase_replica(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
+  context.memory().announced.erase(replica);
   context.memory().syncing.erase(replica);
   context.memory().without_setslot.erase(replica);
   context.memory().acknowledged.erase(replica);
@@ -279,8 +283,13 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   auto data = std::make_shared<protocol::SyncData>();
   data->master = context.me();
   // Before Redis 7.0, a sync is not diskless by default.
-  data->is_delayed = context.settings.sync_delay.us > 0 && !request.has_waited &&
-                     context.settings.dialect.descends_from(Release::redis_7_0);
+  const bool has_delay = context.settings.sync_delay.us > 0 &&
+                         context.settings.dialect.descends_from(Release::redis_7_0);
+  data->is_delayed = !request.has_waited && (has_delay || context.settings.defers_snapshots);
+  if (data->is_delayed && context.settings.reports_link) {
+    erase_replica(context, request.replica);
+    context.memory().announced.insert(request.replica);
+  }
   if (data->is_delayed) return context.effects.reply(from.actor, std::move(data));
   attach(context, request);
   create_history(context);
@@ -371,6 +380,7 @@ void close_master_link(Context& context) {
 void leave_replication(Context& context) {
   detach_from_master(context);
   context.memory().attached.clear();
+  context.memory().announced.clear();
   context.memory().syncing.clear();
   context.memory().without_setslot.clear();
   context.memory().acknowledged.clear();

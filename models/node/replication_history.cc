@@ -84,23 +84,4 @@ std::optional<std::vector<protocol::StreamEntry>> read_backlog(
   return history.backlog.read_last(static_cast<std::size_t>(missed));
 }
 
-void save_dump(NodeState& state, const NodeSettings& settings) {
-  if (settings.persist_keys || !settings.can_crash) return;
-  state.dump = {.id = state.memory.history.id,
-                .offset = state.memory.offset,
-                .keys = state.keys,
-                .expires = state.expires};
-}
-
-void load_dump(NodeState& state, const NodeSettings& settings) {
-  state.keys = state.dump.keys.size() > 0 ? state.dump.keys : DataSet(state.keys.size());
-  state.expires = state.dump.expires;
-  if (!state.config.nodes.at(state.config.me).replica || !state.dump.id.is_set() ||
-      !settings.dialect.has(Rule::resync_across_failover)) {
-    return;
-  }
-  state.memory.history = {.id = state.dump.id, .from_disk = true};
-  state.memory.offset = state.dump.offset;
-}
-
 }  // namespace slotlab::node

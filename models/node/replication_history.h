@@ -31,9 +31,4 @@ void append_to_backlog(Context& context, sim::MessagePtr message);
 std::optional<std::vector<protocol::StreamEntry>> read_backlog(
     const NodeState& state, const protocol::SyncRequest& request);
 
-// Writes the data set to dump.rdb, if a restart in this run would load that file.
-void save_dump(NodeState& state, const NodeSettings& settings);
-// Replaces the data set with dump.rdb. A replica also recovers its position in the stream.
-void load_dump(NodeState& state, const NodeSettings& settings);
-
 }  // namespace slotlab::node

@@ -174,11 +174,13 @@ struct VolatileState {
   bool loading = false;        // until it has acknowledged the master's snapshot
   // The SyncData that has been sent to this replica, and that it has yet to load.
   std::optional<protocol::StreamEntry> snapshot;
-  NodeSet attached;                     // connected replicas
-  NodeSet syncing;                      // attached replicas that are still loading the snapshot
-  NodeSet without_setslot;              // attached replicas too old for a replicated SETSLOT
-  std::uint64_t offset = 0;             // own replication offset, produced or processed
-  std::vector<PendingSetslot> pending;  // in arrival order
+  NodeSet attached;              // connected replicas
+  bool awaits_snapshot = false;  // Its master has accepted a full sync, but not begun it.
+  NodeSet announced;        // the replicas that wait for that; only with NodeSettings::reports_link
+  NodeSet syncing;          // attached replicas that are still loading the snapshot
+  NodeSet without_setslot;  // attached replicas too old for a replicated SETSLOT
+  std::uint64_t offset = 0;                  // own replication offset, produced or processed
+  std::vector<PendingSetslot> pending;       // in arrival order
   std::map<Caller, Connection> connections;  // non-default entries only
   std::optional<Migration> migration;        // the MIGRATE that blocks the node
   std::vector<WaitingCommand> waiting;       // postponed commands, in arrival order
@@ -197,7 +199,6 @@ struct VolatileState {
   bool is_out_of_memory = false;                 // maxmemory is 1 byte
   // These are not encoded, since a search has no clock and no random choices.
   std::map<NodeId, sim::Instant> ban_ends;  // of `blacklist`; only with NodeSettings::clock
-  bool awaits_snapshot = false;             // The master is waiting for its `sync_delay`.
   std::vector<std::string> shuffled_keys;   // the next keys for GETKEYSINSLOT, last first
   std::uint64_t gossip_count = 0;           // of the random choices so far
   auto members() const {
@@ -206,7 +207,7 @@ struct VolatileState {
                     attached, syncing, without_setslot, offset, pending, connections, migration,
                     waiting, data_connection, acknowledged, waits, history, data_too_old,
                     master_connection, replica_connections, client_pause, unapplied,
-                    redirect_offset, is_out_of_memory);
+                    redirect_offset, is_out_of_memory, awaits_snapshot, announced);
   }
   bool operator==(const VolatileState&) const = default;
 };
@@ -224,11 +225,12 @@ struct NodeState {
   DurableState written;  // nodes.conf in the operating system's page cache
   // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
   DurableState synced;
-  SavedSnapshot dump;                   // tracked only if a restart can load it
-  std::uint16_t histories_started = 0;  // keeps replication IDs unique across restarts
+  SavedSnapshot dump;                         // tracked only if a restart can load it
+  std::optional<SavedSnapshot> pending_dump;  // what the child of BGSAVE is writing
+  std::uint16_t histories_started = 0;        // keeps replication IDs unique across restarts
   auto members() const {
     return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, dump,
-                    histories_started, jobs, written, synced);
+                    pending_dump, histories_started, jobs, written, synced);
   }
   bool operator==(const NodeState&) const = default;
 };

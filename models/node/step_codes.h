@@ -28,6 +28,8 @@ enum class StepKind : std::uint8_t {
   validity_timeout,  // a: master, b: likewise. The data becomes too old for an election
   // serving/keyspace.cc
   key_expiry,  // a: index in NodeState::expires, b: logical expiry or deletion
+  // persistence/snapshot.cc
+  end_of_save,
   // failover/steps.cc
   suspect,            // a: peer, b: whether it is reachable. Sets PFAIL
   report_timeout,     // a: failing node, b: reporter

@@ -202,8 +202,34 @@ std::string excerpt_text(std::string_view reply, std::string_view wanted) {
   return join_with_spaces({words.begin(), words.end()});
 }
 
+// The opening and the closing mark. A word processor or a wiki makes the last two.
+using Quotes = std::pair<std::string_view, std::string_view>;
+constexpr Quotes kQuotes[] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+
+const Quotes* find_opening_quote(std::string_view text) {
+  return find_first_if(kQuotes, [&](const Quotes& each) { return text.starts_with(each.first); });
+}
+
+// A text that starts with a quote must end at the first that closes it.
+std::optional<Condition> parse_text_operand(Test test, std::string_view text) {
+  if (const Quotes* const quotes = find_opening_quote(text)) {
+    text.remove_prefix(quotes->first.size());
+    const std::size_t end = text.find(quotes->second);
+    if (end == text.npos || end + quotes->second.size() != text.size()) return std::nullopt;
+    text = text.substr(0, end);
+  }
+  return Condition{.test = test, .text = std::string(text)};
+}
+
+std::string format_text_operand(const std::string& text) {
+  if (!text.empty() && !find_opening_quote(text)) return text;
+  const Quotes* const quotes = find_first_if(
+      kQuotes, [&](const Quotes& each) { return text.find(each.second) == text.npos; });
+  return quotes ? fmt::format("{}{}{}", quotes->first, text, quotes->second) : text;
+}
+
 std::optional<Condition> parse_operands(Test test, std::string_view rest) {
-  if (has_text(test)) return Condition{.test = test, .text = std::string(rest)};
+  if (has_text(test)) return parse_text_operand(test, rest);
   Condition condition{.test = test};
   if (has_number(condition)) {
     const auto number = read_number<std::uint64_t>(take_field(rest, ' '));
@@ -304,7 +330,7 @@ std::string format_condition(const Condition& condition) {
   std::vector<std::string> tokens = {std::string(keyword->first)};
   if (has_number(condition)) tokens.push_back(std::to_string(condition.number));
   if (has_text(condition.test) || condition.test == Test::migration) {
-    tokens.push_back(condition.text);
+    tokens.push_back(format_text_operand(condition.text));
   }
   for (const std::string& node : condition.nodes) {
     if (&node != &condition.nodes.front()) tokens.emplace_back("or");

@@ -43,6 +43,7 @@ struct LiveOptions {
   bool is_timed_run = false;
   // Otherwise only the scenario sends WAIT, without which replicas need not acknowledge each write.
   bool has_unlisted_commands = true;
+  bool may_restart = true;  // see node::NodeSettings
 };
 
 struct BuildOptions {

@@ -26,6 +26,7 @@ struct SystemLayout {
   std::map<std::string, protocol::Slot> anchors;  // anchor slot by node name
   protocol::SlotClasses slots;
   bool is_live = false;
+  bool may_restart = true;                                   // see node::NodeSettings
   bool is_timed_run = false, has_unlisted_commands = false;  // see LiveOptions
 };
 

@@ -72,6 +72,11 @@ bool can_restart_node(const Scenario& scenario) {
   });
 }
 
+bool has_only_permanent_crashes(const Scenario& scenario) {
+  return contains(scenario.faults, sim::FaultKind::crash, &FaultSpec::kind) && !scenario.script &&
+         !can_restart_node(scenario);
+}
+
 bool can_reconnect_replica(const Scenario& scenario) {
   return uses_replication(scenario) && (count_failures(scenario) > 0 || !scenario.views.empty() ||
                                         sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||

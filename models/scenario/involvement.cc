@@ -301,7 +301,8 @@ std::vector<std::string> list_masters_at_risk(const Scenario& scenario) {
   return filter_to_vector(scenario.node_names(), [&](const std::string& name) {
     const NodeSpec& node = *scenario.node(name);
     return targets.contains(name) && !node.slots.empty() && node.keys.empty() &&
-           node.key_ranges.empty() && (followed.contains(name) || !scenario.servers.persist_keys);
+           node.key_ranges.empty() &&
+           (followed.contains(name) || scenario.servers.persistence == Persistence::none);
   });
 }
 

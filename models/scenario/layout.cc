@@ -7,6 +7,7 @@
 #include <span>
 
 #include "models/node/initial.h"
+#include "models/node/persistence/snapshot.h"
 #include "models/node/replication_history.h"
 #include "models/protocol/dialect.h"
 #include "models/protocol/id_comparisons.h"
@@ -286,6 +287,7 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
   layout.scenario = &scenario;
   assign_dialects(layout, dialect);
   layout.is_live = live != nullptr;
+  layout.may_restart = layout.is_live ? live->may_restart : can_restart_node(scenario);
   layout.is_timed_run = layout.is_live && live->is_timed_run;
   layout.has_unlisted_commands = layout.is_live && live->has_unlisted_commands;
   layout.directory = make_directory(scenario, live);
@@ -337,7 +339,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   if (const auto ttl = scenario.servers.blacklist_ttl_ms) {
     settings.blacklist_ttl = sim::milliseconds(*ttl);
   }
-  settings.persist_keys = scenario.servers.persist_keys;
+  settings.persist_keys = scenario.servers.has_aof();
+  settings.has_save_points = scenario.servers.persistence == Persistence::snapshot;
+  settings.may_restart = !settings.has_save_points || layout.may_restart;
   settings.reads_when_down = scenario.servers.reads_when_down;
   settings.partial_resync =
       scenario.servers.partial_resync && (layout.is_live || can_reconnect_replica(scenario));
@@ -345,7 +349,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.replica_validity_factor = scenario.servers.replica_validity_factor;
   settings.uses_wait = layout.has_unlisted_commands || sends_command(scenario, {"WAIT"}) ||
                        layout.dialect.uses_handover();
-  settings.reports_link = layout.has_unlisted_commands || sends_command(scenario, {"INFO"});
+  settings.reports_link = layout.has_unlisted_commands || sends_command(scenario, {"INFO"}) ||
+                          sends_command(scenario, {"ROLE"});
+  settings.defers_snapshots = settings.reports_link && !layout.is_live;
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.connects_in_cron = layout.is_timed_run;
   if (layout.is_timed_run) settings.sync_delay = select_sync_delay(scenario.servers);
@@ -376,7 +382,8 @@ std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
     // A replica without a 'keys' entry starts in sync with its master.
     const bool is_in_sync = spec.keys.empty() && spec.replica_of;
     state.keys = data[index(is_in_sync ? layout.directory.by_name(spec.replica_of->value) : id)];
-    if (spec.replica_of) node::save_dump(state, own);
+    if (spec.replica_of || own.has_save_points) node::save_dump(state, own);
+    if (!spec.replica_of) state.dump.id = {};  // It is older than the master's stream.
     for (const NodeId replica : state.memory.attached) {
       if (replicates_setslot(id) && !replicates_setslot(replica)) {
         state.memory.without_setslot.insert(replica);
@@ -419,7 +426,9 @@ SettingList describe_settings(const SystemLayout& layout, const node::NodeSettin
   }
   if (settings.data_links) {
     out.emplace_back("keys", settings.persist_keys ? "survive a restart, as with appendfsync always"
-                                                   : "are lost on restart");
+                             : settings.has_save_points
+                                 ? "fall back to the last snapshot on restart"
+                                 : "are lost on restart");
   }
   if (settings.can_crash) {
     out.emplace_back("crashes", settings.power_loss ? "lose writes that were not synced to disk"

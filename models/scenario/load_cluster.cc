@@ -385,7 +385,16 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   map.read_flag("allow-replica-migration", servers.allow_replica_migration);
   map.read_flag("prefer-hostnames", servers.prefer_hostnames);
   if (const auto password = map.find("password")) servers.password = read_password(*password);
-  map.read_flag("persist-keys", servers.persist_keys);
+  const std::string persistence =
+      kPersistKeysValues.at(static_cast<std::size_t>(servers.persistence));
+  if (const auto value = map.find("persist-keys", persistence)) {
+    value->suggest({"snapshot"}, /*allow_others=*/false);
+    const std::string& text = value->tree().text;
+    if (!contains(kPersistKeysValues, text)) value->expected("snapshot, true or false");
+    servers.persistence = text == "snapshot" ? Persistence::snapshot
+                          : value->flag()    ? Persistence::aof
+                                             : Persistence::none;
+  }
   map.read_flag("allow-reads-when-down", servers.reads_when_down);
   if (const auto item = map.find("failure-detection")) servers.failure_detection = item->flag();
   map.read_flag("partial-resync", servers.partial_resync);

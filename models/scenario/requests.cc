@@ -42,7 +42,7 @@ void add_requests(const FaultSpec& fault, FeatureRequests& out) {
 }
 
 void add_requests(const ServerSpec& servers, bool has_callers, FeatureRequests& out) {
-  [[maybe_unused]] const auto& [require_full_coverage, allow_replica_migration, persist_keys,
+  [[maybe_unused]] const auto& [require_full_coverage, allow_replica_migration, persistence,
                                 reads_when_down, partial_resync, replica_validity_factor, password,
                                 prefer_hostnames, node_timeout_ms, blacklist_ttl_ms,
                                 failure_detection, max_elections, max_false_suspicions,

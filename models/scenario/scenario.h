@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -215,10 +216,19 @@ struct NetworkSpec {
   bool operator==(const NetworkSpec&) const = default;
 };
 
+// What a node finds when it restarts.
+enum class Persistence : std::uint8_t {
+  snapshot,  // its keys from before the scenario, until SAVE, BGSAVE or a full sync renews them
+  aof,       // every write, as with appendfsync always
+  none,      // no keys, except those of a replica's last full sync
+};
+// The values of 'persist-keys', by Persistence.
+inline constexpr std::array kPersistKeysValues = {"snapshot", "true", "false"};
+
 struct ServerSpec {
   bool require_full_coverage = true;
   bool allow_replica_migration = true;
-  bool persist_keys = true;
+  Persistence persistence = Persistence::snapshot;
   bool reads_when_down = false;
   bool partial_resync = true;  // false: as if the replication backlog had always overflowed
   std::uint16_t replica_validity_factor = 10;  // 0..1000; 0: no limit
@@ -239,6 +249,7 @@ struct ServerSpec {
   std::uint32_t write_pause_timeout_ms = 10000;
   std::uint32_t replication_timeout_ms = 60000;
   std::vector<ServerOption> options = {};  // for real server binaries
+  bool has_aof() const { return persistence == Persistence::aof; }
   bool operator==(const ServerSpec&) const = default;
 };
 
@@ -335,6 +346,8 @@ bool has_failure_detection(const Scenario& scenario);
 bool can_suspect_node(const Scenario& scenario);
 // Whether a fault can crash a node that then restarts.
 bool can_restart_node(const Scenario& scenario);
+// Whether the scenario crashes nodes and restarts none of them, so that no snapshot is ever loaded.
+bool has_only_permanent_crashes(const Scenario& scenario);
 
 // Returns the number of elections that a search allows per run, 0..254. The default lets every
 // replica of every master that can fail hold an election, and allows one retry per failure.

@@ -406,7 +406,7 @@ Tree write_servers(const ServerSpec& servers) {
   MapWriter map;
   map.add("require-full-coverage", servers.require_full_coverage);
   map.add("allow-replica-migration", servers.allow_replica_migration);
-  map.add("persist-keys", servers.persist_keys);
+  map.add("persist-keys", kPersistKeysValues.at(static_cast<std::size_t>(servers.persistence)));
   map.add("allow-reads-when-down", servers.reads_when_down);
   if (servers.partial_resync != ServerSpec().partial_resync)
     map.add("partial-resync", servers.partial_resync);

@@ -77,7 +77,8 @@ scenario::Scenario load_test_scenario(const TestCluster::Options& options) {
         fmt::format("cluster: {{masters: {}, replicas: {}}}\n", options.masters, options.replicas);
   text += fmt::format("title: TestCluster\ndialect: {}\n",
                       options.dialect.empty() ? protocol::kDefaultDialect : options.dialect);
-  scenario::Scenario scenario = scenario::expand_ranges(scenario::load_text(text, file));
+  scenario::Scenario scenario =
+      scenario::expand_ranges(scenario::load_text(text, file, "servers.persist-keys=true"));
   const std::vector<std::string> ignored = scenario::list_unmodelled(scenario);
   if (options.server.empty() && !ignored.empty())
     throw InputError("the model would ignore the " + join(ignored, ", ") + "; give a 'server'");

@@ -261,10 +261,14 @@ void add_scenario_options(CLI::App& command, Variation& variation,
             "Commands per second that clients send to the moving slots in the timed runs (default: "
             "1000, or 0 for a file with 'check')")
       ->type_name("RATE");
+  add_value(
+      command, "--persistence", "KIND", variation.persistence,
+      "What a node restarts from: its last snapshot (default), an append-only file, or nothing")
+      ->check(CLI::IsMember(kPersistenceNames));
   add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
   move_to_group(command, "Cluster and procedure",
                 {"--order", "--masters", "--replicas", "--nodes", "--shard", "--slots", "--keys",
-                 "--traffic", "--atomic", "--out"});
+                 "--traffic", "--persistence", "--atomic", "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

@@ -7,6 +7,7 @@
 #include "models/node/event_loop.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
+#include "models/node/persistence/snapshot.h"
 #include "models/node/replica_validity.h"
 #include "models/node/replication_history.h"
 #include "models/node/serving/keyspace.h"
@@ -120,7 +121,8 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
   if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;
   if (state.config.nodes.at(state.config.me).replica) invalidate_replica_data(state, settings);
-  if (!settings.persist_keys) load_dump(state, settings);
+  state.pending_dump.reset();
+  if (settings.loads_dump()) load_dump(state, settings);
 }
 
 void record_discarded_state(const Context& context, const NodeState& before) {

@@ -80,7 +80,7 @@ std::vector<ConfigOption> list_options(EditableConfig& config, NodeId me) {
       {"repl-diskless-sync-delay", "0"s},
       {"repl-timeout", DurationOption{&settings.replication_timeout, sim::seconds(1)}},
       {"requirepass", &config.served.password},
-      {"save", ""s},
+      {"save", settings.has_save_points ? "3600 1 300 100 60 10000"s : ""s},
       {"timeout", "0"s},
   };
   std::erase_if(options, [&](const ConfigOption& option) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/node/handover_hooks.h"
+#include "models/node/persistence/snapshot.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
@@ -40,6 +41,9 @@ Reply flush(Context& context, const Args& args) {
     if (auto refusal = handover::intercept(context, "flushall", args)) return *refusal;
   }
   remove_all_keys(context);
+  // SOURCE: Redis 8.8.0, flushAllDataAndResetRDB.
+  if (context.settings.has_save_points && equals_ignore_case(args[0], "FLUSHALL"))
+    save_dump(context.state, context.settings);
   context.todo.cancel_jobs_reason = args[0];
   return Reply::ok();
 }
@@ -97,25 +101,42 @@ const protocol::Identity* find_my_master(const Context& context) {
   return &context.settings.directory[mine.master];
 }
 
+// Returns the state of a replica's link, as ROLE names it.
+// SOURCE: Redis 8.8.0 and Valkey 9.1.0, polled during a full sync and two failovers.
+std::string_view name_link_state(const NodeState& state) {
+  if (state.memory.awaits_snapshot) return "handshake";
+  if (needs_full_sync(state) || state.memory.is_link_reset) return "connect";
+  return state.memory.snapshot ? "sync" : "connected";
+}
+
 std::string format_replication_info(const Context& context) {
   const VolatileState& memory = context.state.memory;
+  const std::string end =
+      fmt::format("master_failover_state:no-failover\r\nmaster_repl_offset:{}\r\n", memory.offset);
   if (const protocol::Identity* master = find_my_master(context)) {
-    const bool is_down = needs_full_sync(context.state) || memory.snapshot || memory.is_link_reset;
+    const std::string_view link = name_link_state(context.state);
+    const bool is_up = link == "connected";
+    const std::string since =
+        fmt::format("master_link_down_since_seconds:{}\r\n", memory.history.id.is_set() ? 0 : -1);
     return fmt::format(
         "role:slave\r\nmaster_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\n"
-        "master_sync_in_progress:{:d}\r\nslave_repl_offset:{}\r\nslave_priority:100\r\n"
-        "slave_read_only:1\r\nconnected_slaves:0\r\nmaster_repl_offset:{}\r\n",
-        master->ip, master->port, is_down ? "down" : "up", memory.loading, memory.offset,
-        memory.offset);
+        "master_last_io_seconds_ago:{}\r\nmaster_sync_in_progress:{:d}\r\nslave_repl_offset:{}\r\n"
+        "{}slave_priority:100\r\nslave_read_only:1\r\nconnected_slaves:0\r\n{}",
+        master->ip, master->port, is_up ? "up" : "down", is_up ? 0 : -1, link == "sync",
+        memory.offset, is_up ? "" : since, end);
   }
-  std::string text = fmt::format("role:master\r\nconnected_slaves:{}\r\n", memory.attached.size());
-  std::size_t number = 0;
-  for (const NodeId replica : memory.attached) {
-    const protocol::Identity& identity = context.settings.directory[replica];
-    text += fmt::format("slave{}:ip={},port={},state=online,offset={},lag=0\r\n", number++,
-                        identity.ip, identity.port, memory.offset);
+  std::string lines;
+  std::size_t count = 0;
+  for (const NodeSet* replicas : {&memory.attached, &memory.announced}) {
+    const bool is_online = replicas == &memory.attached;
+    for (const NodeId replica : *replicas) {
+      const protocol::Identity& identity = context.settings.directory[replica];
+      lines += fmt::format("slave{}:ip={},port={},state={},offset={},lag=0\r\n", count++,
+                           identity.ip, identity.port, is_online ? "online" : "wait_bgsave",
+                           is_online ? memory.offset : 0);
+    }
   }
-  return text + fmt::format("master_repl_offset:{}\r\n", memory.offset);
+  return fmt::format("role:master\r\nconnected_slaves:{}\r\n{}{}", count, lines, end);
 }
 
 std::string format_keyspace_info(const Context& context) {
@@ -130,9 +151,10 @@ std::string format_memory_info(const Context&) {
 
 std::string format_persistence_info(const Context& context) {
   return fmt::format(
-      "loading:0\r\nrdb_bgsave_in_progress:0\r\nrdb_last_bgsave_status:ok\r\naof_enabled:{:d}\r\n"
+      "loading:0\r\nrdb_bgsave_in_progress:{:d}\r\nrdb_last_bgsave_status:ok\r\naof_enabled:{:d}"
+      "\r\n"
       "aof_rewrite_in_progress:0\r\naof_last_write_status:ok\r\n",
-      context.settings.persist_keys);
+      context.state.pending_dump.has_value(), context.settings.persist_keys);
 }
 
 std::string format_server_info(const Context& context) {
@@ -177,10 +199,10 @@ Reply role(Context& context, const Args&) {
   const VolatileState& memory = context.memory();
   const auto offset = static_cast<std::int64_t>(memory.offset);
   if (const protocol::Identity* master = find_my_master(context)) {
+    const std::string link(name_link_state(context.state));
     return Reply::array({Reply::bulk("slave"), Reply::bulk(master->ip),
-                         Reply::integer(master->port),
-                         Reply::bulk(needs_full_sync(context.state) ? "connect" : "connected"),
-                         Reply::integer(offset)});
+                         Reply::integer(master->port), Reply::bulk(link),
+                         Reply::integer(link == "connected" ? offset : -1)});
   }
   std::vector<Reply> replicas;
   for (const NodeId replica : memory.attached) {

@@ -39,8 +39,8 @@ constexpr std::string_view kFieldExpiryWrites =
 
 constexpr CommandGroup kUnmodelledCommands[] = {
     {kNoKeys, "?",
-     "acl bgrewriteaof bgsave failover function lastsave latency lolwut memory module monitor "
-     "pfselftest psync pubsub randomkey replconf replicaof save shutdown slaveof slowlog swapdb "
+     "acl bgrewriteaof failover function lastsave latency lolwut memory module monitor "
+     "pfselftest psync pubsub randomkey replconf replicaof shutdown slaveof slowlog swapdb "
      "sync time client|caching client|getredir client|help client|info client|kill client|list "
      "client|no-evict client|reply client|tracking client|trackinginfo client|unblock "
      "command|getkeysandflags command|help command|list config|help object|help "

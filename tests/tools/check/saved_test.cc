@@ -86,9 +86,9 @@ RC_GTEST_PROP(SavedFiles, HaveTheSameValuesWhenTheyAreRead, ()) {
 // Returns a value that the key accepts instead.
 std::string choose_other_value(const std::string& value) {
   static const std::map<std::string, std::string> kOthers = {
-      {"true", "false"},       {"false", "true"}, {"anytime", "never"}, {"merged", "ping-pong"},
-      {"stop", "continue"},    {"wait", "skip"},  {"none", "all"},      {"careful", "redisc"},
-      {"redis-8", "valkey-9"}, {"1", "2"}};
+      {"true", "false"},       {"snapshot", "true"},    {"false", "true"}, {"anytime", "never"},
+      {"merged", "ping-pong"}, {"stop", "continue"},    {"wait", "skip"},  {"none", "all"},
+      {"careful", "redisc"},   {"redis-8", "valkey-9"}, {"1", "2"}};
   if (const std::string* other = find_or_null(kOthers, value)) return *other;
   return value.ends_with('s') ? "7ms" : "1";
 }

@@ -108,7 +108,7 @@ TEST(MonitorExcuses, OnlyAKeyThatAnUnknownWriteNamesIsNotRead) {
 
 TEST(MonitorExcuses, CrashDoesNotExcuseASavedKey) {
   scenario::Scenario scenario = make_healthy_cluster();
-  scenario.servers.persist_keys = false;
+  scenario.servers.persistence = scenario::Persistence::none;
   for (const bool is_saved : {false, true}) {
     SimulatedCluster nodes(scenario, {});
     History history(nodes, scenario, properties::kServerFuzz, {});

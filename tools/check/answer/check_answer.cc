@@ -244,8 +244,11 @@ std::vector<std::string> list_unjudged_damage(const CheckAnswer& answer) {
                                   format_share_of_runs(answer.runs.at(kind), answer.count_runs())));
   }
   if (answer.dropped_writes > 0)
-    clauses.push_back(fmt::format("a failover drops up to {}, since replication is asynchronous",
-                                  format_count(answer.dropped_writes, "acknowledged write")));
+    clauses.push_back(
+        fmt::format("{} drops up to {}, since {} asynchronous",
+                    answer.may_drop_unsaved ? "a restart or a failover" : "a failover",
+                    format_count(answer.dropped_writes, "acknowledged write"),
+                    answer.may_drop_unsaved ? "snapshots and replication are" : "replication is"));
   return clauses;
 }
 

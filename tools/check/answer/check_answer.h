@@ -46,7 +46,8 @@ struct CheckAnswer {
 
   // All timed runs by their outcome, and the failing ones by that of their failing damage.
   OutcomeCounts runs = {}, failed_runs = {};
-  std::uint64_t dropped_writes = 0;  // The most that asynchronous replication has lost in one.
+  std::uint64_t dropped_writes = 0;  // The most that were lost in one as unreplicated or unsaved.
+  bool may_drop_unsaved = false;     // A node can restart without an append-only file.
   bool is_measurable = true;  // False if the failure needs something that the timed runs lack.
 
   const Finding* told() const { return findings.empty() ? nullptr : &findings.front(); }

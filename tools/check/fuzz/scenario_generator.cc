@@ -257,6 +257,8 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
 scenario::Scenario make_scenario(const GeneratedScenario& generated) {
   scenario::Scenario scenario;
   scenario.file = "generated";
+  scenario.servers.persistence =
+      scenario::Persistence::aof;  // A restart would hide any other loss.
   scenario.title = describe_procedures(generated);
   scenario.description = "A randomly generated combination of cluster operations.";
   scenario.dialects.push_back({generated.dialect, {}});

@@ -379,6 +379,8 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
   if (!result.estimate) return answer;
   const timed::Estimate& estimate = *result.estimate;
   answer.runs = estimate.count_outcomes();
+  answer.may_drop_unsaved =
+      can_restart_node(estimate.scenario) && !estimate.scenario.servers.has_aof();
   answer.dropped_writes = estimate.max(timed::Measure::unreplicated_writes);
   answer.failed_runs = count_failures(&estimate);
   const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;

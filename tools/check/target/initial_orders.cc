@@ -229,7 +229,7 @@ bool depends_on_persistence(const scenario::Scenario& scenario) {
   const auto has_keys = [](const auto& node) { return !node.keys.empty(); };
   const bool uses_keys = std::ranges::any_of(scenario.nodes, has_keys) ||
                          !scenario.clients.sessions.empty() || sends_action(scenario, "SET");
-  return scenario.servers.persist_keys && uses_keys && scenario::can_restart_node(scenario);
+  return scenario.servers.has_aof() && uses_keys && scenario::can_restart_node(scenario);
 }
 
 bool has_goal_on_epochs(const CheckTarget& target) {

@@ -644,6 +644,10 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
   if (variation.order) reorder_steps(*variation.order, scenario);
   if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
   if (variation.traffic) scenario.timing.traffic = variation.traffic;
+  if (variation.persistence) {
+    scenario.servers.persistence = static_cast<scenario::Persistence>(
+        find_index(kPersistenceNames, *variation.persistence).value());
+  }
   if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
     reject_option(variation.keys ? "--keys" : "--slots", excess);
   require_slots_for_load(variation, scenario);

@@ -10,6 +10,9 @@
 
 namespace slotlab {
 
+// By scenario::Persistence.
+inline const std::vector<std::string> kPersistenceNames = {"snapshot", "aof", "none"};
+
 // The members are the values of the options with these names. Lists are separated by commas.
 struct Variation {
   // Each element is one fault, on one of the listed nodes or on "any". Together they replace the
@@ -21,9 +24,10 @@ struct Variation {
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
   std::optional<std::string> slots = {};                     // "7" or "0-99"
-  bool atomic = false;                        // the dialect's atomic migration; not for a file
-  std::optional<std::uint32_t> keys = {};     // per slot; the search may have fewer
-  std::optional<std::uint32_t> traffic = {};  // commands per second in the timed runs
+  bool atomic = false;                          // the dialect's atomic migration; not for a file
+  std::optional<std::uint32_t> keys = {};       // per slot; the search may have fewer
+  std::optional<std::uint32_t> traffic = {};    // commands per second in the timed runs
+  std::optional<std::string> persistence = {};  // one of kPersistenceNames
   // A result of import_cluster(), in place of the cluster of the default scenario or of a built-in
   // operation. The other options can then name its nodes by their addresses.
   std::optional<scenario::Scenario> nodes = {};

@@ -131,7 +131,8 @@ ExitStatus run_methods(const CrashPointsOptions& options) {
   const Interrupt interrupt;
   const Variation load{.masters = options.variation.masters,
                        .keys = options.variation.keys.value_or(kKeys),
-                       .traffic = options.variation.traffic};
+                       .traffic = options.variation.traffic,
+                       .persistence = options.variation.persistence};
   std::vector<std::string> pages(crash_points::kMethods.size() * crash_points::kFaultsPerMethod);
   const auto each = make_cell_options(options, options.search.max_delays, pages);
   const auto cells = crash_points::check_methods(load, each, ProgressLine().make_context());

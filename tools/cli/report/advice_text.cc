@@ -239,6 +239,20 @@ bool has_only_failovers(const CheckTarget& target) {
          !scenario::list_moved_slots(*target.scenario).empty();
 }
 
+// Returns "" unless the reported run loses a key because a node restarts from its snapshot.
+std::string describe_missing_snapshot(const CheckResult& check) {
+  const Finding* const told = check.answer.told();
+  const bool is_unsaved =
+      told && told->violation.excuse.kind == properties::Excuse::Kind::volatile_write;
+  if (!is_unsaved || check.target().whole().servers.persistence != scenario::Persistence::snapshot)
+    return {};
+  return fmt::format(
+      "Send SAVE to {} once the keys are there, or BGSAVE and wait for its end. Only an "
+      "append-only "
+      "file also protects them until then; for that, use --persistence aof.",
+      told->violation.excuse.holder);
+}
+
 std::string describe_avoidance(const CheckResult& check) {
   std::vector<std::string> lines, equal;
   const Alternative* best = nullptr;
@@ -270,6 +284,8 @@ std::string describe_avoidance(const CheckResult& check) {
       lines.insert(lines.begin(), "Use the documented steps, in their order.");
     }
   }
+  if (const std::string save = describe_missing_snapshot(check); !save.empty())
+    lines.insert(lines.begin(), save);
   if (told && !told->workaround.empty()) lines.push_back(told->workaround);
   if (told && told->faults > 0 && !told->occurs_without_fault && has_only_failovers(check.target()))
     lines.emplace_back("Do not start a manual failover while slots move.");

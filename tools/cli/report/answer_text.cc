@@ -129,7 +129,8 @@ std::string describe_worse_outcome(const CheckAnswer& answer) {
     return {};
   return answer.dropped_writes == 0
              ? "None loses data"
-             : "None loses data, apart from writes that were not yet replicated";
+             : fmt::format("None loses data, apart from writes that were not yet {}replicated",
+                           answer.may_drop_unsaved ? "saved or " : "");
 }
 
 // For a violation that the user has asked about by its name, or that does no lasting damage.

@@ -185,8 +185,12 @@ std::string describe_errors(const OrdinaryRun& run, bool has_recovery, const cha
 // The first paragraph of any other answer has this.
 std::string describe_dropped_writes(const CheckResult& check) {
   if (check.answer.dropped_writes == 0 || check.answer.answer != Answer::fail) return {};
-  return fmt::format("A failover drops up to {} that had not reached the replica.",
-                     format_count(check.answer.dropped_writes, "write"));
+  const std::string writes = format_count(check.answer.dropped_writes, "write");
+  if (check.answer.may_drop_unsaved)
+    return fmt::format(
+        "A restart or a failover drops up to {} that had not reached the disk or the replica.",
+        writes);
+  return fmt::format("A failover drops up to {} that had not reached the replica.", writes);
 }
 
 // A single case has only one of the dialects that its file lists.

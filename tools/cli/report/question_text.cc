@@ -208,6 +208,10 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
   std::vector<std::string> details = {name_server(target)};
   if (const std::uint64_t keys = count_all_keys(whole))
     details.push_back(format_count(keys, "key"));
+  constexpr const char* kRestarts[] = {"restart from a snapshot", "append-only file",
+                                       "no persistence"};
+  if (scenario::can_restart_node(whole))
+    details.emplace_back(kRestarts[static_cast<std::size_t>(whole.servers.persistence)]);
   if (scope.needs_more_masters())
     details.push_back(
         fmt::format("on {} masters, but not on {}", scope.masters, scope.other_masters));

@@ -171,10 +171,11 @@ class Judge {
     const bool is_lost = !holder && (read.has_reply || !read.valid.contains(kKeyAbsent) ||
                                      recorder_.is_destroyed(key, read.valid));
     const Rating loss = is_lost ? rate_loss(key, read.valid) : Rating{};
-    // Any failover can lose the latest writes of the traffic. That says nothing about the
-    // operation.
+    // Any failover or restart can lose the latest writes of the traffic. That says nothing about
+    // the operation.
     const bool is_lag = read.origin == FailedRead::Origin::traffic &&
-                        loss.excuse.kind == properties::Excuse::Kind::unreplicated_write;
+                        (loss.excuse.kind == properties::Excuse::Kind::unreplicated_write ||
+                         is_volatile(loss.excuse));
     if (holder) {
       (is_initial ? counts.unreadable : counts.unreadable_writes) += read.weight;
       if (!is_initial) outcome_.holder = get_name(*holder);

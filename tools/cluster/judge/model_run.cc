@@ -175,7 +175,7 @@ void ModelRun::observe_fault(const sim::SystemView& before, const sim::SystemVie
   if (!was_live && is_live) recorder_.record_restart(observer, node);
   if (was_live && !is_live) recorder_.record_copies(node);
   if (!was_live || is_live ||
-      static_cast<const node::Node&>(after.actor(id)).settings().persist_keys)
+      !static_cast<const node::Node&>(after.actor(id)).settings().loads_dump())
     return;
   RecordedNode saved;
   observer.read_keys(node, tables_->keys.all(), saved);

@@ -91,15 +91,17 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            const ClusterOptions& options,
                                            std::shared_ptr<const sim::Actor> external_client,
                                            std::function<sim::Instant()> clock) {
+  const bool has_own_faults = !options.timing || options.has_unlisted_steps;
+  const bool may_restart = has_own_faults || scenario::can_restart_node(scenario);
   prepare_for_timed_runs(scenario);
   if (options.has_unlisted_steps && scenario.nodes.size() > 1)
     scenario.faults.emplace_back(make_any_node_fault(sim::FaultKind::partition)).symmetric = false;
-  scenario::LiveOptions live{
-      .slots = options.slots,
-      .extra_actors = {{"client", std::move(external_client)}},
-      .retransmits = options.timing.has_value(),
-      .is_timed_run = options.timing.has_value(),
-      .has_unlisted_commands = !options.timing || options.has_unlisted_steps};
+  scenario::LiveOptions live{.slots = options.slots,
+                             .extra_actors = {{"client", std::move(external_client)}},
+                             .retransmits = options.timing.has_value(),
+                             .is_timed_run = options.timing.has_value(),
+                             .has_unlisted_commands = has_own_faults,
+                             .may_restart = may_restart};
   if (options.timing) {
     live.random_seed = options.seed;
     live.draws = options.draws;

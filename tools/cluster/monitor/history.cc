@@ -43,7 +43,7 @@ History::History(Cluster& cluster, const scenario::Scenario& run_scenario,
       checks(add_default_checks(std::move(named), run_subcommand)),
       values(run_scenario),
       cluster_(cluster),
-      persistence_(scenario.nodes.size(), {.has_aof = scenario.servers.persist_keys}),
+      persistence_(scenario.nodes.size(), {.has_aof = scenario.servers.has_aof()}),
       requests_(scenario.nodes.size()) {
   if (!scenario.views.empty()) observe({});  // They can change the roles.
   for (const scenario::NodeSpec& node : scenario.nodes) {
@@ -97,13 +97,29 @@ void History::on_fault(const sim::Fault& fault) {
   }
   const bool keeps_aof = disk.has_aof && (disk.syncs_aof || !fault.power_loss);
   if (fault.kind == sim::FaultKind::pause || keeps_aof || disk.saved_at_shutdown) return;
+  const bool is_never_loaded = scenario.servers.persistence == scenario::Persistence::snapshot &&
+                               !is_tool_test() && scenario::has_only_permanent_crashes(scenario);
+  if (is_never_loaded) return;
+  if (!disk.rdb) disk.rdb = read_initial_snapshot(node);
   // An AOF overrides the RDB file.
-  recorder_.record_memory_loss(node, disk.has_aof ? Keyspace() : disk.rdb);
+  recorder_.record_memory_loss(node, disk.has_aof ? Keyspace() : *disk.rdb);
+}
+
+Keyspace History::read_initial_snapshot(NodeIndex node) const {
+  static const KeyContents kInitial = {KeyContent(client::kInitialValue), KeyContent(kKeyExists)};
+  Keyspace snapshot;
+  if (scenario.servers.persistence != scenario::Persistence::snapshot) return snapshot;
+  const scenario::NodeSpec* spec = &scenario.nodes[node];
+  if (spec->replica_of && spec->keys.empty()) spec = scenario.node(spec->replica_of->value);
+  for (const std::string& name : spec->key_names()) {
+    if (const auto key = values.keys.find(name)) snapshot.set(*key, &kInitial);
+  }
+  return snapshot;
 }
 
 void History::record_deletion(const std::string& node) {
   persistence_[index(node)].saved_at_shutdown = false;
-  persistence_[index(node)].rdb = {};
+  persistence_[index(node)].rdb = Keyspace();
   recorder_.record_memory_loss(index(node), /*saved=*/{});
 }
 
@@ -119,7 +135,7 @@ void History::on_event(const NodeEvent& event) {
     case NodeEvent::Kind::follow:
       if (recorded(node).is_master) {
         recorder_.observe(observer_, node, all_keys());
-        persistence_[node].rdb = {};  // A full sync replaces the file.
+        persistence_[node].rdb = Keyspace();  // A full sync replaces the file.
       }
       // The observation above has updated its role, if it has replied.
       if (!event.master.empty() && !recorded(node).is_master)

@@ -91,8 +91,10 @@ class History final : private ClusterListener {
   struct Persistence {
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
     bool saved_at_shutdown = false;
-    Keyspace rdb = {};  // the keys at the last SAVE
+    std::optional<Keyspace> rdb = {};  // the keys at the last SAVE; unset: before the run
   };
+  Keyspace read_initial_snapshot(NodeIndex node) const;
+
   struct Request {                     // the latest CLUSTER FAILOVER of a replica
     bool is_forced = false;            // by FORCE or TAKEOVER
     bool was_previous_forced = false;  // applies again if the latest is refused

@@ -6,21 +6,12 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/step_syntax.h"
-#include "models/scenario/tree.h"
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 #include "tools/cluster/steps/event_executor.h"
 
 namespace slotlab::steps {
 namespace {
-
-bool states_streams(const scenario::Tree& file) {
-  for (std::size_t i = 0; i < file.keys.size(); ++i) {
-    if (file.keys[i].text == "network")
-      return contains(file.items[i].keys, "streams", &scenario::Key::text);
-  }
-  return false;
-}
 
 // Fills `run.actions`. Stops at an optional command that cannot be sent, and returns its position.
 std::optional<std::size_t> take_steps(const std::vector<scenario::Step>& steps,
@@ -48,9 +39,7 @@ std::optional<std::size_t> take_steps(const std::vector<scenario::Step>& steps,
 
 scenario::Scenario load_run_cluster(const std::string& yaml) {
   const std::string name = "built-in run", text = "title: " + name + "\n" + yaml;
-  scenario::Scenario cluster = scenario::load_for_serving(text, name);
-  if (!states_streams(scenario::parse_tree(text, name))) cluster.network.streams = 1;
-  return cluster;
+  return scenario::load_for_serving(text, name, "network.streams=1 servers.persist-keys=true");
 }
 
 std::vector<scenario::Step> parse_directed_steps(std::string_view text,

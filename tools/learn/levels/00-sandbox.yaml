@@ -9,6 +9,7 @@ slot: 749
 crash-map: [operator, A, B]
 scenario: |
   dialect: redis-8
+  servers: {persist-keys: true}
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

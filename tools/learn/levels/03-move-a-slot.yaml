@@ -20,6 +20,7 @@ steps-in-order: true
 slot: 749
 scenario: |
   dialect: redis-7.0
+  servers: {persist-keys: true}
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

@@ -14,6 +14,7 @@ commands: [SET alice *]
 slot: 749
 scenario: |
   dialect: redis-7.0
+  servers: {persist-keys: true}
   cluster:
     A: {epoch: 4, slots: [0-748, 749, 750-5460]}
     B: {epoch: 7, slots: [5461-10922]}

@@ -16,6 +16,7 @@ steps-in-order: true
 slot: 749
 scenario: |
   dialect: redis-7.0
+  servers: {persist-keys: true}
   cluster:
     A: {epoch: 2, slots: [0-748, 749, 750-5460]}
     B: {epoch: 2, slots: [5461-10922]}

@@ -19,6 +19,7 @@ commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ..., CLUSTER SETSLOT ...]
 slot: 11879
 scenario: |
   dialect: redis-7.0
+  servers: {persist-keys: true}
   cluster:
     A: {slots: [0-5460], keys: {11879: [eve]}}
     B: {slots: [5461-10922]}

@@ -21,7 +21,7 @@ scenario: |
     B: {slots: [5461-10922]}
     C: {slots: [10923-16383]}
   dialect: redis-8
-  servers: {require-full-coverage: false}
+  servers: {persist-keys: true, require-full-coverage: false}
   faults:
     - {crash: B}
 setup:

@@ -19,6 +19,7 @@ slot: 749
 crash-map: [operator, B]
 scenario: |
   dialect: redis-7.0
+  servers: {persist-keys: true}
   cluster:
     # The IDs decide who wins the collision of epochs. With them, no order is left open.
     A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice, "{alice}:cart"]},

@@ -30,6 +30,7 @@ without:
       The slot's record still protects its owner. What can happen to the key?
 scenario: |
   dialect: handover
+  servers: {persist-keys: true}
   cluster:
     A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice]}}
     B: {epoch: 2, slots: [5461-10922]}

@@ -152,7 +152,7 @@ class ScriptGenerator {
     const bool has_atomic_cli =
         has_atomic_reshard(binary_) && std::ranges::all_of(scenario_.nodes, runs_default_binary);
     // Without persistence, most restarts only show the documented loss of all keys.
-    const bool persists = scenario_.servers.persist_keys;
+    const bool persists = scenario_.servers.has_aof();
     std::vector<Maker> makers;
     // Enables a kind in `percent` of the scripts, with a weight from half to all of `max_weight`.
     const auto add = [&](Maker maker, bool is_possible, unsigned percent, unsigned max_weight) {
@@ -390,7 +390,8 @@ scenario::Scenario generate_script(std::uint64_t seed, const cluster::ServerBina
   scenario.nodes = generate_nodes(random);
   // Short timeouts make runs cheap: most of the CPU time is spent on idle servers.
   scenario.servers.node_timeout_ms = sample<std::uint32_t>(random, {2000, 2000, 3000, 6000});
-  scenario.servers.persist_keys = random.bernoulli(1, 2);
+  scenario.servers.persistence =
+      random.bernoulli(1, 2) ? scenario::Persistence::aof : scenario::Persistence::none;
   scenario.servers.require_full_coverage = random.bernoulli(1, 2);
   scenario.servers.allow_replica_migration = random.bernoulli(3, 4);
   if (random.bernoulli(1, 3)) {

@@ -47,6 +47,7 @@ scenario::Scenario make_migration_cluster(const Layout& layout) {
     slots = {{{{3300, 3300}}, {{5461, 10922}}, {{0, 3299}, {3301, 5460}, {10923, 16383}}}};
   if (layout.slots == first_of_destination) slots = {{{{0, 5460}}, {}, {{5461, 16383}}}};
   scenario::Scenario cluster;
+  cluster.servers.persistence = scenario::Persistence::aof;
   cluster.servers.node_timeout_ms = kShortNodeTimeoutMs;
   for (const std::string name : {"A", "B", "C", "A1", "B1"}) {
     const std::size_t index = cluster.nodes.size();

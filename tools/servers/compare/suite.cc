@@ -49,7 +49,7 @@ void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& par
 bool has_same_cluster(const TestCase& a, const TestCase& b) {
   const auto describe = [](const scenario::Scenario& each) {
     const scenario::ServerSpec& servers = each.servers;
-    return std::tie(each.nodes, each.views, servers.allow_replica_migration, servers.persist_keys,
+    return std::tie(each.nodes, each.views, servers.allow_replica_migration, servers.persistence,
                     servers.reads_when_down, servers.node_timeout_ms, servers.options);
   };
   return describe(a.scenario()) == describe(b.scenario());
@@ -248,7 +248,7 @@ std::vector<std::string> describe_cluster(const TestCase& run) {
   if (!scenario.servers.allow_replica_migration) {
     lines.emplace_back("cluster-allow-replica-migration no");
   }
-  if (!scenario.servers.persist_keys) lines.emplace_back("appendonly no");
+  if (!scenario.servers.has_aof()) lines.emplace_back("appendonly no");
   if (run.is_timed()) {
     lines.push_back(fmt::format("cluster-node-timeout {}", scenario.servers.node_timeout_ms));
   }

@@ -374,7 +374,9 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.cluster.servers.replica_validity_factor = 0;
   if (const auto config = map.find("config")) parse_config(*config, transcript);
   const auto persistence = map.find("persistence");
-  transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;
+  transcript.cluster.servers.persistence = persistence && persistence->choice({"aof"}) == 0
+                                               ? scenario::Persistence::aof
+                                               : scenario::Persistence::none;
   if (const auto watch = map.find("watch")) {
     for (const Value& slot : watch->list("a slot")) {
       transcript.watched_slots.push_back(

@@ -66,7 +66,8 @@ void vary_settings(scenario::Scenario& scenario, sim::Random& random) {
   servers.max_migrate_timeouts = pick_one<std::uint8_t>({0, 0, 1}, random);
   servers.require_full_coverage = random.bernoulli(3, 4);
   servers.allow_replica_migration = random.bernoulli(7, 8);
-  servers.persist_keys = random.bernoulli(3, 4);
+  servers.persistence =
+      random.bernoulli(3, 4) ? scenario::Persistence::aof : scenario::Persistence::none;
   servers.partial_resync = random.bernoulli(3, 4);
   scenario.network.merged_heartbeats = random.bernoulli(3, 4);
 }

@@ -7,6 +7,7 @@ namespace {
 
 scenario::Scenario make_reference_scenario() {
   scenario::Scenario scenario;
+  scenario.servers.persistence = scenario::Persistence::aof;
   scenario.servers.node_timeout_ms = 1000;
   for (const char* name : {"A", "B", "C", "A1"}) scenario.nodes.emplace_back().name.value = name;
   scenario.nodes[0].slots = {{{0, 5460}}};

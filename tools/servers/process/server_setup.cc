@@ -23,9 +23,11 @@ ServerConfig make_server_config(const scenario::Scenario& scenario, const scenar
   ServerConfig config = {
       {"cluster-node-timeout", std::to_string(spec.node_timeout_ms)},
       {"cluster-require-full-coverage", format_yes_no(needs_full_coverage(scenario))},
-      {"appendonly", format_yes_no(spec.persist_keys)},
+      {"appendonly", format_yes_no(spec.has_aof())},
       {"appendfsync", "always"},
-      {"save", ""},
+      // With a save point, a server also saves on FLUSHALL and when it shuts down. No run reaches
+      // it.
+      {"save", spec.persistence == scenario::Persistence::snapshot ? "2147483647 2147483647" : ""},
       {"repl-diskless-sync-delay", "0"}};
   // Older versions lack the following directives, so each is set only if it is not the default.
   if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";

@@ -130,7 +130,8 @@ void ServerGroup::start(ActorId node) {
   ReplayedServer& server = at(node);
   server.node_timeout = kUsualNodeTimeout;
   const bool is_first_start = !std::exchange(server.has_started, true);
-  if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
+  const bool keeps_files = model_.settings().persist_keys || model_.settings().has_save_points;
+  if (!is_first_start && !keeps_files) remove_data_files(node);
   // An upgraded node restarts on the default binary, whose name is "".
   if (!is_first_start && server.setup.upgrade) server.setup.binary.clear();
   const cluster::ServerBinary& binary = cluster::find_binary(binaries_, server.setup.binary);

@@ -188,6 +188,7 @@ void TimerDriver::fire(const Activation& activation) {
       return;
     // The server notices these in its next tick.
     case StepKind::update_cluster_state:
+    case StepKind::end_of_save:
     case StepKind::job_resume:  // a job is an atomic slot migration
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:

@@ -26,7 +26,7 @@ TEST(TranscriptParser, ParsesAllSections) {
   const Transcript t = parse_transcript(small_transcript(), "t.json");
   EXPECT_EQ(t.name, "small");
   EXPECT_EQ(t.servers, std::vector<std::string>{"redis 7.0.15"});
-  EXPECT_FALSE(t.cluster.servers.persist_keys);
+  EXPECT_FALSE(t.cluster.servers.has_aof());
   EXPECT_EQ(t.watched_slots, std::vector<protocol::Slot>{100});
   ASSERT_EQ(t.cluster.nodes.size(), 2u);
   EXPECT_EQ(t.cluster.nodes[1].epoch->value, 2u);

@@ -50,6 +50,7 @@ std::vector<std::string> make_check_command(const CheckArguments& check, const V
   add("--slots", check.variation.slots);
   add("--keys", check.variation.keys);
   if (check.runs > 0) add("--traffic", check.variation.traffic);
+  add("--persistence", check.variation.persistence);
   add("--delays", &check.delays);
   parts.push_back(check.runs == 0 ? "--no-frequency" : fmt::format("--runs {}", check.runs));
   return parts;
@@ -100,8 +101,10 @@ std::string describe_search_limits(std::span<const Cell> cells, const CheckArgum
 // Returns a clause if asynchronous replication loses writes, which changes no outcome.
 std::vector<std::string> list_dropped_writes(std::span<const Cell> cells) {
   CheckAnswer most;
-  for (const Cell& cell : cells)
+  for (const Cell& cell : cells) {
     most.dropped_writes = std::max(most.dropped_writes, cell.answer.dropped_writes);
+    most.may_drop_unsaved |= cell.answer.may_drop_unsaved;
+  }
   return list_unjudged_damage(most);
 }
 

@@ -44,6 +44,7 @@ struct NodeSettings {
   std::uint8_t streams = 1;        // 1 or 2 FIFO streams per ordered pair of nodes
   bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
   bool timed_guards = false;       // enables guards that compare clocks (timed driver)
+  bool may_save_late = false, may_rejoin_late = false;  // without those guards; see lag.h
   // If set, the order of GETKEYSINSLOT and the nodes in gossip are random, as on a server.
   std::optional<std::uint64_t> random_seed = {};
   sim::Draws* draws = nullptr;  // Optional. Records or replays what is drawn from that seed.

@@ -61,6 +61,7 @@ struct Context {
   NodeId sender = kNoNode;                  // of the current bus packet
   bool in_exec = false;                     // the current command is part of a transaction
   bool reply_later = false;                 // set by a command that replies in a later event
+  bool has_deferred_work = false;           // see lag.h
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
   Settings new_settings = {};               // set by CONFIG SET; they apply after the event
   EventLoopState* loop = nullptr;           // set in a timed run

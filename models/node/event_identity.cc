@@ -65,6 +65,7 @@ struct StepIdentifier {
     return {name, migration.address, std::to_string(migration.keys.size())};
   }
   EventArgs identify_step() const;
+  EventArgs identify_migration_step() const;
 };
 
 EventArgs StepIdentifier::identify_step() const {
@@ -89,6 +90,10 @@ EventArgs StepIdentifier::identify_step() const {
       return with_node(std::array{"replica-timeout", "replica-crashed", "master-crashed"}.at(b));
     case StepKind::end_of_save:
       return {"end-of-save"};
+    case StepKind::lag:
+      return {b == kSaveLate ? "save-late" : "rejoin-late"};
+    case StepKind::late_work:
+      return {"save"};
     case StepKind::key_expiry:
       return with_key(b == kKeyExpires ? "expire" : "delete-expired");
     case StepKind::suspect:
@@ -114,6 +119,13 @@ EventArgs StepIdentifier::identify_step() const {
       return with_node(b == kHandshake ? "handshake-timeout" : "blacklist-timeout");
     case StepKind::migrate_replica:
       return with_node("migrate-replica");
+    default:
+      return identify_migration_step();
+  }
+}
+
+EventArgs StepIdentifier::identify_migration_step() const {
+  switch (step_kind(code)) {
     case StepKind::migrate_connect:
       return with_target_and_keys("migrate-connect");
     case StepKind::migrate_refused:
@@ -136,8 +148,9 @@ EventArgs StepIdentifier::identify_step() const {
       return with_job("job-timeout");
     case StepKind::job_start:
       return with_job("job-start");
+    default:
+      SIM_ASSERT(false, "invalid step kind");
   }
-  SIM_ASSERT(false, "invalid step kind");
 }
 
 }  // namespace

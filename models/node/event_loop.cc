@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "models/node/lag.h"
 #include "models/protocol/command.h"
 #include "models/protocol/packet.h"
 #include "sim/base/assert.h"
@@ -39,7 +40,8 @@ void defer_work(Context& context) {
 }
 
 void defer_work_to_next_iteration(Context& context) {
-  if (context.loop != nullptr) context.loop->next_work.take_flags(context.todo);
+  context.loop != nullptr ? context.loop->next_work.take_flags(context.todo)
+                          : defer_work_if_lagging(context);
 }
 
 void hold_outputs(Context& context) {

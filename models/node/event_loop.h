@@ -53,6 +53,7 @@ struct EventLoopState {
 // Moves the flags of LoopWork from `context.todo` to the end of the present iteration.
 void defer_work(Context& context);
 // Moves them to the next one instead. For a handler that the server runs after it has read them.
+// For a search, see lag.h.
 void defer_work_to_next_iteration(Context& context);
 // Ends an event. If the iteration has work left, keeps the event's messages until that is done.
 void hold_outputs(Context& context);

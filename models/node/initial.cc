@@ -4,6 +4,7 @@
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/handover_hooks.h"
+#include "models/node/lag.h"
 #include "models/node/persistence/persistence.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -110,8 +111,7 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   state.memory.size = status.size;
   state.memory.state_ok = status.ok();
   // A node that has yet to join has been in a minority since its start.
-  if (settings.timed_guards && !status.majority)
-    state.memory.rejoin_delay = RejoinDelay::after_minority;
+  if (!status.majority) require_rejoin_delay(state, settings, RejoinDelay::after_minority);
   if (settings.can_crash) {
     state.written = to_saved_config(state.config, settings);
     state.synced = state.written;

@@ -15,6 +15,7 @@
 #include "models/node/commands/wait.h"
 #include "models/node/failover/steps.h"
 #include "models/node/heartbeat_timers.h"
+#include "models/node/lag.h"
 #include "models/node/migration/commands.h"
 #include "models/node/migration/exchange.h"
 #include "models/node/persistence/snapshot.h"
@@ -38,6 +39,7 @@ struct Module {
 
 constexpr Module kModules[] = {
     {.steps = heartbeat_steps, .messages = bus_messages},
+    {.steps = lag_steps},
     {.steps = failover_steps},
     {.steps = replication_steps, .messages = replication_messages},
     {.steps = replicated_setslot_steps, .messages = replicated_setslot_messages},
@@ -134,7 +136,8 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
                          !memory.election.due && !memory.manual.running && !memory.migration &&
                          !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
                          state.jobs.list.empty() && state.jobs.pending_trims.empty() &&
-                         memory.waits.empty() && !memory.client_pause;
+                         memory.waits.empty() && !memory.client_pause && !state.pending_dump &&
+                         !memory.lag.save;
   if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.
@@ -167,6 +170,7 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
     for (const NodeId reporter : peer.fail_reports) bits.add(reporter).end();
   }
   for (const NodeId replica : memory.attached) bits.add(replica).end();
+  for (const NodeId replica : memory.announced) bits.add(replica).flag(true).end();
   for (const PendingSetslot& pending : memory.pending)
     out.push_back(pending.timeout_ms << 8 | pending.timer);
 }

@@ -8,9 +8,11 @@
 #include "models/node/commands/dispatch.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/heartbeat_timers.h"
+#include "models/node/lag.h"
 #include "models/node/local_view.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/modules.h"
+#include "models/node/ownership/setslot.h"
 #include "models/node/persistence/persistence.h"
 #include "models/node/replication.h"
 #include "models/node/served_settings.h"
@@ -44,8 +46,10 @@ void notify_disconnected(Context& context) {
 
 void Node::finish_event(Context& event) {
   resume_after_migrate(event);
+  end_skipped_rejoin_delay(event);
   before_sleep(event);
   run_postponed_commands(event);
+  if (end_late_work(event)) before_sleep(event);
   if (!event.new_settings) return hold_outputs(event);
   settings_ = event.new_settings;
   Context reconfigured = context(event.effects);
@@ -79,6 +83,8 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
 // SOURCE: Redis 8.8.0, clusterHandleManualFailover in src/cluster_legacy.c.
 std::string Node::describe_omission() const {
   if (state_.config.handover) return handover::describe_omission(state_, *settings_);
+  if (state_.memory.has_aborted)
+    return settings_->directory[me()].name + " aborts: " + kSetslotInTransaction;
   const ManualFailover& manual = state_.memory.manual;
   if (!manual.offset_known || manual.can_start || !settings_->has_writers ||
       settings_->dialect.descends_from(Release::valkey_8_0)) {

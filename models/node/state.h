@@ -157,6 +157,15 @@ struct UnloggedDeletion {
 // encoding.
 enum class RejoinDelay : std::uint8_t { after_minority = 0, none = 1, after_start = 2 };
 
+// Used only in a search; see lag.h.
+struct Lag {
+  RejoinDelay skipped_delay = RejoinDelay::none;  // Nothing has shown yet that it has ended.
+  bool defers_work = false;
+  bool save = false, fsync = false, broadcast = false;  // the work that has been deferred
+  auto members() const { return std::tie(skipped_delay, defers_work, save, fsync, broadcast); }
+  bool operator==(const Lag&) const = default;
+};
+
 struct VolatileState {
   sim::FlatMap<NodeId, PeerState> peers;  // non-default entries only
   SlotSet not_claiming;                   // slots missing from their owner's last header
@@ -164,6 +173,8 @@ struct VolatileState {
   bool state_ok = false;                  // cluster state
   std::uint8_t size = 1;                  // masters with slots, as of the last evaluation
   RejoinDelay rejoin_delay = RejoinDelay::none;
+  Lag lag;
+  bool has_aborted = false;  // A server would have failed an assertion. The model goes on.
   Election election;
   // Rule::best_replica_skips_delay: this process has flagged a master of its own FAIL. A server
   // never resets this. SOURCE: Valkey 9.1.0, CLUSTER_NODE_MY_PRIMARY_FAIL.
@@ -202,10 +213,10 @@ struct VolatileState {
   std::vector<std::string> shuffled_keys;   // the next keys for GETKEYSINSLOT, last first
   std::uint64_t gossip_count = 0;           // of the random choices so far
   auto members() const {
-    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
-                    has_flagged_master, manual, replicating_from, is_link_reset, loading, snapshot,
-                    attached, syncing, without_setslot, offset, pending, connections, migration,
-                    waiting, data_connection, acknowledged, waits, history, data_too_old,
+    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, lag, has_aborted,
+                    election, has_flagged_master, manual, replicating_from, is_link_reset, loading,
+                    snapshot, attached, syncing, without_setslot, offset, pending, connections,
+                    migration, waiting, data_connection, acknowledged, waits, history, data_too_old,
                     master_connection, replica_connections, client_pause, unapplied,
                     redirect_offset, is_out_of_memory, awaits_snapshot, announced);
   }

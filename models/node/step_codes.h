@@ -30,6 +30,9 @@ enum class StepKind : std::uint8_t {
   key_expiry,  // a: index in NodeState::expires, b: logical expiry or deletion
   // persistence/snapshot.cc
   end_of_save,
+  // lag.cc
+  lag,  // b: which of the two
+  late_work,
   // failover/steps.cc
   suspect,            // a: peer, b: whether it is reachable. Sets PFAIL
   report_timeout,     // a: failing node, b: reporter
@@ -61,7 +64,9 @@ inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::job
 
 // Values of step argument b, by StepKind.
 inline constexpr std::uint32_t kAheadByPings = 1;  // full_sync; see SyncRequest::is_ahead
-inline constexpr std::uint32_t kUnreachable = 0;   // suspect
+inline constexpr std::uint32_t kSaveLate = 0;      // lag
+inline constexpr std::uint32_t kRejoinLate = 1;
+inline constexpr std::uint32_t kUnreachable = 0;  // suspect
 inline constexpr std::uint32_t kReachable = 1;
 inline constexpr std::uint32_t kCrashed = 2;  // with clocks; kUnreachable then excludes a crash
 inline constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout

@@ -100,7 +100,8 @@ void fix_multiple_importers(Planner& planner, const std::vector<NodeReport>& sna
 // Assigns a slot that no reachable node claims (clusterManagerFixSlotsCoverage).
 void fix_coverage(const Tool& tool, Planner& planner) {
   const std::size_t owner = find_node_with_most_keys(planner, planner.masters());
-  planner.cover(owner);
+  const auto has_keys = [&](std::size_t node) { return planner.key_count(node) > 0; };
+  planner.cover(owner, /*closes_slot=*/std::ranges::count_if(planner.masters(), has_keys) > 1);
   for (const std::size_t node : planner.masters()) {
     if (node == owner || planner.key_count(node) == 0) continue;
     planner.setslot(node, "NODE", owner);
@@ -129,7 +130,7 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeRep
   }
   if (migrating == 0 && importing > 0) {
     fix_importing(tool, planner, roles);
-    if (!covered) planner.cover(*roles.owner);  // the owner has all keys at this point
+    if (!covered) planner.cover(*roles.owner, false);  // the owner has all keys at this point
     return;
   }
   if (migrating == 1 && importing > 1 && !planner.is_redis_trib() &&

@@ -32,19 +32,20 @@ void Planner::unassign(std::size_t node) {
   send(node, {"CLUSTER", "DELSLOTS", slot()}, OnError::proceed);
 }
 
-void Planner::set_owner(std::size_t node) {
+void Planner::set_owner(std::size_t node, bool closes_slot) {
   send(node, {"MULTI"});
   send(node, {"CLUSTER", "DELSLOTS", slot()});
   send(node, {"CLUSTER", "ADDSLOTS", slot()});
+  if (closes_slot) set_stable(node);
   send(node, {"CLUSTER", "BUMPEPOCH"});
   send(node, {"EXEC"});
 }
 
-void Planner::cover(std::size_t node) {
+void Planner::cover(std::size_t node, bool closes_slot) {
   if (is_redis_trib()) {
     send(node, {"CLUSTER", "ADDSLOTS", slot()});
   } else {
-    set_owner(node);
+    set_owner(node, closes_slot);
   }
 }
 

@@ -26,9 +26,10 @@ class Planner {
   void migrate_keys(std::size_t from, std::size_t to, bool replace);
   void unassign(std::size_t node);
   // Appends MULTI, DELSLOTS, ADDSLOTS, BUMPEPOCH, EXEC. Succeeds even if the slot is unassigned.
-  void set_owner(std::size_t node);
+  // `closes_slot` adds SETSLOT STABLE to that transaction.
+  void set_owner(std::size_t node, bool closes_slot = false);
   // Like set_owner(), for a slot that no node claims.
-  void cover(std::size_t node);
+  void cover(std::size_t node, bool closes_slot);
   // Appends SETSLOT NODE for the destination, the source and the other masters.
   void announce_owner(std::size_t from, std::size_t to, OnError at_source = OnError::stop);
   // Appends a complete slot migration, including the SETSLOT commands. If `fixing`, an error from

@@ -146,6 +146,8 @@ constexpr ReasonText kReasonTexts[] = {
       "an error to any tool or client"),
   ROW(remove_key, disk, "loses {keys}, which it does not have on disk"),
   ROW(reject_key, unknown, "rejects a migrated key, because it cannot load the newer RDB version"),
+  ROW(reject_key, no_replica, "refuses the imported keys with NOREPLICAS, because of "
+      "min-replicas-to-write, but goes on with the import"),
   ROW(reject_key, sync, "fails a full sync from {peer}, because it cannot load the newer RDB "
       "version"),
   ROW(keep_keys, unknown, "keeps its keys of {slots}"),
@@ -220,6 +222,8 @@ constexpr ReasonText kReasonTexts[] = {
   ROW(postpone, migrate, "postpones {command}, because it is blocked in a MIGRATE"),
   ROW(postpone, replication, "waits for its replicas to execute SETSLOT"),
 
+  ROW(stop_serving, timeout, "replies CLUSTERDOWN for some seconds, as a master does when it "
+      "starts or rejoins"),
   ROW(crash, unknown, "crashes"),
   ROW(crash, power_loss, "loses power"),
   ROW(crash, permanent, "crashes permanently"),

@@ -103,22 +103,6 @@ bool depends_on_key_order(const Scenario& scenario) {
          has_slot_with_more_keys(scenario, can_interrupt ? 1 : *batch);
 }
 
-// Whether a master can start or leave a minority, and something could notice that it then replies
-// CLUSTERDOWN for some seconds. SOURCE: Redis 7.0.15, clusterUpdateState.
-bool can_meet_rejoin_delay(const Scenario& scenario) {
-  const auto flags_nodes = [](const ViewSpec& view) {
-    return !view.suspects.empty() || !view.failed.empty() || !view.unknown.empty();
-  };
-  const bool can_rejoin = can_suspect_node(scenario) || can_restart_node(scenario) ||
-                          std::ranges::any_of(scenario.views, flags_nodes) ||
-                          !std::ranges::all_of(scenario.nodes, &NodeSpec::joined) ||
-                          sends_command(scenario, {"CLUSTER", "RESET"});
-  const bool sends_keys = uses_keys(scenario) && sends_migrate(scenario);
-  return can_rejoin &&
-         (sends_keys || !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
-          sends_command(scenario, {"CLUSTER", "INFO"}) || scenario.has_check(properties::kStateOk));
-}
-
 // "initial epochs A < B = C".
 std::string format_epoch_order(const Scenario& scenario) {
   std::vector<std::pair<protocol::Epoch, std::string>> masters;
@@ -326,8 +310,6 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
     list.push_back({"no-false-suspicion", "no suspicion of a reachable node"});
   if (has_fault(crash) || has_fault(partition))
     list.push_back({"dropped-packets", "a crash or partition drops the bus messages in flight"});
-  if (can_restart_node(scenario))
-    list.push_back({"instant-saves", "no crash during a save of nodes.conf"});
   const auto may_abort = std::ranges::any_of(scenario.operators, &OperatorSpec::may_abort);
   if ((has_fault(pause) || has_fault(partition)) && (may_abort || has_fault(abort)))
     list.push_back({"clean-abort", "no command is on its way when an operator aborts"});
@@ -347,8 +329,6 @@ void add_differences_from_timed_runs(const Scenario& scenario, const node::NodeS
   if (has_clients && has_fault(partition))
     list.push_back(
         {"client-replies", "no partition begins between a client's write and its reply"});
-  if (can_meet_rejoin_delay(scenario))
-    list.push_back({kNoRejoinDelay, "a master serves keys at once when it starts or rejoins"});
   if (depends_on_key_order(scenario))
     list.push_back({kKeyOrder, "the keys of a slot move in the order of their names"});
 }
@@ -381,6 +361,20 @@ void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& lis
 }
 
 }  // namespace
+
+bool can_meet_rejoin_delay(const Scenario& scenario) {
+  const auto flags_nodes = [](const ViewSpec& view) {
+    return !view.suspects.empty() || !view.failed.empty() || !view.unknown.empty();
+  };
+  const bool can_rejoin = can_suspect_node(scenario) || can_restart_node(scenario) ||
+                          std::ranges::any_of(scenario.views, flags_nodes) ||
+                          !std::ranges::all_of(scenario.nodes, &NodeSpec::joined) ||
+                          sends_command(scenario, {"CLUSTER", "RESET"});
+  const bool sends_keys = uses_keys(scenario) && sends_migrate(scenario);
+  return can_rejoin &&
+         (sends_keys || !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
+          sends_command(scenario, {"CLUSTER", "INFO"}) || scenario.has_check(properties::kStateOk));
+}
 
 std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
   const SystemLayout layout =

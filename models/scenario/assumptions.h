@@ -11,13 +11,16 @@ namespace slotlab::scenario {
 
 // The assumptions that are false in ordinary runs of servers, even without a stall.
 inline constexpr const char* kOneConnection = "one-connection";
-inline constexpr const char* kNoRejoinDelay = "no-rejoin-delay";
 inline constexpr const char* kKeyOrder = "key-order";
 
 struct Assumption {
   std::string name;  // stable identifier for JSON, such as "no-failure-detection"
   std::string text;  // short clause without final punctuation
 };
+
+// Whether a master can start or leave a minority, and something could notice that it then replies
+// CLUSTERDOWN for some seconds. SOURCE: Redis 7.0.15, clusterUpdateState.
+bool can_meet_rejoin_delay(const Scenario& scenario);
 
 // Returns the assumptions that apply to `scenario`, the server version first. An empty `dialect`
 // selects the scenario's first. Fault budgets are not included; see sim::System::bounds().

@@ -12,6 +12,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/slot_ranges.h"
+#include "models/scenario/assumptions.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
@@ -537,6 +538,8 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   const SystemLayout layout = make_layout(scenario, compiled.dialect, live);
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
+  settings.may_save_late = can_restart_node(scenario);
+  settings.may_rejoin_late = can_meet_rejoin_delay(scenario);
   if (live != nullptr) {
     std::tie(settings.served, settings.random_seed, settings.clock, settings.sample_save_time) =
         std::tie(live->served, live->random_seed, live->clock, live->sample_save_time);

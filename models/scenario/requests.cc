@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
 #include "models/scenario/server_options.h"
@@ -55,6 +56,40 @@ void add_requests(const ServerSpec& servers, bool has_callers, FeatureRequests& 
   if (prefer_hostnames) out.emplace(Feature::client_access, "prefer-hostnames");
 }
 
+// Returns the field of INFO or CLUSTER INFO that a condition names, if the model has no value for
+// it. Such a text would satisfy any `lacks`. A condition may name only a part of a field.
+std::optional<std::string> find_missing_info_field(const oper::Condition& condition) {
+  constexpr std::string_view kFields =
+      "master_failover_state master_repl_offset master_link_down_since_seconds master_host "
+      "master_port master_link_status master_last_io_seconds_ago master_sync_in_progress "
+      "slave_repl_offset slave_priority slave_read_only connected_slaves maxmemory_policy "
+      "rdb_bgsave_in_progress rdb_last_bgsave_status aof_enabled aof_rewrite_in_progress "
+      "aof_last_write_status redis_version valkey_version server_name redis_mode server_mode "
+      "tcp_port cluster_enabled cluster_state cluster_slots_assigned cluster_slots_ok "
+      "cluster_slots_pfail cluster_slots_fail cluster_known_nodes cluster_size "
+      "cluster_current_epoch cluster_my_epoch wait_bgsave";
+  const std::string name = condition.text.substr(0, condition.text.find(':'));
+  const bool is_field =
+      name.find('_') != name.npos &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == name.npos;
+  return is_field && kFields.find(name) == kFields.npos ? std::optional(name) : std::nullopt;
+}
+
+std::vector<std::string> list_missing_info_fields(const Scenario& scenario) {
+  std::vector<std::string> names;
+  if (!sends_command(scenario, {"INFO"}) && !sends_command(scenario, {"CLUSTER", "INFO"}))
+    return names;
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::PlanStep& step : op.steps) {
+      for (const oper::Condition& condition : list_conditions(step)) {
+        if (const auto name = find_missing_info_field(condition))
+          append_if_absent(names, "test of " + *name);
+      }
+    }
+  }
+  return names;
+}
+
 // build() rejects a script, and search() reports the steps that the model lacks.
 FeatureRequests list_requests(const Scenario& scenario) {
   [[maybe_unused]] const auto& [file, title, description, dialects, rules, current_epoch, nodes,
@@ -95,6 +130,7 @@ std::vector<std::string> list_unmodelled(const Scenario& scenario) {
     if (fault.kind == sim::FaultKind::out_of_memory && starts_atomic_migration(scenario))
       append_if_absent(names, format_fault_name(fault) + " in the atomic migration");
   }
+  append_range(names, list_missing_info_fields(scenario));
   const auto has_own_delay = [](const NodeSpec& node) {
     return contains(node.options, Sourced<std::string>{kSyncDelayOption}, &ServerOption::name);
   };

@@ -11,7 +11,7 @@ LAYERS = {
     "models": ["protocol textbook", "node operator client", "properties", "scenario"],
     "models/node": [
         "client_state job_state replication_state state config served_settings context step_codes "
-        "event_identity event_loop handlers replies",
+        "event_identity event_loop lag handlers replies",
         "ownership serving persistence heartbeat replication propagation replication_history "
         "replica_validity blocked_clients handover_hooks",
         "failover migration", "handover",

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "models/node/lag.h"
 #include "models/node/ownership/slot_table.h"
 
 namespace slotlab::node {
@@ -34,10 +35,8 @@ void update_state(Context& context) {
   const ClusterHealth status = evaluate_cluster(context.state, context.settings);
   const bool master = !context.my_record().replica;
   memory.size = status.size;
-  if (context.settings.timed_guards && !status.majority &&
-      memory.rejoin_delay == RejoinDelay::none) {
-    memory.rejoin_delay = RejoinDelay::after_minority;
-  }
+  if (!status.majority)
+    require_rejoin_delay(context.state, context.settings, RejoinDelay::after_minority);
   if (!status.ok()) {
     if (memory.state_ok) {
       context.record(Effect::stop_serving, status.majority ? Trigger::unknown : Trigger::minority);
@@ -51,7 +50,7 @@ void update_state(Context& context) {
     return;
   }
   if (memory.state_ok) return;
-  if (context.settings.timed_guards && master && memory.rejoin_delay != RejoinDelay::none) {
+  if (master && memory.rejoin_delay != RejoinDelay::none) {
     context.record(Effect::wait, Trigger::minority);
     return;
   }

@@ -19,7 +19,7 @@ struct ClusterHealth {
 // covered even if its owner no longer claims it. Slots outside the scenario are ignored.
 ClusterHealth evaluate_cluster(const NodeState& state, const NodeSettings& settings);
 
-// Updates the cluster state. With timed guards, a master stays in FAIL until its rejoin delay has
+// Updates the cluster state. A master stays in FAIL until its rejoin delay has
 // elapsed. One timer models both server delays (after startup and after being in a minority). The
 // model refreshes `size` during both; the server does not during the first.
 // SOURCE: Redis 7.0.15, clusterUpdateState in src/cluster.c.

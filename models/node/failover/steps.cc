@@ -195,7 +195,7 @@ void enable_vote_cooldowns(const NodeState& state, const NodeSettings& settings,
 void enable_state_update(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (state.memory.state_ok) return;
   const ClusterHealth status = evaluate_cluster(state, settings);
-  const bool must_wait = settings.timed_guards && state.memory.rejoin_delay != RejoinDelay::none &&
+  const bool must_wait = state.memory.rejoin_delay != RejoinDelay::none &&
                          !state.config.nodes.at(state.config.me).replica;
   if (must_wait && status.majority) {
     const bool started = state.memory.rejoin_delay == RejoinDelay::after_start;

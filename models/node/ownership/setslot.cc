@@ -103,7 +103,8 @@ Trigger get_setslot_trigger(const Context& context, Trigger on_master) {
   return context.my_record().replica ? Trigger::replication : on_master;
 }
 
-bool replicate_first(Context& context, const Args& args, const SetslotRequest& request);
+bool awaits_replicas(const Context& context);
+void replicate_first(Context& context, const Args& args, const SetslotRequest& request);
 
 }  // namespace
 
@@ -114,9 +115,17 @@ Reply setslot(Context& context, const Args& args) {
   SetslotRequest request;
   if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
   if (context.uses_handover()) return handover::set_slot(context, request);
-  if (replicate_first(context, args, request)) return Reply::nil();
-  execute(context, request);
-  return Reply::ok();
+  if (!awaits_replicas(context)) {
+    execute(context, request);
+    return Reply::ok();
+  }
+  if (!context.in_exec) {
+    replicate_first(context, args, request);
+    return Reply::nil();
+  }
+  // SOURCE: Valkey 9.1.0, execCommand, which asserts that no command has blocked its client.
+  context.memory().has_aborted = true;
+  return err(std::string("the server aborts: ") + kSetslotInTransaction);
 }
 
 Reply run_setslot_now(Context& context, const Args& args) {
@@ -135,15 +144,16 @@ Reply resume_setslot(Context& context, const Args& args) {
 
 namespace {
 
+// An attached replica counts only while the node table lists some replica of this master.
+bool awaits_replicas(const Context& context) {
+  return context.rule(Rule::setslot_replicated_first) &&
+         count_setslot_replicas(context.state) > 0 &&
+         count_known_replicas(context.state, context.me()) > 0;
+}
+
 // Valkey: replicates the command and blocks its client. resume_setslot() validates it again and
-// executes it. Returns false if there is no need to wait.
-bool replicate_first(Context& context, const Args& args, const SetslotRequest& request) {
-  if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||
-      count_setslot_replicas(context.state) == 0 || context.in_exec) {
-    return false;
-  }
-  // An attached replica counts only while the node table lists some replica of this master.
-  if (count_known_replicas(context.state, context.me()) == 0) return false;
+// executes it.
+void replicate_first(Context& context, const Args& args, const SetslotRequest& request) {
   PendingSetslot pending{
       .args = args, .caller = context.caller, .timeout_ms = request.timeout_ms, .acknowledged = {}};
   pending.needed = static_cast<std::uint8_t>(count_setslot_replicas(context.state));
@@ -155,7 +165,6 @@ bool replicate_first(Context& context, const Args& args, const SetslotRequest& r
   add_pending(context, std::move(pending));
   context.reply_later = true;
   context.record(Effect::postpone, Trigger::replication, {.slot = request.slot});
-  return true;
 }
 
 }  // namespace

@@ -12,6 +12,9 @@
 
 namespace slotlab::node {
 
+inline constexpr const char* kSetslotInTransaction =
+    "a Valkey master with a replica fails an assertion on SETSLOT in a transaction";
+
 // Appends to memory().pending, with an unused timer.
 void add_pending(Context& context, PendingSetslot pending);
 

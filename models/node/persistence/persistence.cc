@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/event_loop.h"
+#include "models/node/lag.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/snapshot.h"
@@ -119,7 +120,7 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   if (state.config.handover) state.memory.data_connection = unused_connection;
   discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
-  if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;
+  require_rejoin_delay(state, settings, RejoinDelay::after_start);
   if (state.config.nodes.at(state.config.me).replica) invalidate_replica_data(state, settings);
   state.pending_dump.reset();
   if (settings.loads_dump()) load_dump(state, settings);

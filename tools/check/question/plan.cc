@@ -510,14 +510,19 @@ std::optional<SearchJob> search_brief_delays(const Question& question, JobResult
 }
 
 // The timed runs come first, so that a slow search cannot hide them. If the report is about a
-// larger cluster, that gets its own after the searches.
+// larger cluster, that gets its own after the searches. A question that needs none gets them only
+// to try a proof.
 std::optional<SearchJob> choose_job_on_model(const Question& question, JobResults results) {
   SearchJob timed{
       .engine = Engine::timed_runs, .max_work = question.work_share(), .is_required = true};
   const bool is_timed = needs_timed_runs(question);
   if (is_timed && results.empty()) return timed;
-  if (find_estimate(results, /*has_more_masters=*/true)) return std::nullopt;
+  if (find_estimate(results, /*has_more_masters=*/is_timed)) return std::nullopt;
   if (auto job = Planner(question, results.subspan(is_timed ? 1 : 0)).choose()) return job;
+  const bool is_proof_untried = !is_timed && allows_timed_runs(question) &&
+                                !find_cancellation(results) &&
+                                summarize_search(question, results).result.answer == Answer::pass;
+  if (is_proof_untried) return timed;
   timed.variant.has_more_masters = true;
   if (!is_timed || find_cancellation(results) ||
       gather_evidence(results, timed.variant).results.empty() ||

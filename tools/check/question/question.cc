@@ -9,9 +9,14 @@
 
 namespace slotlab {
 
+bool allows_timed_runs(const Question& question) {
+  return question.target && question.target->scenario && !question.goal &&
+         question.timed_runs != TimedRuns::none;
+}
+
 bool needs_timed_runs(const Question& question) {
-  if (!question.target || !question.target->scenario || question.goal) return false;
-  if (question.timed_runs != TimedRuns::usual) return question.timed_runs == TimedRuns::always;
+  if (!allows_timed_runs(question)) return false;
+  if (question.timed_runs == TimedRuns::always) return true;
   return has_default_checks(*question.target) || !question.target->is_whole() ||
          ((question.runs || question.seed) && !question.servers) ||
          question.target->whole().timing != scenario::TimingSpec();

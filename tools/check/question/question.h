@@ -92,6 +92,7 @@ struct Question {
 };
 
 bool needs_timed_runs(const Question& question);
+bool allows_timed_runs(const Question& question);  // for example, to try a proof
 
 // Returns the question with its target as the search has it: reduced, and with the goal.
 // REQUIRES: it has a target, or a file and servers.

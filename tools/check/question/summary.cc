@@ -82,8 +82,7 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
 // user may not know of them.
 std::vector<std::string> list_conditions_of_proof(const CheckTarget& target) {
   auto list = filter_to_vector(target.assumptions, [](const scenario::Assumption& each) {
-    using namespace scenario;
-    return contains(std::array{kOneConnection, kNoRejoinDelay, kKeyOrder}, each.name);
+    return each.name == scenario::kOneConnection;
   });
   append_range(list, list_unvaried_inputs(target));
   return map_to_vector(list, &scenario::Assumption::text);
@@ -291,7 +290,11 @@ class ClusterSummarizer {
 
   bool can_prove() const {
     return main_.exhaustive && target_->is_whole() && covers_epochs(*main_.exhaustive) &&
-           !takes_new_id(*target_->scenario);
+           !takes_new_id(*target_->scenario) && !has_fixed_key_order();
+  }
+
+  bool has_fixed_key_order() const {
+    return contains(target_->assumptions, scenario::kKeyOrder, &scenario::Assumption::name);
   }
 
   // `gap` says why a violation may have been missed, or is empty.
@@ -302,8 +305,10 @@ class ClusterSummarizer {
         .name = property.name, .modality = property.modality, .explanation = gap};
     if (property.is_proved()) {  // With only a part of the scenario, that is no proof.
       const std::string part =
-          target_->is_whole() ? "in the orders of config epochs and node IDs that were searched"
-                              : "in the part of the scenario that the search keeps";
+          !target_->is_whole() ? "in the part of the scenario that the search keeps"
+          : has_fixed_key_order()
+              ? "if the keys of a slot move in the order of their names"
+              : "in the orders of config epochs and node IDs that were searched";
       if (is_goal(property)) return withdraw_verdict(result, "not reached " + part);
       result.verdict = sim::Verdict::bounded;
       result.explanation = "no violation " + part;

@@ -286,11 +286,7 @@ run::Departure find_departure(const TimedScenario& timed, const StartedRun& run,
                                   ? sim::Duration()
                                   : run.context.longest_fault();
   if (4 * stall.us + fault.us >= run.context.node_timeout().us) return run::Departure::stall;
-  if (timed.search_assumes(scenario::kNoRejoinDelay) &&
-      run.execution.actors().has_met_cluster_down())
-    return run::Departure::rejoin_delay;
   if (outcome.departure != run::Departure::none) return outcome.departure;
-  if (timed.search_assumes(scenario::kKeyOrder)) return run::Departure::key_order;
   return timed.size().traffic > 0 || timing.batch ? run::Departure::more_data
                                                   : run::Departure::none;
 }

@@ -45,10 +45,6 @@ std::vector<std::string> list_independent_operators(const scenario::Scenario& sc
   return names;
 }
 
-bool TimedScenario::search_assumes(std::string_view name) const {
-  return contains(assumptions_, name, &scenario::Assumption::name);
-}
-
 TimedScenario::TimedScenario(const CheckTarget& target)
     : with_ranges_(apply_keys_and_batch(target.whole())),
       assumptions_(target.assumptions),

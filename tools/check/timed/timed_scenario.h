@@ -33,7 +33,6 @@ class TimedScenario {
   scenario::Scenario shuffle(sim::Random random) const;
   const OperationSize& size() const { return size_; }
   bool changes_topology() const { return changes_topology_; }  // see shard_census.h
-  bool search_assumes(std::string_view name) const;            // see scenario::assumptions()
 
   // Returns the phases in which a window of scenario() is open, for each slot that moves in turn.
   std::vector<sim::Window> resolve(const scenario::WindowSpec& spec) const;

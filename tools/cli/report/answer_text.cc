@@ -488,14 +488,9 @@ std::string describe_expected_result(const CheckResult& check) {
 
 std::string describe_contradiction(const CheckResult& check) {
   const run::Departure departure = check.contradiction.value();
-  constexpr std::array kDepartures = {
-      "",
-      "more keys or client commands",
-      "another order of the keys",
-      "a node that is silent long enough to be suspected",
-      "a command that times out",
-      "a crash during a save of nodes.conf",
-      "a master that replies CLUSTERDOWN, as each does for some seconds when it starts or rejoins"};
+  constexpr std::array kDepartures = {"", "more keys or client commands",
+                                      "a node that is silent long enough to be suspected",
+                                      "a command that times out"};
   if (departure == run::Departure::none && check.server)
     return "Slotlab's search has missed this failure, although it has tried all its runs. Either "
            "the binary differs from the model, or that is a bug in Slotlab.";

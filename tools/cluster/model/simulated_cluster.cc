@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "models/node/ownership/setslot.h"
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/properties/membership_change.h"
@@ -221,10 +222,10 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   auto list = scenario::assumptions(scenario, dialect);
   // The following assumptions apply only to untimed runs.
   std::erase_if(list, [](const auto& each) {
-    return contains(std::array{"links", "no-false-suspicion", "dropped-packets", "instant-saves",
-                               "clean-abort", "no-command-timeout", "one-late-copy",
-                               "client-replies", scenario::kNoRejoinDelay, scenario::kKeyOrder,
-                               "no-migrate-timeout", "busy-node", "permanent-forget"},
+    return contains(std::array{"links", "no-false-suspicion", "dropped-packets", "clean-abort",
+                               "no-command-timeout", "one-late-copy", "client-replies",
+                               scenario::kKeyOrder, "no-migrate-timeout", "busy-node",
+                               "permanent-forget"},
                     each.name) ||
            each.name.ends_with("-bound");
   });
@@ -276,6 +277,9 @@ void SimulatedCluster::collect_replies() {
   for (; collected_events_ < events_->size(); ++collected_events_) {
     ClientEvent& event = (*events_)[collected_events_];
     const std::string& name = world_->system().name(event.node);
+    if (failures_.empty() && models_[index(event.node)]->state().memory.has_aborted)
+      failures_.push_back(
+          {ServerFailure::Kind::assertion, name, now(), node::kSetslotInTransaction});
     if (event.node_exited) {
       calls_.fail_node(name);
     } else if (!event.reply) {

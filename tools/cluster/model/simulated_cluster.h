@@ -107,6 +107,7 @@ class SimulatedCluster final : public Cluster {
   bool step_operator(sim::ActorId oper);
   const std::vector<sim::ActorId>& operators() const { return roles_->operators; }
 
+  const std::vector<ServerFailure>& failures() override { return failures_; }
   sim::Status status(const std::string& node) const override;
   bool is_permanently_down(const std::string& node) const override {
     return permanent_crashes_.contains(node);
@@ -133,6 +134,7 @@ class SimulatedCluster final : public Cluster {
   const ClusterOptions options_;
   ClusterListener* listener_ = nullptr;
   std::set<std::string> permanent_crashes_;
+  std::vector<ServerFailure> failures_;
   std::vector<const node::Node*> models_;  // in `world_`, in the order of `endpoints_`
   // Of each node, as last reported. Unset for a master.
   std::vector<std::optional<protocol::NodeId>> masters_;

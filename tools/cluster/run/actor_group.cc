@@ -187,8 +187,6 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
                                : context_.cluster.now() - sent_at >= cluster::kCommandTimeout;
     if (is_late && (!context_.last_fault() || (!reply && waits_for_reply(member, number))))
       context_.record_departure(Departure::timeout);
-    if (reply && reply->is_error() && reply->text.find("CLUSTERDOWN") != std::string::npos)
-      has_met_cluster_down_ = true;
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
     if (is_lost) {

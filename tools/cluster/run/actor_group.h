@@ -55,7 +55,6 @@ class ActorGroup final : private cluster::ActorHost {
   bool is_idle() const { return driver_.is_idle(); }
   sim::Instant last_new_command() const { return last_new_command_; }  // with ordinary timing
   sim::Duration longest_command() const { return longest_command_; }   // likewise; see CommandTime
-  bool has_met_cluster_down() const { return has_met_cluster_down_; }  // in a reply
 
   const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
   Member& find_member(const std::string& name);  // REQUIRES: it exists
@@ -82,7 +81,6 @@ class ActorGroup final : private cluster::ActorHost {
   Handlers handlers_;
   sim::Instant last_new_command_ = {};
   sim::Duration longest_command_ = {};
-  bool has_met_cluster_down_ = false;
   CommandTime step_time_ = {};  // of the step that is being taken
   cluster::ActorDriver driver_;
 };

@@ -359,9 +359,6 @@ void RunContext::apply(const std::vector<sim::Fault>& faults) {
   if (involves_operator && fault.kind != sim::FaultKind::partition)
     throw cluster::FaultError("only a partition can affect an operator");
   for (const sim::Fault& each : faults) {
-    if (request.ordinary && each.kind == sim::FaultKind::crash && !each.recovery &&
-        is_up(each.actor) && cluster.is_busy(each.actor))
-      record_departure(Departure::interrupted_save);
     if (each.kind == sim::FaultKind::crash && !each.recovery) before_crash(each.actor);
     if (each.recovery && !involves_operator) {
       const sim::Instant start = find_or_default(last_fault_by_node_, each.actor, cluster.now());

@@ -136,15 +136,7 @@ inline std::string name_step(std::size_t index) { return "step " + std::to_strin
 
 // What a run has done that a search assumes not to happen. See scenario::assumptions().
 // Of several runs that contradict a proof, a report shows the one with the least value.
-enum class Departure : std::uint8_t {
-  none,
-  more_data,
-  key_order,
-  stall,
-  timeout,
-  interrupted_save,
-  rejoin_delay
-};
+enum class Departure : std::uint8_t { none, more_data, stall, timeout };
 
 struct RunOutcome {
   std::vector<RunViolation> violations;     // no two are alike

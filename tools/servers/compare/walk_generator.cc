@@ -199,7 +199,12 @@ Walk take_walk(std::uint64_t seed, scenario::Scenario scenario, const std::strin
   sim::World world(walk.target.system);
   sim::Random random = sim::Random(seed).stream("walk");
   while (walk.actions.size() < max_events) {
-    const std::vector<sim::Action> enabled = world.enabled_actions();
+    std::vector<sim::Action> enabled = world.enabled_actions();
+    std::erase_if(enabled, [&](sim::Action action) {  // A replay cannot make a binary lag.
+      return action.kind() == sim::ActionKind::step &&
+             contains(walk.target.roles->nodes, action.actor()) &&
+             node::step_kind(action.b()) == node::StepKind::lag;
+    });
     if (enabled.empty()) break;
     walk.actions.push_back(choose_walk_action(world, enabled, random));
     world.take(walk.actions.back());

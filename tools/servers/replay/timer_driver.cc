@@ -110,8 +110,8 @@ void TimerDriver::finish(const Activation& activation) {
   election_.hold_or_release(activation.after);
   run_deferred_ticks(activation);
 
-  // A master that regains the majority stays in cluster state FAIL for a delay, which the model
-  // lacks. That delay derives from the node timeout, and its minimum has passed at `rejoin_time`.
+  // A master that regains the majority stays in cluster state FAIL for a delay, which the run
+  // skips. That delay derives from the node timeout, and its minimum has passed at `rejoin_time`.
   if (timing.rejoin_time) {
     set_clock(*timing.rejoin_time);
     if (!comparator_.is_cluster_ok(node_)) tick_with_short_timeout(activation.after);
@@ -215,6 +215,9 @@ void TimerDriver::fire(const Activation& activation) {
       return tick_with_short_timeout(activation.before);  // a handshake times out
     case StepKind::validity_timeout:
       throw UnsupportedEvent{"a replica's data does not age in a replay"};
+    case StepKind::lag:
+    case StepKind::late_work:
+      throw UnsupportedEvent{"a replay lets each node save, and pass its rejoin delay, at once"};
     case StepKind::key_expiry:
       return expire_key(activation);
     case StepKind::migrate_refused:

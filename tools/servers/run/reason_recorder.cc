@@ -438,6 +438,10 @@ void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
     add_line(Effect::resume_writes);
   } else if (has("payload version or checksum are wrong")) {
     add_line(Effect::reject_key);
+  } else if (has("This destination is sending an error") && has("NOREPLICAS")) {
+    const RecordedReason* const last = changes_.empty() ? nullptr : &changes_.back();
+    if (last == nullptr || last->effect != Effect::reject_key)
+      add_line(Effect::reject_key, Trigger::no_replica);
   } else if (has("== CRITICAL ==")) {
     add_line(Effect::log, Trigger::command);
   } else if (has("Failover auth granted") || has("Clear my importing source") ||

@@ -16,7 +16,7 @@ clients:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 faults:
   - {crash: B, max: 1}
-servers: {failure-detection: false}  # keeps the search exhaustive
+servers: {persist-keys: true, failure-detection: false}  # keeps the search exhaustive
 
 check:
   always: [slot-has-owner, no-lost-writes]

@@ -15,7 +15,7 @@ operator:
 faults:
   - {crash: any, max: 1}
 network: {streams: 1}  # keeps the search exhaustive
-servers: {failure-detection: false}  # keeps the search exhaustive
+servers: {persist-keys: true, failure-detection: false}  # keeps the search exhaustive
 
 check:
   always: [slot-has-owner, one-owner, no-key-loss]

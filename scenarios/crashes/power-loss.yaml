@@ -12,7 +12,7 @@ operator: {migrate: 7, from: A, to: B}    # the documented steps 1 to 6
 faults:
   - {crash: any, power-loss: true, restart: anytime}
 
-servers: {failure-detection: false}  # keeps the search exhaustive
+servers: {persist-keys: true, failure-detection: false}  # keeps the search exhaustive
 
 check:
   always: [slot-has-owner]

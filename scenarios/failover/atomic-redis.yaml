@@ -16,6 +16,8 @@ operator:
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 12182 12182}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: any}
 

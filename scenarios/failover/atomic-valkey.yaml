@@ -16,6 +16,8 @@ operator:
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 12182 12182 NODE B}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: any}
 

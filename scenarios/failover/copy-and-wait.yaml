@@ -26,6 +26,8 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 12182 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 12182 NODE B}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: any}
 

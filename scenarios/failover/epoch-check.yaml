@@ -33,6 +33,8 @@ operator:
        expect: [owner 12182 B, knows-epoch B], on-error: retry}
     - {step: 5, to: A, send: CLUSTER SETSLOT 12182 NODE B}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: any}
 

@@ -26,6 +26,8 @@ operator:
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: any}
 

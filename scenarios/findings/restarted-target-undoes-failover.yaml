@@ -23,6 +23,8 @@ operator:
     - {step: 4, to: B1, send: CLUSTER SETSLOT 3300 NODE B1}
     - {step: 5, to: A, send: CLUSTER SETSLOT 3300 NODE B1}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: B, between-steps: [open, failover]}
 

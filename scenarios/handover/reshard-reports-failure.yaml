@@ -10,6 +10,7 @@ cluster:    # anchor: a slot that never migrates
   C: {epoch: 3, slots: [anchor]}
 
 operator: {tool: reshard 8.0, slot: 3300, from: A, to: B, fair: true}
+servers: {persist-keys: true}
 faults: [{crash: A}]
 max-delays: 1
 

@@ -16,7 +16,7 @@ operator:
 faults:
   - {crash: B, max: 1}
 
-servers: {failure-detection: false}  # keeps the search exhaustive
+servers: {persist-keys: true, failure-detection: false}  # keeps the search exhaustive
 
 check:
   always: [no-key-loss, slot-has-owner, no-open-slots]

@@ -26,7 +26,7 @@ faults:
   - {crash: any, max: 1, restart: anytime}
 
 network: {streams: 1}  # keeps the search exhaustive
-servers: {failure-detection: false}  # keeps the search exhaustive
+servers: {persist-keys: true, failure-detection: false}  # keeps the search exhaustive
 
 check:
   always: [slot-has-owner, one-owner, no-key-loss]

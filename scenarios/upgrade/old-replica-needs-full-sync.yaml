@@ -9,7 +9,7 @@ cluster:    # anchor: a slot that never migrates
   A: {slots: [7, anchor], keys: {7: 1}, dialect: redis-7.2.11}
   A1: {replica-of: A}
 
-servers: {failure-detection: false}
+servers: {persist-keys: true, failure-detection: false}
 
 operator:
   steps:

@@ -16,6 +16,8 @@ operator:
     - {step: promote, to: A1, send: CLUSTER FAILOVER}
     - {step: await, to: A, send: CLUSTER NODES, until: replica A, retries: unlimited}
 
+servers: {persist-keys: true}
+
 faults:
   - {crash: A1, before-step: synced}
   - {crash: A, after-step: await}

@@ -225,13 +225,6 @@ bool has_unmapped_key(const scenario::SessionSpec& session) {
   return false;
 }
 
-bool depends_on_persistence(const scenario::Scenario& scenario) {
-  const auto has_keys = [](const auto& node) { return !node.keys.empty(); };
-  const bool uses_keys = std::ranges::any_of(scenario.nodes, has_keys) ||
-                         !scenario.clients.sessions.empty() || sends_action(scenario, "SET");
-  return scenario.servers.has_aof() && uses_keys && scenario::can_restart_node(scenario);
-}
-
 bool has_goal_on_epochs(const CheckTarget& target) {
   return std::ranges::any_of(target.properties, [](const sim::Property& each) {
     // The name of a goal is its text.
@@ -290,7 +283,6 @@ std::vector<scenario::Assumption> list_unvaried_inputs(const CheckTarget& target
         {"tool-node", "the node on a tool's command line lists all running nodes as healthy"});
   if (std::ranges::any_of(scenario.clients.sessions, has_unmapped_key))
     list.push_back({"client-maps", "a client has cached only the slots in its 'map'"});
-  if (depends_on_persistence(scenario)) list.push_back({"durable-keys", "keys survive a restart"});
   return list;
 }
 

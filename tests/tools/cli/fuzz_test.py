@@ -31,15 +31,26 @@ ENDLESS = ("fuzz", "--dialect", "handover", "--count", "1", "--runs", "1G", "--t
 
 
 @pytest.mark.no_sanitize
-def test_used_time_budget_passes_once_a_run_has_finished(slotlab):
+def test_time_limit_that_cuts_the_requested_runs_short_is_inconclusive(slotlab):
     for exponent in itertools.count():
-        result = slotlab.run(*ENDLESS, "--max-time", f"{4**exponent}ms", "--json")
-        report = json.loads(result.stdout)
+        report = slotlab.json(*ENDLESS, "--max-time", f"{4**exponent}ms", status=3)
         assert report["stopped_by"] == "time"
         if report["statistics"]["runs"] > 0:
             break
-        assert (result.returncode, report["status"]) == (3, "inconclusive")
-    assert (result.returncode, report["status"]) == (0, "passed")
+
+
+@pytest.mark.no_sanitize
+def test_expected_failure_does_not_pass_without_the_requested_runs(timed, write_file):
+    path = write_file("""title: t
+cluster: {masters: 2, keys: {7: 1}}
+operator: {steps: [{step: 1, to: A, send: FLUSHALL}]}
+expect: data loss
+""")
+    args = ("check", path, "--delays", 0, "--threads", 1, "--runs")
+    timed.output(*args, 2)
+    for exponent in itertools.count(3):
+        if timed.json(*args, "1M", "--max-time", f"{4**exponent}ms", status=3)["answer"] == "FAIL":
+            break
 
 
 def interrupt_endless_runs(slotlab, *args):

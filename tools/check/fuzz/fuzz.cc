@@ -141,7 +141,9 @@ void finish_result(const WalkSummary& summary, const FuzzRequest& options, FuzzR
     return;
   }
   result.coverage_gap = summary.unchecked;
-  const bool has_ended_normally = !summary.stopped_by || summary.stopped_by == sim::StopCause::time;
+  const bool has_ended_normally =
+      !summary.stopped_by ||
+      (summary.stopped_by == sim::StopCause::time && !options.needs_all_runs);
   if (has_ended_normally && summary.statistics.runs > 0 && result.coverage_gap.empty()) {
     result.status = AnalysisStatus::passed;
   }

@@ -21,6 +21,7 @@ struct FuzzRequest {
   sim::Severity fail_on = sim::Severity::permanent;  // Milder violations are only listed.
   unsigned threads = 1;                              // 1 to 64.
   sim::Budget budget = {};
+  bool needs_all_runs = true;  // false: fewer runs pass too, if the time limit has ended them
 };
 
 // A violation of at least the severity FuzzRequest::fail_on.
@@ -43,7 +44,7 @@ struct RunStatistics {
 };
 
 struct FuzzResult {
-  // Passed if the search used its run or time budget without a finding, and has no coverage gap.
+  // Passed if the search has made the runs that it needs without a finding or a coverage gap.
   AnalysisStatus status = AnalysisStatus::inconclusive;
   // If not empty, why the runs may have missed a violation.
   std::string coverage_gap = {};

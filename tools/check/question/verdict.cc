@@ -539,6 +539,11 @@ CheckVerdict make_verdict(const Question& question, JobResults results,
                              result.server.has_value());
   }
   if (risk && !is_risk_expected) add_risk();
+  if (question.runs && result.estimate && result.estimate->is_stopped) {
+    // Not even an expected failure passes without the runs that the user has asked for.
+    result.answer = add_unchecked(result.answer, result.estimate->unchecked);
+    if (is_failure) result.answer.answer = Answer::fail;
+  }
   if (!result.search || !is_failure) return result;
   const bool has_failed_run = !count_failures(result.estimate.get()).empty();
   if (result.contradiction || (has_failed_run && has_default_checks(result.target()))) {

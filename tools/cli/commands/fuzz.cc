@@ -85,6 +85,7 @@ fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options, const AnalysisC
   run.runs = options.runs.value_or(run.runs);
   run.max_events = options.events.value_or(run.max_events);
   run.fail_on = options.fail_on.value_or(run.fail_on);
+  run.needs_all_runs = options.count || options.runs;
   const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
   require_dialect(dialect);
   return fuzz::fuzz_generated_scenarios(dialect, options.count.value_or(kGeneratedScenarios), run,

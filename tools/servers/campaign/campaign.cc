@@ -118,10 +118,8 @@ class Campaign {
     } else {
       report_failing_steps();
       result_.coverage_gap = find_coverage_gap(options_, result_);
-      // Only a search through generated scenarios has no end, other than its time limit.
-      const bool is_cut_short =
-          options_.is_from_file() ? result_.stopped_by.has_value() : is_interrupted();
-      if (result_.coverage_gap.empty() && !is_cut_short) result_.status = AnalysisStatus::passed;
+      if (result_.coverage_gap.empty() && !options_.is_cut_short(result_.stopped_by))
+        result_.status = AnalysisStatus::passed;
     }
     return std::move(result_);
   }

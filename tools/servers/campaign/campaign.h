@@ -29,6 +29,10 @@ struct CampaignOptions {
   sim::Budget budget = {};
 
   bool is_from_file() const { return scenario.has_value(); }
+  // Whether requested runs are missing. With UINT64_MAX of them, only the time limit is requested.
+  bool is_cut_short(std::optional<sim::StopCause> stop) const {
+    return stop && (stop != sim::StopCause::time || runs != UINT64_MAX);
+  }
   scenario::Scenario make_scenario(std::uint64_t run_seed) const {
     return scenario ? *scenario : generate(run_seed, binaries);
   }

@@ -95,7 +95,7 @@ DamageComparison compare_campaign(const CampaignOptions& campaign,
     comparer.add_experiments(batch);
   }
   DamageComparison result = comparer.finish();
-  if (result.stopped_by == sim::StopCause::time) result.stopped_by.reset();
+  if (!campaign.is_cut_short(result.stopped_by)) result.stopped_by.reset();
   if (const std::string gap = find_coverage_gap(campaign, result.coverage); !gap.empty())
     result.doubts.push_back(gap);
   return result;

@@ -5,6 +5,7 @@ on Redis, the keys that have moved become unreadable if a replica replaces the d
 SOURCE: valkey-io/valkey#445.
 """
 
+import json
 import os
 import subprocess
 import xml.etree.ElementTree as ElementTree
@@ -141,3 +142,19 @@ def test_fuzz_does_not_pass_without_the_requested_runs(slotlab, valkey):
 def test_fuzz_finds_no_new_damage_in_the_same_build(slotlab, valkey):
     report = slotlab.json("fuzz", "--server", valkey, "--against", valkey, "--runs", 20)
     assert (report["answer"], report["damage"]["further_runs"]) == ("NOT WORSE", 0)
+
+
+def test_crash_with_only_some_seeds_is_worse(slotlab, redis, tmp_path, write_file):
+    """Only the new binary has the DEBUG subcommand, which the run sends with half of the seeds.
+    So the chance that none of 24 seeds shows the crash is below 1e-7."""
+    old = patch_server(redis, "segfault\0", "segfaulx\0", tmp_path)
+    script = "if redis.call('SPOP','b') == 'x' then redis.pcall('DEBUG','segfault') end"
+    path = write_file(f"""runs:
+  x: |
+    A> DEBUG SET-DISABLE-DENY-SCRIPTS 1; A> DEL b; A> SADD b x y; A> EVAL "{script}" 1 b; A> DEL b
+""", "own.runs")
+    args = ("compare", redis, "--against", old, "--run", path, "--only", "own", "--json", "--seed")
+    reports = (json.loads(slotlab.run(*args, seed).stdout) for seed in range(1, 25))
+    report = next(each for each in reports if each["answer"] != "SAME")
+    (finding,) = report["damage"]["worse"]
+    assert (report["answer"], finding["kind"]) == ("WORSE", "no-server-crash")

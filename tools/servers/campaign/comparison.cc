@@ -323,10 +323,12 @@ void DamageComparer::examine(std::vector<Candidate> candidates, bool is_worse) {
       result_.further_runs += own.runs - batch[i].sample.runs;
       const Tally* tally = own.find(is_worse, kDecisiveScore);
       if (tally == nullptr) tally = own.find(is_worse, /*score=*/2);
-      if (tally == nullptr && has_stopped()) tally = own.find(is_worse, /*score=*/1);
+      const Tally* const once = own.find(is_worse, /*score=*/1);
+      if (once && is_worse && is_new_crash(once->kind)) tally = once;
+      if (tally == nullptr && has_stopped()) tally = once;
       if (tally != nullptr) {
         remaining.push_back({batch[i].experiment, own, *tally});
-      } else if (const Tally* once = is_worse ? own.find(is_worse, /*score=*/1) : nullptr) {
+      } else if (once && is_worse) {
         unrepeated_.push_back(Candidate{batch[i].experiment, own, *once}.rates());
       }
     }
@@ -386,12 +388,15 @@ void DamageComparer::test(const Candidate& candidate, bool is_worse) {
     evidence = compute_evidence(worse[is_worse], worse[!is_worse]);
   }
   result_.further_runs += rates.runs;
+  if (rates.old_runs > 0) old_kinds_.insert(kind);
   if (evidence < needed) {
     if (!is_worse) return;
-    if (has_stopped() || evidence >= kDoubtfulEvidence) return result_.undecided.push_back(rates);
-    if (rates.old_runs == 0) unrepeated_.push_back(candidate.rates());
-    if (rates.old_runs > 0) old_kinds_.insert(kind);
-    return;
+    if (!is_new_crash(kind)) {
+      if (has_stopped() || evidence >= kDoubtfulEvidence) return result_.undecided.push_back(rates);
+      return unrepeated_.push_back(candidate.rates());
+    }
+    rates.runs += candidate.sample.runs;  // The test alone may have no crash.
+    rates.new_runs += candidate.tally.damaged[1];
   }
   show_progress("shrinking " + experiment.plan.name);
   DamageFinding finding{rates, {.finding = {.seed = candidate.tally.seed[is_worse]}}};

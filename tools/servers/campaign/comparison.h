@@ -19,7 +19,8 @@
 namespace slotlab::run {
 
 // If two binaries do the same damage equally often, one comparison calls the new one worse in fewer
-// than one of this many cases, however many experiments it has.
+// than one of this many cases, however many experiments it has. A crash that only the new one has
+// had is exempt from this.
 inline constexpr std::uint64_t kComparisonsPerFalseAlarm = 10'000;
 
 struct Observation {
@@ -157,6 +158,10 @@ class DamageComparer {
   void examine(std::vector<Candidate> candidates, bool is_worse);
   bool skip(const Candidate& candidate, bool is_worse);
   void test(const Candidate& candidate, bool is_worse);
+  // Such damage is worse however rare it is.
+  bool is_new_crash(const DamageKind& kind) const {
+    return kind.rank == DamageKind::Rank::server_failure && !old_kinds_.contains(kind);
+  }
   void show_progress(const std::string& text);
 
   const DamageOptions options_;

@@ -127,6 +127,10 @@ void ChangeFinder::attribute_run(const TestCasePtr& run, std::span<const Mismatc
                   {&find_or_add_group(match, *run, mismatch), ChangeGroup::Origin::primary});
   }
   if (depends_on_seed) ++result_.unstable_runs;
+  repetitions.emplace(repetitions.begin(), mismatches.begin(), mismatches.end());
+  for (const Mismatch& each : repetitions | std::views::join) {
+    if (each.is_new_crash()) return new_crashes_.push_back({run, each});
+  }
 }
 
 // If a rule explains the mismatch, only the change of that rule matches.

@@ -26,6 +26,8 @@ class ChangeFinder {
   // REQUIRES: `results` has one element per run. ERRORS: see SideRunner.
   void attribute_runs(std::span<const TestCasePtr> runs, std::span<const RunComparison> results);
   std::deque<ChangeGroup>& groups() { return groups_; }
+  // The first mismatch of each run in which, with any seed, only the new side has crashed.
+  const std::vector<Occurrence>& new_crashes() const { return new_crashes_; }
 
   // Whether the first change ends the comparison. It cannot if the user has named intended changes
   // with --accept, because the name of a change depends on all runs.
@@ -51,6 +53,7 @@ class ChangeFinder {
   Comparison& result_;
   const SideRunner& runner_;
   std::deque<ChangeGroup> groups_;
+  std::vector<Occurrence> new_crashes_;
 };
 
 // After all runs: sorts the groups, and gives each change its name and a short example run.

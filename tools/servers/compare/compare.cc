@@ -155,6 +155,7 @@ class SideComparer {
       prepare_for_report(finder_.groups(), runner_);
       if (result_.has_two_binaries() && !finder_.should_stop()) result_.damage = compare_damage();
       if (result_.damage && result_.damage->stopped_by) result_.is_interrupted = true;
+      if (result_.has_two_binaries()) add_new_crashes();
     } catch (const sim::BudgetExceeded&) {
       result_.is_interrupted = true;
     }
@@ -254,6 +255,13 @@ class SideComparer {
     if (!comparer.is_worse() && !comparer.has_stopped())
       comparer.add_experiments(make_continuations(finder_.groups(), runner_));
     return comparer.finish();
+  }
+
+  // This is also done after an early stop, which leaves all other damage unknown.
+  void add_new_crashes() {
+    run::DamageComparison damage = result_.damage.value_or(run::DamageComparison());
+    for (const Occurrence& crash : finder_.new_crashes()) add_new_crash(crash, runner_, damage);
+    if (result_.damage || !damage.worse.empty()) result_.damage = std::move(damage);
   }
 
   // Prefers the walks that exercise behaviour which the `fixed_runs` do not.

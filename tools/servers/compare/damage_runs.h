@@ -30,4 +30,9 @@ std::vector<run::ExperimentPtr> make_own_experiments(const SuiteOptions& options
 std::vector<run::ExperimentPtr> make_continuations(const std::deque<ChangeGroup>& groups,
                                                    const SideRunner& runner);
 
+// Adds `crash` of the new binary to `result`, unless the old one crashes in that run too with some
+// seed. REQUIRES: both sides are binaries. ERRORS: as SideRunner.
+void add_new_crash(const Occurrence& crash, const SideRunner& runner,
+                   run::DamageComparison& result);
+
 }  // namespace slotlab::compare

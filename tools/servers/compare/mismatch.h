@@ -22,6 +22,7 @@ struct Mismatch {
   bool is_in_initial_state() const { return event == 0; }
   bool ends_run() const { return ends_old_run || ends_new_run; }
   bool is_crash() const { return field.kind == FieldKind::crash; }
+  bool is_new_crash() const { return is_crash() && !ends_old_run; }
   // Whether these are replies to a data command, of which at least one is a redirection.
   bool is_routing() const;
   // Whether stored keys differ, or the replies to a read that both sides have served.

@@ -64,9 +64,7 @@ bool SideRunner::is_repeatable(const TestCase& run, const Mismatch& mismatch, Cl
   for (std::size_t i = 0; i + 1 < count_seeds(run); ++i) {
     if (i == repetitions.size()) {
       show_progress("repeating " + run.name);
-      // The seeds are far apart, because replay_on_servers() may also try the next few.
-      const std::uint64_t seed = options_.seed + 100 * (i + 1);
-      repetitions.push_back(compare(run, seed, cache).mismatches);
+      repetitions.push_back(compare(run, select_seed(i + 1), cache).mismatches);
     }
     const Mismatch* same = find_first_if(repetitions[i], is_same);
     if (same == nullptr) return false;

@@ -31,6 +31,11 @@ class SideRunner {
   std::pair<Record, Record> execute(const TestCase& run, std::uint64_t seed, std::size_t last_event,
                                     ClusterCache& cache) const;
   RunComparison compare(const TestCase& run, std::uint64_t seed, ClusterCache& cache) const;
+  // Returns the seed of a run's Nth repetition. They are far apart, because replay_on_servers() may
+  // also try the next few.
+  std::uint64_t select_seed(std::size_t repetition) const {
+    return options_.seed + 100 * repetition;
+  }
   // Whether `mismatch` also occurs with other seeds. `known` saves executions between calls.
   bool is_repeatable(const TestCase& run, const Mismatch& mismatch, ClusterCache& cache,
                      Repetitions* known = nullptr) const;

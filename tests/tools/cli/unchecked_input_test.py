@@ -175,3 +175,26 @@ def test_missing_expected_violation_is_no_pass(slotlab, write_file, dialects):
     report = slotlab.json("check", path, "--dialect", dialects, status=1)
     assert {each["answer"] for each in report.get("dialects", [report])} == {"FAIL"}
     slotlab.output("show", path, status=1)
+
+
+STOPPED = """title: t
+cluster: {masters: 2}
+operator: {migrate: 7, from: A, to: B}
+faults: [{abort: operator, between-steps: [2, 3]}]
+expect: done
+"""
+SHORT = ("--delays", 0, "--runs", 2)
+
+
+@pytest.mark.parametrize(
+    "options",
+    ("--keys 3", "--masters 2 --traffic 0", "--slots 7", "--order 1,2,3,4,5 --abort --between 2,3"),
+)
+def test_options_that_restate_the_file_keep_its_expect(timed, write_file, options):
+    timed.expect(1, "expects the outcome 'done'", "check", write_file(STOPPED), *SHORT,
+                 *options.split())
+
+
+@pytest.mark.parametrize("options", ("--keys 2", "--masters 3 --quiet", "--crash none"))
+def test_report_says_that_options_drop_the_expect(timed, write_file, options):
+    timed.expect(0, "'expect' is dropped", "check", write_file(STOPPED), *SHORT, *options.split())

@@ -26,6 +26,9 @@ Question prepare_question(Question question) {
   SIM_ASSERT(question.target || (question.servers && !question.file.empty()));
   if (!question.target) return question;
   CheckTarget& target = *question.target;
+  question.drops_expect = target.has_dropped_expect ||
+                          (target.has_expectations && (question.goal || question.search.fail_on)) ||
+                          (question.goal && find_expected_outcome(question));
   if (target.unreduced && (question.goal || question.is_unreduced)) {
     target = make_target(
         target.whole(), target.dialect, target.search,

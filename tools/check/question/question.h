@@ -83,6 +83,7 @@ struct Question {
   std::optional<std::uint64_t> runs = {}, seed = {};
   const Servers* servers = nullptr;  // null: only the model
   WantedEvidence wants = {};
+  bool drops_expect = false;       // set by prepare_question(): that of the file does not apply
   std::uint64_t work_per_run = 0;  // predicted by prepare_question(); 0 without timed runs
 
   std::uint64_t work_share() const { return search.work / kWorkShares; }

@@ -44,6 +44,7 @@ struct CheckTarget : scenario::CompiledScenario {
   std::vector<std::optional<sim::Severity>> expected_severity;  // nullopt accepts any severity.
   // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
   std::string expected_dialect;
+  bool has_dropped_expect = false;  // The file has one, but options have changed its scenario.
 
   // The result of prune_bystanders().
   std::vector<std::string> pruned_nodes;  // The nodes of whole() that `scenario` lacks.

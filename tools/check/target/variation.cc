@@ -388,6 +388,29 @@ void validate_windows(const scenario::Scenario& scenario) {
   }
 }
 
+void apply_variation(const Variation& variation, scenario::Scenario& scenario) {
+  if (variation.order) reorder_steps(*variation.order, scenario);
+  if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
+  if (variation.traffic) scenario.timing.traffic = variation.traffic;
+  if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
+    reject_option(variation.keys ? "--keys" : "--slots", excess);
+  require_slots_for_load(variation, scenario);
+  replace_faults(variation, scenario);
+  if (variation.between) restrict_faults(*variation.between, scenario);
+  if (variation.order) validate_windows(scenario);
+}
+
+// Whether the options, apart from --traffic, only restate the file. `varied` has its new size.
+bool is_unchanged(const scenario::Scenario& file, scenario::Scenario varied, Variation variation) {
+  scenario::Scenario filled = varied;
+  if (variation.keys) set_keys_per_slot(*variation.keys, filled);
+  if (count_keys(add_timed_keys(filled)) != count_keys(add_timed_keys(varied))) return false;
+  variation.keys = variation.traffic = std::nullopt;
+  apply_variation(variation, varied);
+  varied.title = file.title;
+  return varied == file;
+}
+
 std::string suggest_atomic_procedure(const scenario::Scenario& scenario) {
   for (const scenario::OperatorSpec& op : scenario.operators) {
     if (!op.tool || op.tool->is_recovery()) continue;
@@ -626,34 +649,27 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
   scenario::Scenario scenario = target.whole();
   if (variation.atomic) reject_option("--atomic", suggest_atomic_procedure(scenario));
-  if (variation == Variation{.traffic = variation.traffic}) {
-    scenario.timing.traffic = variation.traffic;
+  if (variation.masters || variation.replicas) scenario = resize_cluster(target, variation);
+  if (variation.slots) repeat_steps_for_slots(*variation.slots, scenario);
+  const bool has_expect = !scenario.expects.empty() || scenario.expected_outcome;
+  if (variation == Variation{.traffic = variation.traffic} ||
+      (has_expect && is_unchanged(target.whole(), scenario, variation))) {
+    scenario = target.whole();
+    if (variation.traffic) scenario.timing.traffic = variation.traffic;
     require_slots_for_load(variation, scenario);
     return make_target(scenario, dialect, search);
   }
-  if (variation.masters || variation.replicas) scenario = resize_cluster(target, variation);
-  if (variation.slots) repeat_steps_for_slots(*variation.slots, scenario);
   drop_expectations(scenario);
   if (variation != Variation{.slots = variation.slots}) scenario.title += ", varied";
   if (dialect) scenario.dialects = {{*dialect, {}}};
-  return make_varied_target(std::move(scenario), variation, search);
+  target = make_varied_target(std::move(scenario), variation, search);
+  target.has_dropped_expect = has_expect;
+  return target;
 }
 
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search) {
-  if (variation.order) reorder_steps(*variation.order, scenario);
-  if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
-  if (variation.traffic) scenario.timing.traffic = variation.traffic;
-  if (variation.persistence) {
-    scenario.servers.persistence = static_cast<scenario::Persistence>(
-        find_index(kPersistenceNames, *variation.persistence).value());
-  }
-  if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
-    reject_option(variation.keys ? "--keys" : "--slots", excess);
-  require_slots_for_load(variation, scenario);
-  replace_faults(variation, scenario);
-  if (variation.between) restrict_faults(*variation.between, scenario);
-  if (variation.order) validate_windows(scenario);
+  apply_variation(variation, scenario);
   // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
   scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
   return make_target(scenario, std::nullopt, search);

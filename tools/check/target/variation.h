@@ -41,9 +41,9 @@ struct Variation {
 // given.
 scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect);
 
-// Loads `path` and applies `variation`. If that changes the search, it drops the expected verdicts
-// and reachability goals. Without a path, starts from make_default_scenario().
-// ERRORS: throws InputError that names the option, and as load_target().
+// Loads `path` and applies `variation`. If that changes the scenario, it drops the expected
+// verdicts and reachability goals. Without a path, starts from make_default_scenario(). ERRORS:
+// throws InputError that names the option, and as load_target().
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
                                std::optional<SearchKind> search);

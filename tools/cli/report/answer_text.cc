@@ -475,6 +475,8 @@ std::string format_answer_text(const AnswerText& text) {
 }
 
 std::string describe_expected_result(const CheckResult& check) {
+  if (check.question.drops_expect)
+    return "nothing: the options change the question, so the file's 'expect' is dropped";
   const CheckAnswer& answer = check.answer;
   const bool expects_outcome = find_expected_outcome(check.question).has_value();
   if (!answer.is_expected || (!answer.find_failure() && !expects_outcome)) return {};

@@ -159,8 +159,10 @@ std::string format_check(const CheckResult& check, const TextOptions& options,
     // The properties that a scenario names have verdicts of their own.
     const bool has_table = !has_default_checks(target) && !check.server;
     return format_banners(answer) +
-           (has_table ? "\n" + format_verdicts(target, *check.search)
-                      : format_answer_line("Expected", describe_expected_result(check)));
+           (has_table ? "\n" + format_verdicts(target, *check.search) : "") +
+           (has_table && !check.question.drops_expect
+                ? ""
+                : format_answer_line("Expected", describe_expected_result(check)));
   }
   // A textbook model has no other summary of its properties, and no story.
   if (!target.scenario) {
@@ -196,6 +198,11 @@ CaseReport make_case_report(const CheckResult& check, const TextOptions& options
       if (find_expected_outcome(check.question))
         report.result->details["as_expected"] = answer.is_expected;
     }
+  }
+  if (check.question.drops_expect) {
+    report.result->unchecked.emplace_back("the file's 'expect', which the options have dropped");
+    if (answer.status == AnalysisStatus::passed)  // A suite prints only this text.
+      report.text += format_answer_line("Expected", describe_expected_result(check));
   }
   report.brief = answer;
   report.status = to_exit_status(answer.status);

@@ -8,6 +8,7 @@
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
+#include "models/scenario/key_writes.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/ranges.h"
@@ -76,6 +77,46 @@ Tree select_own_keys(const MapReader& cluster, SlotRange share) {
     }
   }
   return own;
+}
+
+// Returns the shards whose data the steps can destroy without a fault: by a command such as
+// FLUSHALL, or by the promotion of a new replica, which starts empty.
+std::set<std::string> list_endangered_shards(const Scenario& scenario) {
+  std::set<std::string> shards, followed;
+  bool promotes = contains(scenario.faults, sim::FaultKind::failover, &FaultSpec::kind);
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::PlanStep& step : op.steps) {
+      if (!step.send) continue;
+      const protocol::Args words = map_to_vector(step.send->args, &oper::CommandArg::text);
+      const std::string action = find_command_action(*step.send);
+      if (deletes_keys(words) && classify_write(words).kind == PlannedWrite::any_key)
+        shards.insert(find_initial_shard(scenario, step.to.value));
+      if (action == "REPLICATE") followed.insert(find_initial_shard(scenario, words.back()));
+      promotes |= action == "FAILOVER";
+    }
+  }
+  if (promotes) shards.merge(followed);
+  return shards;
+}
+
+// Adds keys to the first slot that `master` keeps, unless the file says how many one of these has.
+void fill_kept_slot(NodeSpec& master, KeysInRange keys, Scenario& scenario) {
+  protocol::SlotRanges kept = protocol::subtract_ranges(
+      map_to_vector(master.slots, &Sourced<SlotRange>::value), list_moved_slots(scenario));
+  const auto is_kept = [&](const KeysInSlot& each) { return contains_slot(kept, each.slot.value); };
+  const auto has_kept = [&](const KeysInRange& each) {
+    return !protocol::intersect_ranges({each.slots.value}, kept).empty();
+  };
+  if (std::ranges::any_of(master.keys, is_kept) || std::ranges::any_of(master.key_ranges, has_kept))
+    return;
+  for (const auto& [name, slot] : anchor_slots(scenario)) {
+    if (!kept.empty() || name != master.name.value) continue;
+    master.anchor = false;  // Only a slot with a number can have keys.
+    master.slots.push_back({kept.emplace_back(SlotRange{slot, slot}), keys.slots.at});
+  }
+  if (kept.empty()) return;
+  keys.slots.value = {kept.front().first, kept.front().first};
+  add_keys(scenario, keys);
 }
 
 }  // namespace
@@ -163,6 +204,12 @@ void add_default_keys(const MapReader& top, Scenario& scenario) {
 }
 
 void add_keys_at_risk(const MapReader& top, Scenario& scenario) {
+  if (top.find("check") && !has_default_keys(top)) return;
+  const std::set<std::string> endangered = list_endangered_shards(scenario);
+  for (NodeSpec& node : scenario.nodes) {
+    if (node.joined && endangered.contains(node.name.value))
+      fill_kept_slot(node, {{{}, top.require("cluster").at()}, count_default_keys(top)}, scenario);
+  }
   if (!has_default_keys(top)) return;
   for (const std::string& master : list_masters_at_risk(scenario)) {
     const Slot slot = scenario.node(master)->slots.front().value.first;

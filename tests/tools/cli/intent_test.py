@@ -1,0 +1,41 @@
+"""The judge follows what a scenario does: what it puts at risk, and what it asks for."""
+
+import pytest
+
+pytestmark = pytest.mark.check_options("--delays", "0", "--runs", "2")
+
+MOVE = [
+    "to: B, send: CLUSTER SETSLOT 3300 IMPORTING A",
+    "to: A, send: CLUSTER SETSLOT 3300 MIGRATING B",
+    "migrate-keys: 3300, from: A, to: B",
+    "to: B, send: CLUSTER SETSLOT 3300 NODE B",
+    "to: A, send: CLUSTER SETSLOT 3300 NODE B",
+]
+WITH_KEY = "{masters: 2, keys: {3300: [b]}}"
+
+
+@pytest.fixture
+def check(slotlab, write_file):
+    def run(cluster, steps, status, sections=""):
+        lines = "".join(f"    - {{step: {i}, {step}}}\n" for i, step in enumerate(steps, 1))
+        text = f"title: t\ncluster: {cluster}\n{sections}\noperator:\n  steps:\n{lines}"
+        return slotlab.json("check", write_file(text), status=status)
+
+    return run
+
+
+def list_outcomes(report):
+    return {name for name, each in report["timed_runs"]["outcomes"].items() if each["runs"] > 0}
+
+
+@pytest.mark.parametrize(
+    "cluster", ("{masters: 2}", WITH_KEY, "{A: {slots: [3300, anchor]}, B: {slots: [anchor]}}")
+)
+def test_flush_loses_the_slots_that_a_master_keeps(check, cluster):
+    report = check(cluster, [*MOVE, "to: A, send: FLUSHALL"], 1)
+    assert list_outcomes(report) == {"data loss"}
+
+
+def test_flush_of_a_master_without_slots_loses_nothing(check):
+    cluster = "{A: {slots: [3300]}, B: {slots: [anchor]}}"
+    check(cluster, [*MOVE, "to: A, send: FLUSHALL, on-error: continue"], 0)

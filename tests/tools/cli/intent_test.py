@@ -39,3 +39,10 @@ def test_flush_loses_the_slots_that_a_master_keeps(check, cluster):
 def test_flush_of_a_master_without_slots_loses_nothing(check):
     cluster = "{A: {slots: [3300]}, B: {slots: [anchor]}}"
     check(cluster, [*MOVE, "to: A, send: FLUSHALL, on-error: continue"], 0)
+
+
+@pytest.mark.parametrize("keys", ("", ", keys: {7: 3}"))
+def test_takeover_by_an_empty_replica_fails(check, keys):
+    cluster = f"{{A: {{slots: [0-8191]{keys}}}, B: {{slots: [8192-16383]}}, D: {{slots: []}}}}"
+    steps = ["to: D, send: CLUSTER REPLICATE A", "to: D, send: CLUSTER FAILOVER TAKEOVER"]
+    assert list_outcomes(check(cluster, steps, 1)) == {"data loss"}

@@ -65,6 +65,7 @@ class Judge {
     sort_damage();
     for (const Violation& each : end_.violations)
       add(Damage::Kind::property, each, rate_property(each));
+    if (!recorder_.had_fault()) revoke_failover_excuses();
     sort_damage();
     for (const char* name : {properties::kReplicasHaveMaster, properties::kOneMasterPerShard})
       outcome_.is_unfinished |= !properties::find_property(name)->is_true(roles_, end_.view);
@@ -82,6 +83,17 @@ class Judge {
   Damage& add(Damage::Kind kind, Violation violation, const Rating& rating) {
     violation.set_rating(rating);
     return result_.damage.emplace_back(Damage{kind, std::move(violation)});
+  }
+
+  // Without a fault, the procedure itself has caused a failover and its damage. The workload of a
+  // script is background traffic, of which any failover can drop the latest writes.
+  void revoke_failover_excuses() {
+    using enum properties::Excuse::Kind;
+    for (Damage& each : result_.damage) {
+      if (contains(std::array{unreplicated_write, stale_master}, each.violation.excuse.kind) &&
+          each.violation.detected_by() != properties::kWorkloadValues)
+        each.violation.set_rating({});
+    }
   }
 
   // A failure is best explained by its cause, and documented damage by the excuse of its worst

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/client/client.h"
+#include "models/properties/own_writes.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
@@ -41,19 +42,40 @@ RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id,
   return find_value(node_state(view, id).keys[expectation.slot], expectation.key);
 }
 
+// The history of the clients lacks an operator's write, and so cannot tell which reads are wrong.
+void add_own_values(const ActorRoles& roles, const sim::SystemView& view, const OwnWrite& write,
+                    KeyExpectation& key) {
+  key.bad_read = false;
+  if (write.replaces_value) key.acceptable.erase(client::kInitialValue);
+  key.acceptable.insert(write.values.begin(), write.values.end());
+  for (const sim::ActorId id : roles.nodes) {
+    if (write.is_unknown) key.acceptable.insert(find_stored_value(view, id, key));
+  }
+}
+
 std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles,
-                                                 const sim::SystemView& view) {
+                                                 const sim::SystemView& view,
+                                                 bool is_final = false) {
   std::vector<KeyExpectation> out;
   const client::Clients* clients = find_clients(roles, view);
+  const OwnWrites writes = list_own_writes(roles, view);
   if (clients == nullptr) {
     for (const auto& [slot, key] : roles.initial_keys) {
-      out.push_back({slot, key, {RegisterValue(client::kInitialValue)}, false});
+      out.push_back({slot, key, {RegisterValue(client::kInitialValue)}, false, is_final});
     }
-    return out;
+  } else {
+    for (const auto& [key, reg] : clients->state().registers) {
+      const auto slot = roles.slots.find_class(protocol::key_slot(key));
+      if (!slot) continue;
+      const bool ignores_reads = is_final || writes.contains(key);
+      out.push_back({*slot, key,
+                     ignores_reads ? list_final_values(*clients, key) : reg.possible_values(),
+                     reg.has_invalid_read(), is_final});
+    }
   }
-  for (const auto& [key, reg] : clients->state().registers) {
-    const auto slot = roles.slots.find_class(protocol::key_slot(key));
-    if (slot) out.push_back({*slot, key, reg.possible_values(), reg.has_invalid_read()});
+  for (KeyExpectation& each : out) {
+    if (const OwnWrite* write = find_or_null(writes, each.key))
+      add_own_values(roles, view, *write, each);
   }
   return out;
 }
@@ -165,9 +187,10 @@ std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::Sys
 
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
-  return clients == nullptr ||
-         std::ranges::none_of(clients->state().registers,
-                              [](const auto& each) { return each.second.is_violated(); });
+  const auto is_violated = [&](const auto& each) {
+    return each.second.is_violated() && !list_own_writes(roles, view).contains(each.first);
+  };
+  return clients == nullptr || std::ranges::none_of(clients->state().registers, is_violated);
 }
 
 // Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
@@ -249,10 +272,7 @@ std::set<RegisterValue> list_final_values(const client::Clients& clients, const 
 std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view,
                                     bool is_final) {
   std::vector<KeyStatus> keys;
-  const client::Clients* clients = is_final ? find_clients(roles, view) : nullptr;
-  for (KeyExpectation& key : collect_expectations(roles, view)) {
-    key.is_final = is_final;
-    if (clients != nullptr) key.acceptable = list_final_values(*clients, key.key);
+  for (const KeyExpectation& key : collect_expectations(roles, view, is_final)) {
     KeyStatus& status = keys.emplace_back(KeyStatus{key.slot, key.key, key.acceptable, {}});
     const std::optional<sim::ActorId> replier = find_failed_read(roles, view, key);
     if (!replier) continue;
@@ -288,6 +308,9 @@ std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::S
         !contains(clients.state().wrong_replies, key, &client::WrongReply::key))
       replies.push_back({{.property = kLinearizable, .key = key}});
   }
+  const OwnWrites writes = list_own_writes(roles, view);
+  std::erase_if(replies,
+                [&](const WrongReply& each) { return writes.contains(each.violation.key); });
   return replies;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "models/properties/own_writes.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
@@ -33,7 +34,8 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
 // failover makes it readable.
 std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
   for (const auto& [slot, key] : roles.initial_keys) {
-    if (!key_exists(roles, view, slot, key)) return at_slot(roles, slot, {.key = key});
+    if (!key_exists(roles, view, slot, key) && !list_own_writes(roles, view)[key].may_remove())
+      return at_slot(roles, slot, {.key = key});
   }
   return std::nullopt;
 }

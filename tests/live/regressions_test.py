@@ -71,7 +71,7 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
-    - {step: 4, to: B, send: DEL b}
+    - {step: 4, to: B, send: FLUSHALL}
 check: {always: [no-key-loss, slot-has-owner]}
 expect: {no-key-loss: violated, slot-has-owner: violated}
 """)

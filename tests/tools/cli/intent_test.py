@@ -46,3 +46,25 @@ def test_takeover_by_an_empty_replica_fails(check, keys):
     cluster = f"{{A: {{slots: [0-8191]{keys}}}, B: {{slots: [8192-16383]}}, D: {{slots: []}}}}"
     steps = ["to: D, send: CLUSTER REPLICATE A", "to: D, send: CLUSTER FAILOVER TAKEOVER"]
     assert list_outcomes(check(cluster, steps, 1)) == {"data loss"}
+
+
+@pytest.mark.parametrize("command", ("SET b new", "EXPIRE b 86400", "PEXPIRE b 1", "DEL b"))
+def test_own_write_is_no_loss(check, command):
+    report = check(WITH_KEY, [f"to: A, send: {command}", *MOVE], 0)
+    assert list_outcomes(report) == {"done"}
+
+
+def test_client_may_read_the_own_write(check):
+    reader = "clients: {sessions: {c: {program: [GET b], map: {3300: A}}}}"
+    check(WITH_KEY, ["to: A, send: SET b new"], 0, reader)
+
+
+COPY = """to: A, send: 'MIGRATE B "" 0 5000 COPY KEYS b'"""
+
+
+@pytest.mark.parametrize("steps", (
+    [MOVE[0], COPY, "to: A, send: SET b new", MOVE[3]],
+    [COPY + ", on-error: continue", "to: A, send: DEL b"],
+), ids=("write after the copy", "deletion after a refused copy"))
+def test_own_write_hides_no_loss(check, steps):
+    check(WITH_KEY, steps, 1, "check: {always: [no-lost-writes]}")

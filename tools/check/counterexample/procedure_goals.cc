@@ -151,9 +151,16 @@ std::string describe_untracked_write(const scenario::Scenario& scenario) {
   static const std::set<std::string> kWrites = {
       "SET",    "SETNX",  "GETSET", "MSET",     "MSETNX", "APPEND",  "INCR",          "DECR",
       "INCRBY", "DECRBY", "RENAME", "RENAMENX", "COPY",   "RESTORE", "RESTORE-ASKING"};
+  const auto is_new_key = [&](const oper::CommandArg& arg) {
+    const auto has_key = [&](const auto& node) { return contains(node.key_names(), arg.text); };
+    return arg.kind == oper::CommandArg::Kind::key && std::ranges::none_of(scenario.nodes, has_key);
+  };
   const oper::PlanStep* const write =
-      find_command_step(scenario, [](const oper::PlanCommand& command) {
-        return kWrites.contains(scenario::find_command_action(command));
+      find_command_step(scenario, [&](const oper::PlanCommand& command) {
+        const std::string action = scenario::find_command_action(command);
+        if (action == "SET" || action == "MSET")
+          return std::ranges::any_of(command.args, is_new_key);
+        return kWrites.contains(action);
       });
   if (!write) return {};
   return fmt::format(

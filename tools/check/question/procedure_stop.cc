@@ -150,7 +150,7 @@ std::string describe_procedure_gap(const SearchEvidence& main,
     if (first.search.has_unchecked_effects)
       return "in a run without faults and delays, too many steps have no effect";
   }
-  // The default properties do not track a key that an operator's step writes, and miss its loss.
+  // The default properties do not track a key that an operator's step creates, and miss its loss.
   return describe_untracked_write(*first.target->scenario);
 }
 

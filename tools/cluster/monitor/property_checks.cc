@@ -40,10 +40,11 @@ SnapshotResult find_lost_key(const Evidence& evidence) {
     for (const auto& [key, at] :
          node.keys | std::views::transform(&scenario::KeysInSlot::names) | std::views::join) {
       if (history.values.is_traffic_key(key)) continue;  // Its writes are checked instead.
+      if (history.values.may_be_removed(key)) continue;
       const std::optional<bool> exists = has_copy(key, evidence.members);
       if (!exists.has_value()) unknown = kUnknownKeys;
       if (exists.value_or(true)) continue;
-      // The model judges every command of an operator, and binaries must give the same verdict.
+      // The model judges an operator's FLUSHALL, and binaries must give the same verdict.
       if (history.scenario.script && history.values.is_unchecked(key)) {
         unknown = "the key " + printable(key) + " is gone, but the script may have removed it";
         continue;

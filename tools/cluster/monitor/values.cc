@@ -35,6 +35,14 @@ void Values::record_reply(const protocol::Reply& reply) {
     has_denied_access_ = true;
 }
 
+void Values::allow_removal(const std::string& key) {
+  if (!is_scenario_key(key)) return;
+  removed_keys_.insert(key);
+  std::set<client::RegisterValue> values = edit_register(key).possible_values();
+  values.insert(std::nullopt);
+  edit_register(key) = client::Register::make_ambiguous(values);
+}
+
 void Values::stop_checking(const std::string& key, const std::string& command) {
   unchecked_keys_.try_emplace(key, command);
 }

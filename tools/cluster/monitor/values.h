@@ -49,6 +49,8 @@ class Values {
   void record_request(const scenario::PlannedWrite& write);
   // Call for every reply to a client. Once a node has denied access, a failed read proves nothing.
   void record_reply(const protocol::Reply& reply);
+  void allow_removal(const std::string& key);  // An operator deletes it, or lets it expire.
+  bool may_be_removed(const std::string& key) const { return removed_keys_.contains(key); }
   void stop_checking(const std::string& key, const std::string& command);
   bool is_unchecked(const std::string& key) const;
   // Returns printable phrases such as "'k' after INCR" and "every key after EVAL".
@@ -83,7 +85,7 @@ class Values {
   CheckResults before_writes;          // of the values that a later write has replaced
 
  private:
-  std::set<std::string> client_keys_;
+  std::set<std::string> client_keys_, removed_keys_;
   // By KnownKey::index. An initial key that is unchanged has none.
   std::vector<std::shared_ptr<client::Register>> registers_;
   // The recent results of assign(), which most keys of the traffic share.

@@ -1,6 +1,7 @@
 #include "tools/cluster/run/actor_group.h"
 
 #include "models/operator/operator.h"
+#include "models/properties/own_writes.h"
 #include "sim/base/text.h"
 #include "sim/trace/fingerprint.h"
 
@@ -33,6 +34,14 @@ std::vector<std::string> list_migrated_keys(const oper::PlanCommand& command) {
     if (arg.kind == oper::CommandArg::Kind::key && !arg.text.empty()) keys.push_back(arg.text);
   }
   return keys;
+}
+
+void allow_own_removals(const ActorGroup::Member& member, cluster::Values& values) {
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  if (op == nullptr) return;
+  for (const auto& [key, write] : properties::list_own_writes(*op, op->phase())) {
+    if (write.may_remove()) values.allow_removal(key);
+  }
 }
 
 }  // namespace
@@ -212,6 +221,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
     member.repeated_steps = 0;
   }
   longest_command_ = std::max(longest_command_, step_time_.total);
+  allow_own_removals(member, context_.monitor.history().values);
   context_.member_requests.record(context_, name, command.args);
   context_.call(member.name, name, command.args, connection, std::move(on_result), step_time_);
 }

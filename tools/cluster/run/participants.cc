@@ -4,6 +4,7 @@
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
+#include "models/properties/own_writes.h"
 #include "tools/cluster/run/remaining_work.h"
 
 namespace slotlab::run {
@@ -151,8 +152,10 @@ void Participants::record_client_writes() {
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
     const client::Clients& clients = get_clients(roles_, actors_);
     client::Register& copy = history_.values.edit_register(key) = clients.state().registers.at(key);
-    if (copy.is_violated())  // It would reject even a correct final value.
-      copy = client::Register::make_ambiguous(properties::list_final_values(clients, key));
+    auto own = properties::list_own_writes(roles_, ActorView(context_, actors_))[key].values;
+    if (!copy.is_violated() && own.empty()) continue;  // Otherwise it would reject a correct value.
+    own.merge(properties::list_final_values(clients, key));
+    copy = client::Register::make_ambiguous(own);
   }
 }
 

@@ -253,7 +253,8 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
                                                const scenario::PlannedWrite& write) {
   NodeBefore before{.was_up = is_up(node)};
   if (write.may_write() && is_member(node)) {
-    // The keys that an operator deletes are lost, as in the search, unless it has written them.
+    // A deletion excuses no loss, as in the search, unless allow_removal() has said so or the
+    // operator has written the key.
     const auto keys = std::views::keys(write.keys);
     const bool is_deletion = scenario::deletes_keys(args);
     if (!is_deletion) written_keys_.insert(keys.begin(), keys.end());

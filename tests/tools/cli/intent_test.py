@@ -68,3 +68,10 @@ COPY = """to: A, send: 'MIGRATE B "" 0 5000 COPY KEYS b'"""
 ), ids=("write after the copy", "deletion after a refused copy"))
 def test_own_write_hides_no_loss(check, steps):
     check(WITH_KEY, steps, 1, "check: {always: [no-lost-writes]}")
+
+
+@pytest.mark.parametrize("view_of_a", ("owners", "migrating"))
+def test_traffic_has_no_key_on_a_source_that_redirects_it(check, view_of_a):
+    cluster = "{A: {slots: [0-8191]}, B: {slots: [8192-16383], keys: {3300: [b]}}}"
+    views = f"views: {{A: {{{view_of_a}: {{3300: B}}}}, B: {{importing: {{3300: A}}}}}}"
+    assert list_outcomes(check(cluster, MOVE[3:], 0, views)) == {"done"}

@@ -1,5 +1,6 @@
 #include "tools/check/timed/timed_scenario.h"
 
+#include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/ranges.h"
 #include "tools/check/target/initial_orders.h"
@@ -32,6 +33,53 @@ std::string select_traffic_prefix(const scenario::Scenario& scenario) {
   const auto has_prefix = [&](const std::string& key) { return key.starts_with(prefix); };
   while (std::ranges::any_of(keys, has_prefix)) prefix.insert(0, 1, 't');
   return prefix;
+}
+
+// Returns the master on which a client can have stored a key of the slot at the start, or null.
+// That is the owner, unless the initial views redirect the client.
+const scenario::NodeSpec* find_writable_node(const scenario::Scenario& scenario,
+                                             protocol::Slot slot) {
+  using scenario::NodeSpec, scenario::ViewSpec;
+  const auto find_entry = [&](const NodeSpec& node, auto ViewSpec::* entries) {
+    const ViewSpec* const view = find_by(scenario.views, &ViewSpec::node, node.name);
+    const auto has_slot = [&](const auto& each) { return each.slots.value.contains(slot); };
+    return view ? find_first_if(view->*entries, has_slot) : nullptr;
+  };
+  const NodeSpec* const listed = scenario.find_owner(slot);
+  const auto claims = [&](const NodeSpec& node) {
+    const auto* const entry = find_entry(node, &ViewSpec::owners);
+    return node.joined && (entry ? entry->node == node.name.value : &node == listed);
+  };
+  if (listed == nullptr || !listed->joined) return nullptr;
+  const NodeSpec* const owner = claims(*listed) ? listed : find_first_if(scenario.nodes, claims);
+  const auto* const migration = owner ? find_entry(*owner, &ViewSpec::migrating) : nullptr;
+  if (migration == nullptr) return owner;
+  const auto* const keys =
+      find_by(owner->keys, &scenario::KeysInSlot::slot, Sourced<protocol::Slot>{slot});
+  if (keys && !keys->names.empty()) return owner;  // Not all keys have moved.
+  const NodeSpec* const target = scenario.node(migration->node);
+  return target && (claims(*target) || find_entry(*target, &ViewSpec::importing)) ? target
+                                                                                  : nullptr;
+}
+
+// REQUIRES: `scenario` has no ranges.
+void add_traffic_keys(scenario::Scenario& scenario, const std::vector<std::string>& keys) {
+  std::vector<std::string> on_owners;
+  for (const std::string& key : keys) {
+    const Sourced<protocol::Slot> slot{protocol::key_slot(key)};
+    const scenario::NodeSpec* const master = find_writable_node(scenario, slot.value);
+    if (master == scenario.find_owner(slot.value)) {
+      on_owners.push_back(key);
+      continue;
+    }
+    for (scenario::NodeSpec& node : scenario.nodes) {  // A replica without keys gets its master's.
+      if (!master || (&node != master && (node.replica_of != master->name || node.keys.empty())))
+        continue;
+      if (!contains(node.keys, slot, &scenario::KeysInSlot::slot)) node.keys.push_back({slot, {}});
+      find_by(node.keys, &scenario::KeysInSlot::slot, slot)->names.push_back({key});
+    }
+  }
+  scenario::add_named_keys(scenario, on_owners);
 }
 
 }  // namespace
@@ -87,7 +135,7 @@ void TimedScenario::add_traffic(const protocol::SlotRanges& slots) {
 
 scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
   scenario::Scenario result = scenario::expand_ranges(scenario_);
-  scenario::add_named_keys(result, traffic_keys_);
+  add_traffic_keys(result, traffic_keys_);
   std::vector<scenario::NodeSpec>& nodes = result.nodes;
   const std::vector<protocol::Epoch> epochs = scenario::list_initial_epochs(nodes);
   std::vector<std::size_t> masters, by_id;  // the nodes with an open epoch, and with an open ID

@@ -1,6 +1,9 @@
 """The judge follows what a scenario does: what it puts at risk, and what it asks for."""
 
+import re
+
 import pytest
+from harness import split_report
 
 pytestmark = pytest.mark.check_options("--delays", "0", "--runs", "2")
 
@@ -75,3 +78,17 @@ def test_traffic_has_no_key_on_a_source_that_redirects_it(check, view_of_a):
     cluster = "{A: {slots: [0-8191]}, B: {slots: [8192-16383], keys: {3300: [b]}}}"
     views = f"views: {{A: {{{view_of_a}: {{3300: B}}}}, B: {{importing: {{3300: A}}}}}}"
     assert list_outcomes(check(cluster, MOVE[3:], 0, views)) == {"done"}
+
+
+def test_false_suspicion_takes_a_node_timeout(slotlab, write_file):
+    path = write_file("""title: t
+cluster:
+  A: {slots: [0-5460], keys: {7: 1}}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+  B1: {replica-of: B}
+servers: {max-false-suspicions: 2}
+operator: {migrate: 7, from: A, to: B}
+""")
+    report = split_report(slotlab.output("check", path, status=1))
+    assert re.match("Gossip from B to .* is late by at least 15 s", report["Needs"])

@@ -22,6 +22,10 @@ bool is_step(sim::Action action) {
 
 }  // namespace
 
+bool is_false_suspicion(sim::StepCode code) {
+  return node::step_kind(code) == node::StepKind::suspect && node::step_b(code) == node::kReachable;
+}
+
 RunClock::RunClock(const CheckTarget& target, Continuation& run, Timers timers)
     : nodes_(target.roles->nodes),
       stepper_(run.scheduler().stepper()),
@@ -82,7 +86,8 @@ void RunClock::take(sim::Action action) {
   }
 }
 
-// A heartbeat is periodic, and so can be due at any instant. So can a timer that runs at the start.
+// A heartbeat is periodic, and so can be due at any instant. So can a timer that runs at the start,
+// except for a false suspicion: that is always enabled, although the peer is not yet silent.
 void RunClock::update_timers(sim::ActorId node, bool is_start) {
   const sim::LocalState& local = stepper_.local_state(state_, node);
   const sim::Status status = stepper_.environment(state_).environment.status[sim::index(node)];
@@ -100,9 +105,10 @@ void RunClock::update_timers(sim::ActorId node, bool is_start) {
     const Timer* const old = find_or_null(armed, step.code);
     const sim::Duration length = lengths_ == Timers::longest && step.fair ? step.delay_max  //
                                                                           : step.delay_min;
+    const bool may_be_due = is_start && !is_false_suspicion(step.code);
     next[step.code] = old && old->min == step.delay_min && old->max == step.delay_max
                           ? *old
-                          : Timer{is_start ? now_ : now_ + length, now_ + step.delay_max,
+                          : Timer{may_be_due ? now_ : now_ + length, now_ + step.delay_max,
                                   step.delay_min, step.delay_max};
   }
   armed = std::move(next);

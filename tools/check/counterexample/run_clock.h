@@ -14,6 +14,9 @@ namespace slotlab {
 // A message or a timer that is late by less than this has only lost a race.
 inline constexpr sim::Duration kMaxRaceTime = sim::milliseconds(50);
 
+// Whether a node's step suspects a peer that it can reach.
+bool is_false_suspicion(sim::StepCode code);
+
 class RunClock {
  public:
   enum class Timers : std::uint8_t { shortest, longest };  // Each has a range of lengths.

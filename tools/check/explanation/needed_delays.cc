@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "models/node/config.h"
+#include "models/node/step_codes.h"
 #include "sim/base/ranges.h"
 #include "tools/check/explanation/prompt_replay.h"
 
@@ -231,6 +232,28 @@ Need::Subject select_subject(const CheckTarget& target, const RequiredDelay& del
       static_cast<std::size_t>(delay.kind));
 }
 
+// The search suspects a reachable node without delaying a message. A server does so only once it
+// has heard nothing of that node for a node timeout.
+std::vector<Need> list_silences(const CheckTarget& target,
+                                const std::vector<sim::Action>& actions) {
+  const sim::Duration timeout = target.node_settings->node_timeout;
+  std::vector<Need> needs;
+  for (std::size_t i = 0; i < actions.size(); ++i) {
+    const sim::Action action = actions[i];
+    if (action.kind() != sim::ActionKind::step || !contains(target.roles->nodes, action.actor()) ||
+        !is_false_suspicion(action.step_code()))
+      continue;
+    const std::string& peer = target.roles->directory[node::step_node(action.step_code())].name;
+    if (!contains(needs, peer, &Need::from))
+      needs.push_back(
+          {.kind = Need::Kind::late_message, .from = peer, .least = timeout, .enough = timeout});
+    Need& need = *find_by(needs, &Need::from, peer);
+    append_if_absent(need.to, target.system->name(action.actor()));
+    need.end = i + 1;
+  }
+  return needs;
+}
+
 }  // namespace
 
 NeededDelays find_needed_delays(const CheckTarget& target, Continuation& continuation,
@@ -244,7 +267,7 @@ std::vector<Need> measure_needs(const CheckTarget& target, Continuation& continu
                                 const NeededDelays& needed) {
   const sim::System& system = *continuation.system();
   const PromptRun prompt = replay_promptly(target, continuation, needed.actions, needed.delays);
-  std::vector<Need> needs;
+  std::vector<Need> needs = list_silences(target, needed.actions);
   for (std::size_t i = 0; i < needed.delays.size(); ++i) {
     const RequiredDelay& delay = needed.delays[i];
     const HeldEvent held = find_held_event(target, continuation, needed, i, prompt);
@@ -262,7 +285,8 @@ std::vector<Need> measure_needs(const CheckTarget& target, Continuation& continu
              std::tie(own.kind, own.subject, own.from);
     });
     if (need == nullptr) need = &needs.emplace_back(own);
-    if (delay.kind != RequiredDelay::Kind::timers) need->to.push_back(system.name(delay.to));
+    if (delay.kind != RequiredDelay::Kind::timers)
+      append_if_absent(need->to, system.name(delay.to));
     need->first = std::min(need->first, own.first);
     need->end = std::max(need->end, delay.end);
     need->least = std::max(need->least, least.time);

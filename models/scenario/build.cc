@@ -219,9 +219,11 @@ using OwnerSteps = std::map<std::string_view, std::vector<const oper::PlanStep*>
 std::vector<OwnerSteps> list_owner_steps(const Scenario& scenario,
                                          const protocol::SlotClasses& slots) {
   const protocol::SlotRanges all = protocol::kEverySlot;
+  const std::set<std::string> stray = list_stray_claims(scenario);
   std::vector<OwnerSteps> steps(slots.count());
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::PlanStep& step : op.steps) {
+      if (stray.contains(step.label.value)) continue;
       const bool cancels = cancels_migration(step);
       if (!cancels && !sends_word(step, "NODE") && !sends_word(step, "IMPORT")) continue;
       for (const protocol::SlotRange range : cancels ? all : step.send->slots) {

@@ -431,6 +431,40 @@ std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario
   return masters;
 }
 
+std::set<std::string> list_stray_claims(const Scenario& scenario) {
+  std::multimap<protocol::Slot, const oper::PlanStep*> claims;
+  std::vector<std::pair<protocol::SlotRange, std::string>> imports;  // each with its destination
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::PlanStep& step : op.steps) {
+      if (!step.send) continue;
+      const std::string action = find_command_action(*step.send);
+      for (const protocol::SlotRange range : step.send->slots) {
+        if (action == "NODE") claims.emplace(range.first, &step);
+        if (action == "IMPORTING" || action == "MIGRATION")
+          imports.emplace_back(range, step.to.value);
+        if (action != "MIGRATESLOTS") continue;
+        for (const std::string& node : list_named_nodes(step)) imports.emplace_back(range, node);
+      }
+    }
+  }
+  std::map<const oper::PlanStep*, std::set<std::string>> holders;  // the shards that it may name
+  for (const auto& [range, node] : imports) {
+    const auto end = claims.upper_bound(range.last);
+    for (auto claim = claims.lower_bound(range.first); claim != end; ++claim)
+      holders[claim->second].insert(find_initial_shard(scenario, node));
+  }
+  std::set<std::string> labels;
+  for (const auto& [step, shards] : holders) {
+    const auto* const named = find_first_if(step->send->args, &oper::CommandArg::is_node);
+    if (named == nullptr) continue;
+    const std::string shard = find_initial_shard(scenario, named->text);
+    if (!shards.contains(shard) &&
+        scenario.find_owner(step->send->slots.front().first) != scenario.node(shard))
+      labels.insert(step->label.value);
+  }
+  return labels;
+}
+
 std::string find_initial_shard(const Scenario& scenario, const std::string& name) {
   const NodeSpec* const node = scenario.node(name);
   return node != nullptr && node->replica_of ? node->replica_of->value : name;

@@ -57,6 +57,9 @@ struct PlannedMembers {
 PlannedMembers list_planned_members(const Scenario& scenario, const oper::Plan& steps);
 // Returns the nodes outside the cluster that a step makes replicas, each with its master.
 std::map<std::string, std::string> map_joining_replicas(const Scenario& scenario);
+// Returns the labels of the steps whose SETSLOT NODE names neither the initial owner of a slot nor
+// a shard that imports it, although another one does. They do not say where the slot should go.
+std::set<std::string> list_stray_claims(const Scenario& scenario);
 // Returns the initial master of the replica `name`, and any other name as it is.
 std::string find_initial_shard(const Scenario& scenario, const std::string& name);
 // Whether the command is known to change nothing on a node.

@@ -224,7 +224,9 @@ std::vector<oper::SlotMove> plan_moves(const Scenario& scenario, const OperatorS
   };
   if (op.names_slot() && op.tool->kind != oper::ToolKind::fix)
     add({op.tool->slot.value, op.tool->slot.value}, op.tool->to.value);
+  const std::set<std::string> stray = list_stray_claims(scenario);
   for (const oper::PlanStep& step : op.steps) {
+    if (stray.contains(step.label.value)) continue;
     for (const auto& [range, node] : list_assignments(step))
       add(op.slots ? op.slots->value : range, node);
   }

@@ -92,3 +92,21 @@ operator: {migrate: 7, from: A, to: B}
 """)
     report = split_report(slotlab.output("check", path, status=1))
     assert re.match("Gossip from B to .* is late by at least 15 s", report["Needs"])
+
+
+@pytest.mark.parametrize("order", ("1,2", "2,1"))
+def test_stray_claim_is_not_the_goal(slotlab, write_file, order):
+    path = write_file("""title: t
+dialect: valkey-9
+cluster:
+  A: {epoch: 3, slots: [0-5460]}
+  B: {epoch: 2, slots: [5461-10922]}
+  C: {epoch: 1, slots: [10923-16383]}
+operator:
+  steps:
+    - {step: 1, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B}
+    - {step: 2, to: C, send: CLUSTER SETSLOT 7 NODE C}
+""")
+    text = " ".join(slotlab.run("check", path, "--order", order).stdout.split())
+    assert "moves from A to B" in text and "two destinations: step 2" in text
+    assert "has not happened" not in text

@@ -4,6 +4,7 @@
 
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/check/answer/need_text.h"
@@ -324,12 +325,22 @@ std::string describe_changed_steps(const CheckResult& check) {
             : "That lasts as long as you wait between these steps"});
 }
 
+std::string describe_stray_claim(const scenario::Scenario& scenario) {
+  const std::set<std::string> labels = list_stray_claims(scenario);
+  if (labels.empty()) return {};
+  return fmt::format(
+      "The steps name two destinations: step {} gives the slot to a node that does not import it.",
+      oper::quote_label(*labels.begin()));
+}
+
 // Returns what the reader must know besides the answer, as paragraphs.
 std::vector<std::string> list_warnings(const CheckResult& check, const ServerText& servers) {
   const CheckAnswer& answer = check.answer;
   std::vector<std::string> warnings = {servers.warning, describe_changed_steps(check)};
-  if (check.target().scenario)
+  if (check.target().scenario) {
     warnings.insert(warnings.begin(), describe_managed_service(check.target().whole()));
+    warnings.push_back(describe_stray_claim(check.target().whole()));
+  }
   if (check.contradiction) warnings.push_back(describe_contradiction(check));
   if (check.question.is_oversized()) {
     warnings.emplace_back(

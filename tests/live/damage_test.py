@@ -136,7 +136,7 @@ def test_named_binaries_do_not_replace_the_old_build(slotlab, redis, valkey, wri
 
 def test_fuzz_does_not_pass_without_the_requested_runs(slotlab, valkey):
     args = ("fuzz", "--server", valkey, "--against", valkey, "--runs", "1M", "--max-time", "3s")
-    assert "limit on time" in str(slotlab.json(*args, status=3)["unchecked"])
+    assert "time limit reached" in str(slotlab.json(*args, status=3)["unchecked"])
 
 
 def test_fuzz_finds_no_new_damage_in_the_same_build(slotlab, valkey):

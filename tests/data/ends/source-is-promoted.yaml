@@ -9,4 +9,4 @@ operators:
     - {step: m3, migrate-keys: 7, from: A, to: B}
     - {step: m4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: m5, to: A, send: CLUSTER NODES, until: replica A, retries: unlimited}
-    - {step: m6, to: A, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: m6, to: A, send: CLUSTER FAILOVER}

@@ -41,7 +41,7 @@ def test_flush_loses_the_slots_that_a_master_keeps(check, cluster):
 
 def test_flush_of_a_master_without_slots_loses_nothing(check):
     cluster = "{A: {slots: [3300]}, B: {slots: [anchor]}}"
-    check(cluster, [*MOVE, "to: A, send: FLUSHALL, on-error: continue"], 0)
+    check(cluster, [*MOVE, "to: A, send: FLUSHALL"], 0, "servers: {allow-replica-migration: false}")
 
 
 @pytest.mark.parametrize("keys", ("", ", keys: {7: 3}"))

@@ -236,8 +236,8 @@ def test_the_checker_attacks_a_procedure(server):
     assert check(indirect)["status"] == "failed"
     assert "loop" in check([wait, steps[1], steps[0], *steps[2:]])["reason"]
     without_step_2 = [line for line in level["solution"] if "MIGRATING" not in line]
-    for lines in without_step_2, [*level["solution"], "B> SET alice junk"]:
-        assert re.match("data loss: |.*does not get its value", check(lines)["reason"])
+    assert re.match("data loss: |.*does not get its value", check(without_step_2)["reason"])
+    assert "without changing" in check([*level["solution"], "B> SET alice junk"])["error"]["text"]
     assert "no commands" in check(["# nothing"])["error"]["text"]
     assert "ends without" in check([wait])["reason"]
     assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]

@@ -98,6 +98,8 @@ std::string describe_rarity(const CheckTarget& target, const CheckAnswer& answer
   if (told.source == Source::timed_run)
     return "In that timed run, a fault could not occur, so it is not counted";
   if (told.runs > 0) return "That is the outcome of " + format_share_of_runs(told.runs, runs);
+  if (told.has_client && answer.dropped_writes > 0 && run::list_fault_rules(target.whole()).empty())
+    return "In the timed runs, a failover drops writes of the traffic too, which does not count";
   if (is_usual_without_faults(target, told))
     return "The timed runs all have the fault, and so do not show how likely that is";
   if (runs < kMinRunsForPercentage)

@@ -7,6 +7,7 @@
 #include "models/properties/predicates.h"
 #include "models/properties/violation_text.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/key_writes.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree_text.h"
 #include "models/scenario/write.h"
@@ -165,6 +166,8 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
       const auto* command = std::get_if<scenario::SendAction>(&line.action);
       if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
       require_taught(level, line);
+      if (scenario::classify_write(command->words()).may_write())  // The judge would excuse that.
+        throw InputError("the procedure must move the keys without changing them");
       if (numbers.size() == kMaxProcedureSteps) throw InputError("expected at most 20 commands");
       yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node(),
                           scenario::format_scalar(command->command.command_text.value));

@@ -36,7 +36,7 @@ void begin_lag(Context& context, sim::StepCode code) {
 }
 
 std::string format_lag(const NodeState&, const NodeSettings&, sim::StepCode code) {
-  return step_b(code) == kSaveLate ? "will save nodes.conf only in its next tick"
+  return step_b(code) == kSaveLate ? "puts off its next save of nodes.conf"
                                    : "is still in its rejoin delay";
 }
 

@@ -23,7 +23,7 @@ std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario);
 inline constexpr const char* kSyncDelayOption = "repl-diskless-sync-delay";
 // Returns its value for timed runs: the stated one, or else the default of the servers.
 sim::Duration select_sync_delay(const ServerSpec& servers);
-// Returns the scenario with that value as an option, for a timed run on server binaries.
+// Returns the scenario with that value as an option, for a run on server binaries.
 Scenario state_sync_delay(Scenario scenario);
 
 // ERRORS: throws InputError if the option is malformed, loads code, or cannot be simulated.

@@ -13,13 +13,29 @@ LinkClocks::LinkClocks(const World& world, const TimedOptions& options, Random r
       clocks_(world.system().link_count()),
       last_writes_(world.system().actor_count()) {}
 
-Instant LinkClocks::sample_departure(ActorId sender, const Message& message, Instant now) {
-  if (!options_.send_time) return now;
-  const auto [write, wait] = options_.send_time(message, random_);
-  if (write.us == 0) return saturating_add(now, wait);
+auto LinkClocks::sample_transit(ActorId sender, const Message& message, Instant now) -> Transit {
+  const SendTime time = options_.send_time ? options_.send_time(message, random_) : SendTime();
   Instant& last_write = last_writes_[index(sender)];
-  last_write = saturating_add(std::max(now, last_write), write);
-  return saturating_add(last_write, wait);
+  if (time.write.us > 0) now = last_write = saturating_add(std::max(now, last_write), time.write);
+  const Instant departure = saturating_add(now, time.wait);
+  const Duration latency = random_duration(random_, options_.latency_min, options_.latency_max);
+  return {departure, saturating_add(departure, time.child + latency)};
+}
+
+void LinkClocks::postpone_unsent(ActorId sender, Instant paused_since, Instant now) {
+  const Duration pause = now - paused_since;
+  for (LinkId id = 0; id < clocks_.size(); ++id) {
+    if (world_.system().spec().links[id].from != sender) continue;
+    Clock& clock = clocks_[id];
+    if (count_sent(id, paused_since) == 0) schedule_.cancel(clock.due);
+    Fifo<Transit> later;
+    for (Transit each : clock.transits.items()) {
+      if (each.departure > paused_since)
+        each = {saturating_add(each.departure, pause), saturating_add(each.arrival, pause)};
+      later.push(each);
+    }
+    clock.transits = std::move(later);
+  }
 }
 
 void LinkClocks::sync(LinkId id, Instant now) {
@@ -30,11 +46,8 @@ void LinkClocks::sync(LinkId id, Instant now) {
     if (waiting.empty()) clock.is_started = false;
     schedule_.cancel(clock.due);
   }
-  for (const MessagePtr& message : waiting.subspan(clock.transits.size())) {
-    const Instant sent = sample_departure(world_.system().spec().links[id].from, *message, now);
-    const Duration latency = random_duration(random_, options_.latency_min, options_.latency_max);
-    clock.transits.push({sent, saturating_add(sent, latency)});
-  }
+  for (const MessagePtr& message : waiting.subspan(clock.transits.size()))
+    clock.transits.push(sample_transit(world_.system().spec().links[id].from, *message, now));
   if (clock.transits.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.

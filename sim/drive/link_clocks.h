@@ -27,6 +27,9 @@ class LinkClocks {
   // Returns when the actor ends its last write; see SendTime.
   Instant get_write_end(ActorId sender) const { return last_writes_[index(sender)]; }
   void cancel_writes(ActorId sender) { last_writes_[index(sender)] = {}; }
+  // Adds the length of a pause to the times of the messages that had not left before it.
+  // REQUIRES: sync_all() follows.
+  void postpone_unsent(ActorId sender, Instant paused_since, Instant now);
   // Removes the head's arrival time. Call this just before delivering it.
   void take_head(LinkId id);
   // Returns how many of the link's oldest messages have left their sender.
@@ -41,7 +44,7 @@ class LinkClocks {
     TimerHandle due = {};
     bool is_started = false;
   };
-  Instant sample_departure(ActorId sender, const Message& message, Instant now);
+  Transit sample_transit(ActorId sender, const Message& message, Instant now);
 
   const World& world_;
   const TimedOptions& options_;

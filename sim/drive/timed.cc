@@ -355,6 +355,8 @@ class TimedDriver::Impl {
   void refresh_all_timers() {
     for (std::uint8_t a = 0; a < activities_.size(); ++a) {
       std::optional<Instant>& since = activities_[a].paused_since;
+      if (since && world_.environment().status[a] == Status::up)
+        links_.postpone_unsent(ActorId{a}, *since, now_);
       since = world_.environment().status[a] == Status::paused ? std::optional(since.value_or(now_))
                                                                : std::nullopt;
       schedule_call(ActorId{a});

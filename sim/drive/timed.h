@@ -52,6 +52,7 @@ struct RecordOptions {
 struct SendTime {
   Duration write = {};  // An actor makes such writes one after the other, and is busy meanwhile.
   Duration wait = {};   // It follows the write, and delays no message on another link.
+  Duration child = {};  // It follows the wait. Unlike the others, it passes during a pause too.
 };
 
 struct TimedOptions {

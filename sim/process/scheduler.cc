@@ -76,8 +76,10 @@ int Simulation::pid(HostId host) const {
 }
 
 std::int64_t Simulation::find_wake_time(const ScheduledProcess& process) const {
-  if (hosts_[process.host].status != Status::up) return kNoDeadline;
   const Task& task = kernel_[process.task];
+  // A pause spares the children, and a host that is down has none.
+  // SOURCE: Redis 8.8.0 under SIGSTOP, whose child still sends the snapshot of an atomic migration.
+  if (hosts_[process.host].status != Status::up && task.parent_pid == 0) return kNoDeadline;
   const Machine& host = kernel_[task.machine];
   if (task.busy_until > kernel_.now) return task.busy_until;
   if (task.seen_changes != host.changes) return kernel_.now;

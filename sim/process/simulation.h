@@ -71,7 +71,7 @@ class Simulation {
   // Gives the host another address. Connections to its previous one get no response, until that is
   // assigned again. REQUIRES: the host is down.
   void set_address(HostId host, const std::vector<std::uint16_t>& ports, IpAddress ip);
-  void set_paused(HostId host, bool paused);  // like SIGSTOP: segments still arrive
+  void set_paused(HostId host, bool paused);  // like SIGSTOP: segments arrive, children run on
   Status status(HostId host) const { return hosts_.at(host).status; }  // up, paused or down
   const std::vector<Termination>& terminations() const { return terminations_; }  // oldest first
   // Returns the standard output and error of all programs that have run on the host. Beyond 8 MiB,

@@ -663,6 +663,16 @@ def run_in_window(cell, node, ids, pid, delay):
                      "times": {kind: describe_times(each) for kind, each in times.items()}}
 
 
+def is_failover_undone(replica):
+    """Whether it has won its election, and is a replica again. Its old master then has the slots.
+
+    SOURCE: Redis 8.8.0, clusterHandleSlaveFailover, which needs the votes of two of three masters.
+    """
+    info = dict(line.split(":", 1) for line in replica("CLUSTER", "INFO").split())
+    votes = int(info.get("cluster_stats_messages_auth-ack_received", 0))
+    return votes >= 2 and replica("ROLE")[0] == "slave"
+
+
 def window_trial(cell, server, port, delay, barrier):
     """No trial of the round that shares `barrier` starts or judges servers during a procedure."""
     assign_ports(cell, port)
@@ -682,7 +692,10 @@ def window_trial(cell, server, port, delay, barrier):
                 return record
             if cell.fault == "crash":
                 del node[cell.victim]
-            return record | judge_outcome(cell, node, {})
+            record |= judge_outcome(cell, node, {})
+            if record["outcome"] == "done" and is_failover_undone(node[f"{cell.victim}1"]):
+                record["outcome"] = "unfinished"  # as in the timed runs
+            return record
     except (Discard, OSError) as error:
         return {"discarded": str(error) or type(error).__name__}
 

@@ -145,6 +145,10 @@ std::optional<Reply> run_queue(Context& context, const std::vector<Args>& queue,
   for (std::size_t i = 0; i < queue.size(); ++i) {
     const CommandSpec* spec = find_command(context, queue[i][0]);
     Reply reply = spec->run(context, queue[i]);
+    if (context.memory().has_aborted && reply.is_error()) {
+      context.in_exec = false;
+      return reply;
+    }
     if (context.reply_later) {
       Migration& migration = *context.memory().migration;
       migration.in_exec = true;

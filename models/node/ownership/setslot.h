@@ -13,7 +13,7 @@
 namespace slotlab::node {
 
 inline constexpr const char* kSetslotInTransaction =
-    "a Valkey master with a replica fails an assertion on SETSLOT in a transaction";
+    "assertion failed on SETSLOT in a transaction, as on any Valkey master with a replica";
 
 // Appends to memory().pending, with an unused timer.
 void add_pending(Context& context, PendingSetslot pending);

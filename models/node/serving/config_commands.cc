@@ -77,7 +77,7 @@ std::vector<ConfigOption> list_options(EditableConfig& config, NodeId me) {
       {"min-replicas-to-write", "0"s, k70},
       {"notify-keyspace-events", ""s},
       {"port", std::to_string(identity.port)},
-      {"repl-diskless-sync-delay", "0"s},
+      {"repl-diskless-sync-delay", std::to_string(settings.sync_delay.us / sim::seconds(1).us)},
       {"repl-timeout", DurationOption{&settings.replication_timeout, sim::seconds(1)}},
       {"requirepass", &config.served.password},
       {"save", settings.has_save_points ? "3600 1 300 100 60 10000"s : ""s},

@@ -17,6 +17,8 @@ slotlab_pytest(consistency_sample_test FILE consistency_test.py LABELS huge
 slotlab_pytest(contradiction_test SPLIT ARGS -k "not generated_proofs and not on_a_binary")
 slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS huge
   ARGS -k in_timed_runs --scenarios=500)
+slotlab_pytest(contradiction_ordinary_test FILE contradiction_test.py LABELS huge
+  ARGS -k in_ordinary_runs --scenarios=400)
 slotlab_pytest(cluster_size_test SPLIT ARGS -k "not generated")
 slotlab_pytest(cluster_size_sample_test FILE cluster_size_test.py LABELS huge
   ARGS -k generated --scenarios=40)
@@ -69,6 +71,7 @@ slotlab_pytest(report_test SPLIT)
 slotlab_pytest(report_traces_test FILE report_test.py LABELS huge
   ARGS -k generated --scenarios=200)
 slotlab_pytest(route_test)
+slotlab_pytest(server_defaults_test ARGS -k "not on_a_binary")
 slotlab_pytest(saved_files_test LABELS sanitize ARGS -k "not on_a_binary")
 slotlab_pytest(scenarios_test LABELS long ARGS -k "not every_dialect and not is_proved")
 slotlab_pytest(two_streams_proof_test FILE scenarios_test.py LABELS huge ARGS -k is_proved)
@@ -119,6 +122,8 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(open_inputs_server_test FILE open_inputs_test.py LABELS live
     ARGS -k on_a_binary)
   slotlab_pytest(operations_server_test FILE operations_test.py LABELS live
+    ARGS -k on_a_binary)
+  slotlab_pytest(server_defaults_server_test FILE server_defaults_test.py LABELS live
     ARGS -k on_a_binary)
   slotlab_pytest(saved_files_server_test FILE saved_files_test.py LABELS live ARGS -k on_a_binary)
   slotlab_pytest(one_answer_test LABELS live ARGS -k "not generated")

@@ -54,14 +54,14 @@ def test_only_a_repair_that_takes_a_slot_can_leave_out_others(slotlab, name, ans
     assert bool(failed) == (answer == "FAIL")
 
 
-@pytest.mark.parametrize("name, condition, departure", (
-    ("rejoin-delay", "serves keys at once", "replies CLUSTERDOWN"),
-    ("key-order", "in the order of their names", "another order of the keys")))
-def test_a_proof_says_first_what_ordinary_runs_do_otherwise(slotlab, name, condition, departure):
-    first_lines = " ".join(slotlab.output("check", CASES / f"{name}.yaml").split("\n\n")[0].split())
-    assert first_lines.startswith("PASS") and condition in first_lines
-    contradiction = check(slotlab, CASES / f"{name}.yaml", "--runs", 30)["contradiction"]
-    assert not contradiction["within_assumptions"] and departure in contradiction["text"]
+def test_the_search_has_the_rejoin_delay(slotlab):
+    assert check(slotlab, CASES / "rejoin-delay.yaml", "--no-frequency")["answer"] == "FAIL"
+
+
+def test_there_is_no_proof_if_the_order_of_keys_can_matter(slotlab):
+    path = CASES / "key-order.yaml"
+    assert check(slotlab, path, "--no-frequency")["answer"] == "NO FAILURE FOUND"
+    assert check(slotlab, path, "--runs", 30)["answer"] == "FAIL"
 
 
 def test_a_proof_with_one_connection_says_so_first(slotlab, write_file):
@@ -99,13 +99,13 @@ check: {eventually-always: [slots-served]}
 
 
 def test_a_long_fault_is_beyond_a_search_without_failure_detection(slotlab, write_file):
-    report = check(slotlab, write_file(NEVER_HEALS), "--runs", 3, "--traffic", 0)
+    report = check(slotlab, write_file(NEVER_HEALS))  # A proof gets timed runs by default.
     assert (report["answer"], report["contradiction"]["within_assumptions"]) == ("FAIL", False)
 
 
 def test_a_failure_on_a_binary_takes_back_a_proof(slotlab, live_options, write_file):
     path = write_file(NEVER_HEALS)
-    assert check(slotlab, path)["answer"] == "PASS"
+    assert check(slotlab, path, "--no-frequency")["answer"] == "PASS"
     report = check(slotlab, path, "--server", live_options.server, "--no-frequency")
     assert (report["answer"], report["verdict"]) == ("FAIL", "violated")
     assert "holds" not in [each["verdict"] for each in report["properties"]]
@@ -254,6 +254,23 @@ def test_generated_proofs_hold_in_timed_runs(slotlab, write_file, pytestconfig):
     # About a third have each answer, so a false alarm is below 1e-6.
     assert min(counts["PASS"], counts["FAIL"]) >= (count // 5 if count >= 500 else 3)
     assert count_runs_within_assumptions(counts) > 50 * counts["PASS"]
+
+
+@pytest.mark.long
+def test_generated_proofs_hold_in_ordinary_runs(slotlab, write_file, pytestconfig):
+    """Only the scenario's own 'failure-detection: false' excuses a run, if a node is suspected."""
+    count, counts = pytestconfig.getoption("scenarios") or 60, collections.Counter()
+    contradicted = []
+    for variants in itertools.islice(generate_proofs(slotlab, write_file, counts), count):
+        for each in variants[:1]:
+            report = check(slotlab, write_file(json.dumps(each)), "--seed", SEED, "--runs", 30)
+            departure = (report.get("contradiction") or {}).get("text", "")
+            is_excused = not each["servers"]["failure-detection"] and "suspected" in departure
+            if report["answer"] == "FAIL" and not is_excused:
+                contradicted.append(each)
+    print(counts)
+    assert not contradicted, "\n".join(map(json.dumps, contradicted))
+    assert counts["PASS"] >= (count // 5 if count >= 400 else 3)
 
 
 def test_generated_proofs_hold_on_a_binary(slotlab, live_options, write_file, pytestconfig):

@@ -227,7 +227,7 @@ def add_server_settings(rng, scenario):
         "allow-reads-when-down": [True], "allow-replica-migration": [False],
         "blacklist-ttl-ms": [1000], "failure-detection": [True], "max-elections": [1],
         "max-false-suspicions": [1], "max-migrate-timeouts": [1], "node-timeout-ms": [5000],
-        "partial-resync": [False], "persist-keys": [False], "replica-validity-factor": [0],
+        "partial-resync": [False], "persist-keys": [False, True], "replica-validity-factor": [0],
         "require-full-coverage": [False]}, 0.2)
     if {"max-false-suspicions", "max-elections"} & set(scenario["servers"]):
         scenario["servers"]["failure-detection"] = True

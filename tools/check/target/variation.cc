@@ -392,6 +392,10 @@ void apply_variation(const Variation& variation, scenario::Scenario& scenario) {
   if (variation.order) reorder_steps(*variation.order, scenario);
   if (variation.keys) set_keys_per_slot(*variation.keys, scenario);
   if (variation.traffic) scenario.timing.traffic = variation.traffic;
+  if (variation.persistence) {
+    scenario.servers.persistence = static_cast<scenario::Persistence>(
+        find_index(kPersistenceNames, *variation.persistence).value());
+  }
   if (const std::string excess = scenario::describe_excess(scenario); !excess.empty())
     reject_option(variation.keys ? "--keys" : "--slots", excess);
   require_slots_for_load(variation, scenario);

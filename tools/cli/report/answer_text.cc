@@ -44,8 +44,11 @@ std::string count_damaged_runs(const CheckAnswer& answer) {
   };
   add(find_or_default(answer.runs, OutcomeKind::data_loss), "lose", "data");
   add(find_or_default(answer.runs, OutcomeKind::outage), "end", "in an outage");
-  if (const Finding& told = *answer.told(); told.worst_kind() == OutcomeKind::unfinished)
-    add(told.runs, "fail", "although all keys are served in the end");
+  if (const Finding& told = *answer.told(); told.worst_kind() == OutcomeKind::unfinished) {
+    const bool is_crash = told.violation.kind == properties::Violation::Kind::server_crash;
+    add(told.runs, "fail",
+        is_crash ? "because a server crashes" : "although all keys are served in the end");
+  }
   return join(parts, ", and ");
 }
 

@@ -129,8 +129,8 @@ scenario::TimeRange get_latency(const ClusterOptions& options) {
   return {sim::microseconds(100), sim::milliseconds(1)};
 }
 
-// Returns the time from the start of an atomic migration until its snapshot begins to arrive. The
-// model has no messages for the connections and their handshakes.
+// Returns the time from the start of an atomic migration until its snapshot begins to arrive, or on
+// Redis until the fork. The model has no messages for the connections and their handshakes.
 // SOURCE: Redis 8.8.0, asmSyncWithSource; Valkey 9.1.0, proceedWithSlotMigration; the times are
 // from 80 trials on each, see docs/reference/results.md.
 sim::Duration sample_snapshot_delay(node::AtomicMigration kind, scenario::TimeRange latency,
@@ -139,7 +139,7 @@ sim::Duration sample_snapshot_delay(node::AtomicMigration kind, scenario::TimeRa
   constexpr sim::Duration kCronPeriod = sim::milliseconds(100),
                           kShortestWait = sim::milliseconds(43);
   const std::uint64_t round_trip_us = latency.min.us + latency.max.us;
-  if (kind == node::AtomicMigration::by_target) return {6 * round_trip_us + kFork.us};
+  if (kind == node::AtomicMigration::by_target) return {6 * round_trip_us};
   // Valkey does not fork while its ACK is unsent, and tries again only in the next tick.
   return {2 * round_trip_us + std::max(random.below(kCronPeriod.us) + kFork.us, kShortestWait.us)};
 }
@@ -162,10 +162,15 @@ sim::SendTime sample_send_time(const std::optional<scenario::TimingSpec>& timing
     // The write pause has begun before that, so a source that stalls here can hand over too late.
     if (timing && job->kind == protocol::JobMessage::Kind::grant)
       time.write = sample(scenario::Delay::socket_write);
-    if (timing && job->kind == protocol::JobMessage::Kind::snapshot)
-      time.wait.us =
-          sample_snapshot_delay(migrations, timing->get(scenario::Delay::latency), random).us +
+    if (timing && job->kind == protocol::JobMessage::Kind::snapshot) {
+      time.wait = sample_snapshot_delay(migrations, timing->get(scenario::Delay::latency), random);
+      // On Redis, the child writes to the socket itself, so a stall of its parent does not stop it.
+      // SOURCE: Redis 8.8.0, slotSnapshotSaveRio; 60 trials with a stopped source.
+      const bool is_direct = migrations == node::AtomicMigration::by_target;
+      if (is_direct) time.child = scenario::kForkTime;
+      (is_direct ? time.child : time.wait).us +=
           job->writes.size() * sample(scenario::Delay::snapshot_key).us;
+    }
   }
   return time;
 }

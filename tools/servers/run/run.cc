@@ -199,7 +199,7 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
     const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
     const sim::process::SimulationOptions& simulation) {
   return std::make_unique<cluster::ProcessCluster>(
-      make_initial_state(scenario),
+      scenario::state_sync_delay(make_initial_state(scenario)),
       cluster::ProcessClusterOptions{
           .binaries = binaries,
           .simulation = simulation,

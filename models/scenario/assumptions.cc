@@ -338,7 +338,7 @@ void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& lis
   const bool checks_keys = scenario.has_check(properties::kNoKeyLoss);
   const bool checks_writes = scenario.has_check(properties::kNoLostWrites);
   if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
-    list.push_back({"untracked-keys", "operator writes are not tracked"});
+    list.push_back({"untracked-keys", "some writes of the operators are not tracked"});
   } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
     list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
   }

@@ -447,7 +447,7 @@ std::set<std::string> list_stray_claims(const Scenario& scenario) {
       }
     }
   }
-  std::map<const oper::PlanStep*, std::set<std::string>> holders;  // the shards that it may name
+  std::map<const oper::PlanStep*, std::set<std::string>> holders;  // those that import its slot
   for (const auto& [range, node] : imports) {
     const auto end = claims.upper_bound(range.last);
     for (auto claim = claims.lower_bound(range.first); claim != end; ++claim)
@@ -458,7 +458,7 @@ std::set<std::string> list_stray_claims(const Scenario& scenario) {
     const auto* const named = find_first_if(step->send->args, &oper::CommandArg::is_node);
     if (named == nullptr) continue;
     const std::string shard = find_initial_shard(scenario, named->text);
-    if (!shards.contains(shard) &&
+    if (!shards.contains(shard) && !shards.contains(find_initial_shard(scenario, step->to.value)) &&
         scenario.find_owner(step->send->slots.front().first) != scenario.node(shard))
       labels.insert(step->label.value);
   }

@@ -17,6 +17,7 @@ STEAL = [f"to: B, send: CLUSTER {each}" for each in ("DELSLOTS 7", "ADDSLOTS 7",
 COPY = """to: A, send: 'MIGRATE B "" 0 5000 COPY KEYS k1{41432}'"""
 READER = "clients: {sessions: {c: {program: [GET foo]}}}\n"
 DOCUMENTED = [IMPORTING, MIGRATING, MIGRATE, *ASSIGN]
+EMPTY = "{masters: 3, keys: {0: 0}}"  # Otherwise, a master that is flushed gets keys.
 
 
 def make_scenario(steps, cluster="{masters: 3}"):
@@ -30,10 +31,10 @@ def make_scenario(steps, cluster="{masters: 3}"):
     (
         make_scenario([IMPORTING, MIGRATING, *CLOSE]),
         make_scenario([IMPORTING, MIGRATE, *ASSIGN]),
-        make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"]),
+        make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"], EMPTY),
         make_scenario([IMPORTING, MIGRATING, *ASSIGN], "{masters: 3, keys: {12182: [foo]}}"),
         make_scenario(STEAL),
-        make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"]).replace(" 7", " 5460"),
+        make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"], EMPTY).replace(" 7", " 5460"),
         make_scenario([IMPORTING, MIGRATING, *CLOSE]) + READER,
         make_scenario([IMPORTING, MIGRATING, COPY, f"{MIGRATE}, replace: true", *ASSIGN]),
     ),

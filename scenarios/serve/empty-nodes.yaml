@@ -12,7 +12,7 @@ cluster:
   E: {joined: false}
   F: {joined: false}
 
-servers: {node-timeout-ms: 2000}
+servers: {persist-keys: true, node-timeout-ms: 2000}
 
 check:
   always: [one-owner]

@@ -9,7 +9,7 @@ cluster:
   B: {slots: [anchor], ip: 127.0.0.3, hostname: redis-1.test}
   C: {slots: [anchor], ip: 127.0.0.4, hostname: redis-2.test}
 
-servers: {node-timeout-ms: 2000, password: secret}
+servers: {persist-keys: true, node-timeout-ms: 2000, password: secret}
 
 check:
   always: [one-owner]

@@ -10,7 +10,7 @@ cluster:
   C: {slots: [anchor]}
   D: {joined: false}
 
-servers: {node-timeout-ms: 2000}
+servers: {persist-keys: true, node-timeout-ms: 2000}
 
 check:
   always: [one-owner]

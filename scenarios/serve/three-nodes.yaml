@@ -21,7 +21,7 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 3300 NODE B}
 
 network: {streams: 1}  # keeps the search exhaustive
-servers: {node-timeout-ms: 2000}
+servers: {persist-keys: true, node-timeout-ms: 2000}
 
 check:
   always: [slot-has-owner, no-key-loss]

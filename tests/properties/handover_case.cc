@@ -58,7 +58,8 @@ class ScenarioGenerator {
     // Without the validity factor, any replica can be elected, however old its data.
     return text +
            fmt::format(
-               "servers: {{failure-detection: true, replica-validity-factor: 0, max-elections: "
+               "servers: {{persist-keys: true, failure-detection: true, "
+               "replica-validity-factor: 0, max-elections: "
                "254, max-migrate-timeouts: 254, max-false-suspicions: 12, blacklist-ttl-ms: "
                "{}, partial-resync: {}, allow-replica-migration: false}}\n",
                has_expiry ? "60000" : "unlimited", !one_in(4)) +

@@ -9,4 +9,5 @@ operators:
     - {step: m3, migrate-keys: 7, from: A, to: B}
     - {step: m4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: m5, to: A, send: CLUSTER NODES, until: replica A, retries: unlimited}
-    - {step: m6, to: A, send: CLUSTER FAILOVER}
+    - {step: m6, to: A, send: ROLE, until: contains connected, retries: unlimited}
+    - {step: m7, to: A, send: CLUSTER FAILOVER}

@@ -36,7 +36,7 @@ std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b,
          "'}]}\n"
          "faults: [{partition: [A, B], max: 2}, {crash: B, max: 2}, "
          "{drop-reply: operator}]\n"
-         "servers: {max-migrate-timeouts: 1, failure-detection: false}\n"
+         "servers: {persist-keys: true, max-migrate-timeouts: 1, failure-detection: false}\n"
          "network: {suppress-heartbeats: [A, B]}\n"
          "check: {always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n";
 }

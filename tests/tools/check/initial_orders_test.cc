@@ -72,13 +72,12 @@ TEST(UnvariedInputs, NamesTheFirstNodeOfAToolIfSomeNodeLacksAnother) {
   EXPECT_EQ(list_inputs({"2", "1"}, fix + "views: {A: {failed: [B]}}\n"), Lines{"tool-node"});
 }
 
-TEST(UnvariedInputs, NamesTheMapOfAClientAndPersistence) {
+TEST(UnvariedInputs, NamesTheMapOfAClient) {
   const std::string client = "clients: {sessions: {c: {program: [\"SET {41432} 1\"]";
   const std::string with_map = client + ", map: {7: A}}}}\n";
   const Lines epochs = {"2", "1"};
   EXPECT_EQ(list_inputs(epochs, client + "}}}\n"), Lines{"client-maps"});
-  EXPECT_EQ(list_inputs(epochs, with_map + "faults: [{crash: A}]\n"), Lines{"durable-keys"});
-  EXPECT_EQ(list_inputs(epochs, with_map + "faults: [{crash: A, restart: never}]\n"), Lines{});
+  EXPECT_EQ(list_inputs(epochs, with_map), Lines{});
 }
 
 }  // namespace initial_orders_test

@@ -109,8 +109,7 @@ def test_a_field_that_the_model_lacks_is_no_success(slotlab, write_steps):
 
 
 @pytest.mark.parametrize("dialect, answer", (("valkey-9", "FAIL"), ("redis-8", "PASS")))
-@pytest.mark.check_options()
-def test_the_search_has_the_reply_before_the_save(slotlab, write_file, dialect, answer):
+def test_the_search_has_the_reply_before_the_save(timed, write_file, dialect, answer):
     path = write_file(f"""title: t
 dialect: {dialect}
 cluster: {{A: {{epoch: 1, slots: [0-8191]}}, B: {{epoch: 2, slots: [8192-16383]}},
@@ -125,13 +124,13 @@ operator:
 faults: [{{crash: B, between-steps: [1, 2]}}]
 check: {{eventually-always: [procedure-done]}}
 """)
-    report = slotlab.json("check", path, "--no-frequency", status=int(answer == "FAIL"))
+    report = timed.json("check", path, "--no-frequency", status=int(answer == "FAIL"))
     assert report["answer"] == answer
 
 
-def test_fix_aborts_valkey(slotlab):
+def test_fix_aborts_valkey(slotlab, timed):
     slotlab.expect(1, "SETSLOT in a transaction", "check", FIX)
-    assert slotlab.run("check", FIX, "--no-frequency").returncode in (1, 3)
+    assert timed.run("check", FIX, "--no-frequency").returncode in (1, 3)
     assert "assertion" not in slotlab.run("check", FIX, "--dialect", "redis-8").stdout
 
 

@@ -48,6 +48,7 @@ class NodeTime : public testing::TestWithParam<bool> {
  protected:
   void start(const std::string& socket_write = "1us") {
     scenario::Scenario scenario = make_scenario(socket_write);
+    scenario.servers.persistence = scenario::Persistence::aof;
     if (GetParam()) {
       auto servers = std::make_unique<ProcessCluster>(
           scenario, ProcessClusterOptions{.binaries = {{"", get_server()}}});

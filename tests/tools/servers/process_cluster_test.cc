@@ -273,7 +273,8 @@ TEST(Binaries, ReplicateAndPersistAllTypesAndLargeValues) {
   for (const char* diskless : {"yes", "no"}) {
     ProcessCluster cluster =
         start(kWithReplica +
-              "servers: {options: {rdbcompression: no, repl-diskless-sync: " + diskless + "}}");
+              "servers: {persist-keys: true, options: {rdbcompression: no, repl-diskless-sync: " +
+              diskless + "}}");
     const std::string large(3 << 20, 'x');
     const Args commands[] = {
         {"SET", "s", large},
@@ -302,7 +303,8 @@ TEST(Binaries, ReplicateAndPersistAllTypesAndLargeValues) {
 
 TEST(Binaries, LoseUnsyncedWritesOnlyInAPowerLoss) {
   for (const bool power_loss : {false, true}) {
-    ProcessCluster cluster = start(kTwoMasters + "servers: {options: {appendfsync: no}}");
+    ProcessCluster cluster =
+        start(kTwoMasters + "servers: {persist-keys: true, options: {appendfsync: no}}");
     EXPECT_EQ(call(cluster, "A", {"SET", "b", "v1"}), "OK");
     cluster.inject({.actor = "A", .power_loss = power_loss});
     cluster.inject(kRestartA);

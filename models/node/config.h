@@ -70,6 +70,7 @@ struct NodeSettings {
   // A full sync takes two requests even without `sync_delay`, since INFO can see the time between.
   bool defers_snapshots = false;
   bool reads_when_down = false;  // cluster-allow-reads-when-down
+  bool tracks_removals = false;  // fill NodeState::removed_keys
   bool reports_link = false;     // notice the crash of the master, for INFO replication
   bool uses_wait = false;        // track the replication offsets that WAIT needs
   bool data_links = false;       // MIGRATE can connect to other nodes

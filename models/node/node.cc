@@ -73,7 +73,9 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
   if (settings_->migrations != AtomicMigration::none) sim::encode(out, state_.jobs);
   if (settings_->can_crash) sim::encode(out, state_.written);
   if (settings_->power_loss) sim::encode(out, state_.synced);
-  if (settings_->loads_dump()) sim::encode(out, std::tie(state_.dump, state_.pending_dump));
+  if (settings_->loads_dump()) sim::encode(out, state_.dump);
+  if (settings_->tracks_removals) sim::encode(out, state_.removed_keys);
+  sim::encode(out, state_.pending_dump);
   if (settings_->mixed_versions) sim::encode(out, settings_->upgrade != nullptr);
 }
 

@@ -238,10 +238,12 @@ struct NodeState {
   DurableState synced;
   SavedSnapshot dump;                         // tracked only if a restart can load it
   std::optional<SavedSnapshot> pending_dump;  // what the child of BGSAVE is writing
-  std::uint16_t histories_started = 0;        // keeps replication IDs unique across restarts
+  // What a command or an expiry has removed here. No server has this; see properties/own_writes.h.
+  std::set<std::string> removed_keys;
+  std::uint16_t histories_started = 0;  // keeps replication IDs unique across restarts
   auto members() const {
     return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, dump,
-                    pending_dump, histories_started, jobs, written, synced);
+                    pending_dump, removed_keys, histories_started, jobs, written, synced);
   }
   bool operator==(const NodeState&) const = default;
 };

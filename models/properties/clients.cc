@@ -58,7 +58,7 @@ std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles,
                                                  bool is_final = false) {
   std::vector<KeyExpectation> out;
   const client::Clients* clients = find_clients(roles, view);
-  const OwnWrites writes = list_own_writes(roles, view);
+  const OwnWrites writes = list_executed_writes(roles, view);
   if (clients == nullptr) {
     for (const auto& [slot, key] : roles.initial_keys) {
       out.push_back({slot, key, {RegisterValue(client::kInitialValue)}, false, is_final});
@@ -171,7 +171,8 @@ bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view) {
-  const std::vector<WrongReply> replies = list_wrong_replies(roles, view);
+  const std::vector<WrongReply> replies =
+      list_wrong_replies(roles, view, list_executed_writes(roles, view));
   if (replies.empty()) return std::nullopt;
   Violation violation = replies.front().violation;
   violation.found_by.clear();
@@ -187,10 +188,9 @@ std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::Sys
 
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
-  const auto is_violated = [&](const auto& each) {
-    return each.second.is_violated() && !list_own_writes(roles, view).contains(each.first);
-  };
-  return clients == nullptr || std::ranges::none_of(clients->state().registers, is_violated);
+  const auto is_violated = [](const auto& each) { return each.second.is_violated(); };
+  return clients == nullptr || std::ranges::none_of(clients->state().registers, is_violated) ||
+         list_wrong_replies(roles, view, list_executed_writes(roles, view)).empty();
 }
 
 // Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
@@ -283,7 +283,8 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
   return keys;
 }
 
-std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view) {
+std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view,
+                                           const OwnWrites& writes) {
   std::vector<WrongReply> replies;
   if (linearizable(roles, view)) return replies;
   const client::Clients& clients = *find_clients(roles, view);
@@ -308,9 +309,10 @@ std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::S
         !contains(clients.state().wrong_replies, key, &client::WrongReply::key))
       replies.push_back({{.property = kLinearizable, .key = key}});
   }
-  const OwnWrites writes = list_own_writes(roles, view);
-  std::erase_if(replies,
-                [&](const WrongReply& each) { return writes.contains(each.violation.key); });
+  std::erase_if(replies, [&](const WrongReply& each) {
+    const OwnWrite* const write = find_or_null(writes, each.violation.key);
+    return write != nullptr && write->explains(each.is_nil);
+  });
   return replies;
 }
 

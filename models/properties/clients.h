@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/own_writes.h"
 #include "models/properties/registry.h"
 
 namespace slotlab::client {
@@ -44,7 +45,9 @@ struct WrongReply {
   bool is_nil = false;
   std::optional<std::size_t> node = {};  // unset if a refused write has been observed instead
 };
-// Returns the first of each key, in their order. Reads only the clients of `view`.
-std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view);
+// Returns the first of each key, in their order. Reads only the clients of `view`, and omits what
+// one of `writes` explains.
+std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view,
+                                           const OwnWrites& writes);
 
 }  // namespace slotlab::properties

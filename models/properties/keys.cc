@@ -34,7 +34,7 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
 // failover makes it readable.
 std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
   for (const auto& [slot, key] : roles.initial_keys) {
-    if (!key_exists(roles, view, slot, key) && !list_own_writes(roles, view)[key].may_remove())
+    if (!key_exists(roles, view, slot, key) && !list_executed_writes(roles, view)[key].may_remove())
       return at_slot(roles, slot, {.key = key});
   }
   return std::nullopt;

@@ -33,6 +33,17 @@ bool proves_execution(const oper::Plan& plan, std::size_t index) {
          std::ranges::none_of(std::span(plan).first(index), changes_connection);
 }
 
+// Does nothing unless `option` of SET gives a TTL.
+void add_ttl(std::string_view option, std::string_view number, OwnWrite& write) {
+  constexpr std::int64_t kLongestRunSeconds = 600;  // A longer TTL does not end in a timed run.
+  const std::string unit = to_upper(option);
+  if (!unit.starts_with("EX") && !unit.starts_with("PX")) return;
+  write.has_ttl = true;
+  const std::int64_t seconds =
+      read_number<std::int64_t>(number).value_or(0) / (unit == "PX" ? 1000 : 1);
+  if (seconds <= kLongestRunSeconds || unit.ends_with("AT")) write.values.insert(std::nullopt);
+}
+
 // Adds what a step does to the key in one of its arguments.
 void add_own_write(const oper::Operator& op, std::size_t index, std::size_t arg,
                    OwnWrites& writes) {
@@ -44,12 +55,17 @@ void add_own_write(const oper::Operator& op, std::size_t index, std::size_t arg,
     if (!has_options && index < op.phase() && proves_execution(op.plan(), index))
       writes[key] = {.replaces_value = true};
     writes[key].values.insert(args[arg + 1].text);
-    if (has_options) writes[key].values.insert(std::nullopt);
-  } else if (sends_one_of(step, {"DEL", "UNLINK", "GETDEL", "EXPIRE", "PEXPIRE"})) {
+    for (std::size_t i = 3; has_options && i + 1 < args.size(); ++i)
+      add_ttl(args[i].text, args[i + 1].text, writes[key]);
+  } else if (sends_one_of(step, {"DEL", "UNLINK", "GETDEL"})) {
     if (!concerns_copy(op.plan(), index, key)) writes[key].values.insert(std::nullopt);
+  } else if (sends_one_of(step, {"EXPIRE", "PEXPIRE"}) && args.size() > 2) {
+    if (!concerns_copy(op.plan(), index, key))
+      add_ttl(sends_one_of(step, {"EXPIRE"}) ? "EX" : "PX", args[2].text, writes[key]);
   } else if (sends_one_of(step, {"APPEND", "COPY", "DECR", "DECRBY", "GETSET", "INCR", "INCRBY",
                                  "MSETNX", "RENAME", "RENAMENX", "SETNX"})) {
-    writes[key].values.insert(std::nullopt);
+    if (arg == 1 && sends_one_of(step, {"RENAME", "RENAMENX"}))
+      writes[key].values.insert(std::nullopt);
     writes[key].is_unknown = true;
   }
 }
@@ -76,9 +92,25 @@ OwnWrites list_own_writes(const ActorRoles& roles, const sim::SystemView& view) 
       all[key].values.merge(write.values);
       all[key].replaces_value |= write.replaces_value;
       all[key].is_unknown |= write.is_unknown;
+      all[key].has_ttl |= write.has_ttl;
     }
   }
   return all;
+}
+
+OwnWrites list_executed_writes(const ActorRoles& roles, const sim::SystemView& view) {
+  OwnWrites writes = list_own_writes(roles, view);
+  for (auto& [key, write] : writes) {
+    const bool is_intended = write.values.erase(std::nullopt) > 0 || write.has_ttl;
+    for (const sim::ActorId id : roles.nodes) {
+      if (is_intended && node_state(view, id).removed_keys.contains(key))
+        write.values.insert(std::nullopt);
+    }
+  }
+  std::erase_if(writes, [](const auto& each) {
+    return each.second.values.empty() && !each.second.is_unknown;
+  });
+  return writes;
 }
 
 }  // namespace slotlab::properties

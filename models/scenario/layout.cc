@@ -247,7 +247,8 @@ bool sends_data_commands(const Scenario& scenario) {
     if (!step.send) return false;
     const std::string name = to_upper(step.send->args.front().text);
     return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&
-           name != "ROLE" && name != "CONFIG" && name != "WAIT";
+           name != "ROLE" && name != "CONFIG" && name != "WAIT" && name != "SAVE" &&
+           name != "BGSAVE";
   };
   return std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
     return std::ranges::any_of(op.steps, may_write);
@@ -351,6 +352,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
                        layout.dialect.uses_handover();
   settings.reports_link = layout.has_unlisted_commands || sends_command(scenario, {"INFO"}) ||
                           sends_command(scenario, {"ROLE"});
+  settings.tracks_removals = sends_data_commands(scenario);
   settings.defers_snapshots = settings.reports_link && !layout.is_live;
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.connects_in_cron = layout.is_timed_run;

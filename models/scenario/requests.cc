@@ -6,11 +6,11 @@
 #include <map>
 #include <set>
 
-#include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/node_versions.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -77,14 +77,20 @@ std::optional<std::string> find_missing_info_field(const oper::Condition& condit
 
 std::vector<std::string> list_missing_info_fields(const Scenario& scenario) {
   std::vector<std::string> names;
-  if (!sends_command(scenario, {"INFO"}) && !sends_command(scenario, {"CLUSTER", "INFO"}))
-    return names;
+  const auto add = [&](const oper::PlanStep* step, const oper::Condition& condition) {
+    const auto is_info = [](const auto& arg) { return equals_ignore_case(arg.text, "INFO"); };
+    if (!step || !step->send ||
+        std::ranges::none_of(step->send->args | std::views::take(2), is_info))
+      return;
+    if (const auto name = find_missing_info_field(condition))
+      append_if_absent(names, "test of " + *name);
+  };
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::PlanStep& step : op.steps) {
-      for (const oper::Condition& condition : list_conditions(step)) {
-        if (const auto name = find_missing_info_field(condition))
-          append_if_absent(names, "test of " + *name);
-      }
+      if (step.until) add(&step, *step.until);
+      for (const oper::Condition& condition : step.expect) add(&step, condition);
+      if (step.only_if)
+        add(find_by(op.steps, &oper::PlanStep::label, step.only_if->step), step.only_if->condition);
     }
   }
   return names;

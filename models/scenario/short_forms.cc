@@ -210,10 +210,14 @@ void add_keys_at_risk(const MapReader& top, Scenario& scenario) {
     if (node.joined && endangered.contains(node.name.value))
       fill_kept_slot(node, {{{}, top.require("cluster").at()}, count_default_keys(top)}, scenario);
   }
-  if (!has_default_keys(top)) return;
+  if (has_default_keys(top))
+    fill_masters_at_risk(count_default_keys(top), top.require("cluster").at(), scenario);
+}
+
+void fill_masters_at_risk(std::uint32_t count, const Position& at, Scenario& scenario) {
   for (const std::string& master : list_masters_at_risk(scenario)) {
     const Slot slot = scenario.node(master)->slots.front().value.first;
-    add_keys(scenario, {{{slot, slot}, top.require("cluster").at()}, count_default_keys(top)});
+    add_keys(scenario, {{{slot, slot}, at}, count});
   }
 }
 

@@ -27,6 +27,9 @@ bool resize_cluster(Tree& cluster, std::optional<std::uint32_t> masters,
 void add_default_keys(const MapReader& top, Scenario& scenario);
 // Likewise, adds a few to the first slot of each of list_masters_at_risk(), once there are faults.
 void add_keys_at_risk(const MapReader& top, Scenario& scenario);
+// The part of that which depends on the faults: gives `count` keys to each of
+// list_masters_at_risk().
+void fill_masters_at_risk(std::uint32_t count, const Position& at, Scenario& scenario);
 
 // Returns the keys per MIGRATE of an operator without 'batch'. Those default keys
 // take two batches.

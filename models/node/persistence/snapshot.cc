@@ -22,6 +22,7 @@ bool needs_dump(const NodeSettings& settings) {
 }
 
 Reply save_now(Context& context, const Args&) {
+  if (context.in_exec) return err("Command not allowed inside a transaction");
   if (context.state.pending_dump) return err("Background save already in progress");
   save_dump(context.state, context.settings);
   return Reply::ok();
@@ -31,7 +32,8 @@ Reply start_background_save(Context& context, const Args& args) {
   if (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "SCHEDULE")))
     return err("syntax error");
   if (context.state.pending_dump) return err("Background save already in progress");
-  if (needs_dump(context.settings)) context.state.pending_dump = take_snapshot(context.state);
+  context.state.pending_dump =
+      needs_dump(context.settings) ? take_snapshot(context.state) : SavedSnapshot();
   return Reply::status("Background saving started");
 }
 

@@ -68,6 +68,7 @@ void on_key_expiry(Context& context, sim::StepCode code) {
   // The TTL may have been renewed since the timer started.
   if (context.settings.served && remaining_ms(context.settings, expiry) > 0) return;
   expiry.expired = true;
+  if (context.settings.tracks_removals) context.state.removed_keys.insert(key);
   touch_watched(context, key);
 }
 
@@ -163,6 +164,7 @@ std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass s
 void remove_key(Context& context, const std::string& key) {
   const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
+  if (context.settings.tracks_removals) context.state.removed_keys.insert(key);
   remove_key_from(context, *slot, key, Trigger::command);
 }
 

@@ -174,6 +174,7 @@ def test_a_proof_names_that_open_epochs_are_distinct(slotlab, write_file):
 def test_the_end_of_a_run_is_not_within_a_cycle_that_a_timeout_ends(slotlab):
     """B1 is promoted and demoted again until its election times out. Slot 7 is then served."""
     question = "--restart B --between 5,6 --masters 3 --delays 1 --no-frequency".split()
+    question += ["--persistence", "aof"]
     report = slotlab.json("check", *question, status=1)
     assert list(report["counterexamples"]) == ["unfinished"]
 

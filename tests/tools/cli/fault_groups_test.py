@@ -40,7 +40,7 @@ def test_saved_scenario_and_trace_have_one_fault(slotlab, tmp_path, option):
     out, trace = tmp_path / "out.yaml", tmp_path / "run.trace"
     args = ["--delays", 0, "--no-frequency"]
     slotlab.output("check", option, "A+B1,C1", *args, "--out", out, status=1)
-    assert '["A+B1", C1]' in out.read_text()
+    assert '[A+B1, C1]' in out.read_text()
     slotlab.output("check", out, *args, "--trace", trace, status=1)
     assert re.findall(r"(?m)^ *\d+ +(?:crash|pause) ([\w+]+)", trace.read_text()) == ["A+B1"]
     slotlab.expect(1, "A+B1", "show", trace)

@@ -57,6 +57,22 @@ def test_own_write_is_no_loss(check, command):
     assert list_outcomes(report) == {"done"}
 
 
+@pytest.mark.parametrize(
+    "step",
+    ("to: A, send: EXPIRE b 86400", "to: B, send: DEL b, on-error: continue",
+     "to: A, send: APPEND b x"),
+)
+def test_a_write_that_removes_nothing_excuses_no_loss(check, step):
+    steps = [step, MOVE[0], MOVE[3]]
+    report = check(WITH_KEY, steps, 1, "check: {always: [no-key-loss]}")
+    assert report["properties"][0]["verdict"] == "violated"
+
+
+def test_own_write_excuses_no_other_reply(check):
+    sections = "clients: {sessions: {c: {program: [GET b]}}}\ncheck: {always: [linearizable]}"
+    check(WITH_KEY, ["to: A, send: SET b new", MOVE[0], MOVE[3]], 1, sections)
+
+
 def test_client_may_read_the_own_write(check):
     reader = "clients: {sessions: {c: {program: [GET b], map: {3300: A}}}}"
     check(WITH_KEY, ["to: A, send: SET b new"], 0, reader)

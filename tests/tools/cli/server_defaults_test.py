@@ -64,6 +64,25 @@ def test_restart_after_a_move(slotlab, write_steps, backend, victim, saves, pers
     assert (report["answer"] == "DOCUMENTED LOSS") == (outcome == "data loss")
 
 
+def test_an_unsaved_overwrite_is_a_documented_loss(slotlab, write_steps, backend):
+    sections = (
+        "cluster: {masters: 2, keys: {3300: [b]}}\ntimed-runs: {restart: 1s, traffic: 0}\n"
+        "faults: [{crash: A, after-step: 1}]"
+    )
+    path = write_steps(sections, ["to: A, send: SET b new"])
+    assert slotlab.json("check", path, *backend)["answer"] == "DOCUMENTED LOSS"
+
+
+def test_a_background_save_takes_time(slotlab, write_steps, backend):
+    path = write_steps("cluster: {masters: 2}", ["to: B, send: BGSAVE", "to: B, send: SAVE", *MOVE])
+    slotlab.expect(3, "already in progress", "check", path, *backend)
+
+
+def test_a_bystander_without_persistence_has_keys_to_lose(slotlab):
+    question = ("--masters", 3, "--replicas", 0, "--restart", "C", "--persistence", "none")
+    assert slotlab.json("check", *question)["answer"] == "DOCUMENTED LOSS"
+
+
 def test_the_question_names_the_persistence_and_the_advice_a_snapshot(slotlab):
     question = ("check", "--masters", 3, "--replicas", 0, "--between", "5,6")
     text = flatten(slotlab.output(*question, "--restart", "B"))

@@ -18,6 +18,7 @@
 #include "models/scenario/node_versions.h"
 #include "models/scenario/ranges.h"
 #include "models/scenario/reader.h"
+#include "models/scenario/short_forms.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -400,6 +401,8 @@ void apply_variation(const Variation& variation, scenario::Scenario& scenario) {
     reject_option(variation.keys ? "--keys" : "--slots", excess);
   require_slots_for_load(variation, scenario);
   replace_faults(variation, scenario);
+  if (variation.persistence && scenario.servers.persistence == scenario::Persistence::none)
+    scenario::fill_masters_at_risk(scenario::kFewestKeys, {}, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);
 }

@@ -247,7 +247,8 @@ std::string describe_missing_snapshot(const CheckResult& check) {
   if (!is_unsaved || check.target().whole().servers.persistence != scenario::Persistence::snapshot)
     return {};
   return fmt::format(
-      "Send SAVE to {} once the keys are there, or BGSAVE and wait for its end. Only an "
+      "Send SAVE to {} once the keys are there, or BGSAVE and wait until INFO says "
+      "rdb_bgsave_in_progress:0. Only an "
       "append-only "
       "file also protects them until then; for that, use --persistence aof.",
       told->violation.excuse.holder);

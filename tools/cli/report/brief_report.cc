@@ -90,9 +90,10 @@ CommandReport make_dialects_report(std::span<const CaseReport> cases) {
   const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);
   std::rotate(lines.begin(), worst_line, worst_line + 1);  // Moves that line to the top.
   report.status = answers[worst].status;
-  report.text = format_table(lines) + "\n" +
-                format_answer_line("More", "For the cause, repeat this with --dialect " +
-                                               cases[worst].dialect + ".");
+  report.text =
+      format_table(lines) + "\n" + format_answer_line("Expected", cases[worst].dropped_expect) +
+      format_answer_line("More",
+                         "For the cause, repeat this with --dialect " + cases[worst].dialect + ".");
   return report;
 }
 

@@ -201,8 +201,9 @@ CaseReport make_case_report(const CheckResult& check, const TextOptions& options
   }
   if (check.question.drops_expect) {
     report.result->unchecked.emplace_back("the file's 'expect', which the options have dropped");
+    report.dropped_expect = describe_expected_result(check);
     if (answer.status == AnalysisStatus::passed)  // A suite prints only this text.
-      report.text += format_answer_line("Expected", describe_expected_result(check));
+      report.text += format_answer_line("Expected", report.dropped_expect);
   }
   report.brief = answer;
   report.status = to_exit_status(answer.status);

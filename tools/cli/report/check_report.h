@@ -18,11 +18,12 @@ namespace slotlab::cli {
 // The formatted result of one case. The `text` of a pass has only its assumptions. The `note` has
 // the extent of a delay-bounded search, and expected violations.
 struct CaseReport : TestReportCase {
-  std::string statistics = {};                   // State count and time; empty if no search ran.
-  std::optional<CommandReport> result = {};      // Unset if the case has no answer.
-  CheckAnswer brief = {};                        // For a list of dialects.
-  std::string frequency = {};                    // Likewise: the outcomes of the timed runs.
-  std::optional<sim::Trace> trace = {};          // Of the run that is shown.
+  std::string statistics = {};               // State count and time; empty if no search ran.
+  std::optional<CommandReport> result = {};  // Unset if the case has no answer.
+  CheckAnswer brief = {};                    // For a list of dialects.
+  std::string frequency = {};                // Likewise: the outcomes of the timed runs.
+  std::string dropped_expect = {};           // Likewise: a clause, if the options have dropped it.
+  std::optional<sim::Trace> trace = {};      // Of the run that is shown.
   std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 

@@ -206,7 +206,8 @@ void ModelRun::observe(const sim::SystemView& before, const sim::SystemView& aft
   }
   const sim::ActorId clients = roles_->clients;
   if (clients == sim::kNoActor || &before.actor(clients) == &after.actor(clients)) return;
-  for (const properties::WrongReply& reply : list_wrong_replies(*roles_, after))
+  for (const properties::WrongReply& reply :
+       list_wrong_replies(*roles_, after, properties::list_executed_writes(*roles_, after)))
     recorder_.record_wrong_reply(observer, reply);
 }
 

@@ -320,7 +320,7 @@ void Recorder::dismiss_survivors(NodeIndex index, const KnownKeys& keys, bool is
   const RecordedNode& node = nodes_[index];
   if (!node.is_master || node.is_stale()) return;  // Its keys may yet be discarded.
   for (const KnownKey key : keys) {
-    if (list_risks(key).empty()) continue;
+    if (list_risks(key).empty() || node.unreadable.contains(key)) continue;
     const auto is_rival = [&](const RecordedNode& other) {
       return &other != &node && !other.is_stale() && other.owns_or_imports(key);
     };

@@ -14,6 +14,7 @@
 #include <algorithm>
 
 #include "models/properties/violation_kinds.h"
+#include "models/protocol/server_text.h"
 #include "models/scenario/key_writes.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -100,6 +101,11 @@ void History::on_fault(const sim::Fault& fault) {
   const bool is_never_loaded = scenario.servers.persistence == scenario::Persistence::snapshot &&
                                !is_tool_test() && scenario::has_only_permanent_crashes(scenario);
   if (is_never_loaded) return;
+  if (auto saved = std::exchange(disk.pending_rdb, {})) {
+    const auto info = cluster_.query(fault.actor, {"INFO", "persistence"});
+    if (info && protocol::find_info_field(info->text, "rdb_bgsave_in_progress") == "0")
+      disk.rdb = std::move(saved);
+  }
   if (!disk.rdb) disk.rdb = read_initial_snapshot(node);
   // An AOF overrides the RDB file.
   recorder_.record_memory_loss(node, disk.has_aof ? Keyspace() : *disk.rdb);
@@ -120,6 +126,7 @@ Keyspace History::read_initial_snapshot(NodeIndex node) const {
 void History::record_deletion(const std::string& node) {
   persistence_[index(node)].saved_at_shutdown = false;
   persistence_[index(node)].rdb = Keyspace();
+  persistence_[index(node)].pending_rdb.reset();
   recorder_.record_memory_loss(index(node), /*saved=*/{});
 }
 
@@ -223,9 +230,12 @@ void History::record_reply(const Exchange& exchange) {
     requests_[index(node)].is_forced = requests_[index(node)].was_previous_forced;
   if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
-  if (command == "SAVE") {
+  if (command == "SAVE" || command == "BGSAVE") {
     recorder_.observe(observer_, index(node), all_keys());  // It may have received keys by MIGRATE.
-    persistence_[index(node)].rdb = recorded(index(node)).keys;
+    Persistence& disk = persistence_[index(node)];
+    if (disk.pending_rdb)
+      disk.rdb = std::exchange(disk.pending_rdb, {});  // Or it would have refused.
+    (command == "SAVE" ? disk.rdb : disk.pending_rdb) = recorded(index(node)).keys;
   } else if (command == "GET" || command == "MGET") {
     last_readers_.resize(all_keys().size());
     const NodeIndex reader = index(node);

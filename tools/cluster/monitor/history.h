@@ -91,7 +91,8 @@ class History final : private ClusterListener {
   struct Persistence {
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
     bool saved_at_shutdown = false;
-    std::optional<Keyspace> rdb = {};  // the keys at the last SAVE; unset: before the run
+    std::optional<Keyspace> rdb = {};          // the keys at the last SAVE; unset: before the run
+    std::optional<Keyspace> pending_rdb = {};  // those at a later BGSAVE, which may not have ended
   };
   Keyspace read_initial_snapshot(NodeIndex node) const;
 

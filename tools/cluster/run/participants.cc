@@ -129,7 +129,8 @@ cluster::RunTask Participants::describe_task(const ClusterSnapshot& members,
 void Participants::record_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
   for (const properties::WrongReply& reply :
-       list_wrong_replies(roles_, ActorView(context_, actors_))) {
+       list_wrong_replies(roles_, ActorView(context_, actors_),
+                          properties::list_own_writes(roles_, ActorView(context_, actors_)))) {
     if (!history_.values.is_unchecked(reply.violation.key)) history_.record_wrong_reply(reply);
   }
 }

@@ -170,9 +170,16 @@ bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
   return !find_unreadable_key(roles, view);
 }
 
+bool has_violated_register(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
+  const auto is_violated = [](const auto& each) { return each.second.is_violated(); };
+  return clients != nullptr && std::ranges::any_of(clients->state().registers, is_violated);
+}
+
+// Reads no node, since those may be binaries.
 std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view) {
   const std::vector<WrongReply> replies =
-      list_wrong_replies(roles, view, list_executed_writes(roles, view));
+      list_wrong_replies(roles, view, list_own_writes(roles, view));
   if (replies.empty()) return std::nullopt;
   Violation violation = replies.front().violation;
   violation.found_by.clear();
@@ -187,10 +194,7 @@ std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::Sys
 }
 
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
-  const client::Clients* clients = find_clients(roles, view);
-  const auto is_violated = [](const auto& each) { return each.second.is_violated(); };
-  return clients == nullptr || std::ranges::none_of(clients->state().registers, is_violated) ||
-         list_wrong_replies(roles, view, list_executed_writes(roles, view)).empty();
+  return !has_violated_register(roles, view) || !find_wrong_reply(roles, view);
 }
 
 // Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
@@ -286,7 +290,7 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
 std::vector<WrongReply> list_wrong_replies(const ActorRoles& roles, const sim::SystemView& view,
                                            const OwnWrites& writes) {
   std::vector<WrongReply> replies;
-  if (linearizable(roles, view)) return replies;
+  if (!has_violated_register(roles, view)) return replies;
   const client::Clients& clients = *find_clients(roles, view);
   const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
   for (const client::WrongReply& reply : clients.state().wrong_replies) {

@@ -81,7 +81,7 @@ void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
         sim::encode(out, std::tie(record.master, record.config_epoch, record.shard));
     }
   }
-  sim::encode(out, state.keys);
+  sim::encode(out, std::tie(state.keys, state.removed_keys));
 }
 
 }  // namespace slotlab::properties

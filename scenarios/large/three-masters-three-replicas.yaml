@@ -44,3 +44,5 @@ expect:
   partitioned: reached
   owner-changed: reached
   procedure-done: reached
+  # B can reply to step 4 before it saves. After a restart, it lacks the slot until it hears from A.
+  valkey-8.0: {slot-has-owner: violated}

@@ -38,3 +38,5 @@ expect:
   procedure-done: reached
   crashed: reached
   demoted: reached
+  # B can reply to step 4 before it saves, and take the slot again after its restart (finding 8).
+  valkey-8.0: {slot-has-owner: violated}

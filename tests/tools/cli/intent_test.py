@@ -68,6 +68,12 @@ def test_a_write_that_removes_nothing_excuses_no_loss(check, step):
     assert report["properties"][0]["verdict"] == "violated"
 
 
+def test_a_key_with_a_long_ttl_can_be_lost(check):
+    sections = "faults: [{crash: B, after-step: 6}]"
+    report = check(WITH_KEY, ["to: A, send: EXPIRE b 86400", *MOVE], 0, sections)
+    assert (report["answer"], list_outcomes(report)) == ("DOCUMENTED LOSS", {"data loss"})
+
+
 def test_own_write_excuses_no_other_reply(check):
     sections = "clients: {sessions: {c: {program: [GET b]}}}\ncheck: {always: [linearizable]}"
     check(WITH_KEY, ["to: A, send: SET b new", MOVE[0], MOVE[3]], 1, sections)

@@ -172,4 +172,4 @@ script:
   - {to: D, send: INFO replication, assert: contains master_link_status:up, within: 5s}
 """)
     server = install_server(RELEASES[0])
-    assert slotlab.run("check", path, "--server", server, "--runs", 1).returncode == 0
+    assert slotlab.run("check", path, "--server", server).returncode == 0

@@ -386,7 +386,9 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
   const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;
   answer.is_measurable =
       !answer.scope.needs_refusal && (has_clients || !answer.told() || !answer.told()->has_client);
-  if (answer.answer == Answer::fail) return answer;
+  // Runs that only try a proof need not be possible, nor finish the procedure.
+  const bool only_tries_proof = !needs_timed_runs(question) && !estimate.is_stopped;
+  if (answer.answer == Answer::fail || only_tries_proof) return answer;
   const std::string stop = estimate.scenario.expects.empty() && !estimate.scenario.expected_outcome
                                ? estimate.describe_usual_stop()
                                : "";

@@ -51,7 +51,6 @@ void encode_history_summary(const sim::Actor& actor, sim::Encoder& out) {
                                config.importing_from[slot] != protocol::kNoNode));
   }
   sim::encode(out, state.keys);
-  for (const auto& [key, expiry] : state.expires) sim::encode(out, key);
 }
 
 std::string summarize(const sim::Actor& actor) {
@@ -192,7 +191,6 @@ void ModelRun::observe(const sim::SystemView& before, const sim::SystemView& aft
     if (has_fault) observe_fault(before, after, node);
     const node::NodeState &earlier = node_state(before, id), &state = node_state(after, id);
     if (&earlier == &state) continue;
-    for (const auto& [key, expiry] : earlier.expires) expiring_keys_.insert(key);
     has_changed = has_changed || summarize(before.actor(id)) != summarize(after.actor(id));
     if (properties::is_live(before, id) && properties::is_live(after, id) &&
         !properties::is_master(earlier.config) && properties::is_master(state.config))
@@ -219,7 +217,6 @@ void ModelRun::read_keys(EndSnapshot& end) const {
     counts.slot = known.slot;
     const bool is_initial = contains(roles_->initial_keys, std::pair(key.slot, key.key));
     if (is_initial) ++counts.total;
-    if (expiring_keys_.contains(key.key)) continue;
     if (key.problem) {
       end.failed_reads.push_back(
           {.keys = {known},
@@ -271,10 +268,7 @@ std::unique_ptr<sim::HistoryVariable> ModelRun::advance(const sim::SystemView& b
   return next;
 }
 
-void ModelRun::encode(sim::Encoder& out) const {
-  recorder_.encode(out);
-  sim::encode(out, expiring_keys_);
-}
+void ModelRun::encode(sim::Encoder& out) const { recorder_.encode(out); }
 
 sim::HistoryModel make_history_model(const ActorRoles& roles) {
   const auto make_initial = [&roles](const sim::SystemView& initial) {

@@ -38,7 +38,6 @@ class ModelRun final : public sim::HistoryVariable {
   const properties::ActorRoles* roles_;
   std::shared_ptr<Tables> tables_;
   Recorder recorder_;
-  std::set<std::string> expiring_keys_;  // They have had a TTL, so their absence is no loss.
 };
 
 // Describes the facts of a ModelRun to a search. `roles` must outlive the result.

@@ -101,11 +101,9 @@ void History::on_fault(const sim::Fault& fault) {
   const bool is_never_loaded = scenario.servers.persistence == scenario::Persistence::snapshot &&
                                !is_tool_test() && scenario::has_only_permanent_crashes(scenario);
   if (is_never_loaded) return;
-  if (auto saved = std::exchange(disk.pending_rdb, {})) {
-    const auto info = cluster_.query(fault.actor, {"INFO", "persistence"});
-    if (info && protocol::find_info_field(info->text, "rdb_bgsave_in_progress") == "0")
-      disk.rdb = std::move(saved);
-  }
+  constexpr sim::Duration kLongestSave = sim::seconds(1);
+  if (cluster_.now() - disk.save_start >= kLongestSave) disk.end_save();
+  disk.pending_rdb.reset();
   if (!disk.rdb) disk.rdb = read_initial_snapshot(node);
   // An AOF overrides the RDB file.
   recorder_.record_memory_loss(node, disk.has_aof ? Keyspace() : *disk.rdb);
@@ -143,6 +141,7 @@ void History::on_event(const NodeEvent& event) {
       if (recorded(node).is_master) {
         recorder_.observe(observer_, node, all_keys());
         persistence_[node].rdb = Keyspace();  // A full sync replaces the file.
+        persistence_[node].pending_rdb.reset();
       }
       // The observation above has updated its role, if it has replied.
       if (!event.master.empty() && !recorded(node).is_master)
@@ -233,9 +232,12 @@ void History::record_reply(const Exchange& exchange) {
   if (command == "SAVE" || command == "BGSAVE") {
     recorder_.observe(observer_, index(node), all_keys());  // It may have received keys by MIGRATE.
     Persistence& disk = persistence_[index(node)];
-    if (disk.pending_rdb)
-      disk.rdb = std::exchange(disk.pending_rdb, {});  // Or it would have refused.
+    disk.end_save();  // Otherwise it would have refused.
+    disk.save_start = cluster_.now();
     (command == "SAVE" ? disk.rdb : disk.pending_rdb) = recorded(index(node)).keys;
+  } else if (command == "INFO") {
+    if (protocol::find_info_field(reply->text, "rdb_bgsave_in_progress") == "0")
+      persistence_[index(node)].end_save();
   } else if (command == "GET" || command == "MGET") {
     last_readers_.resize(all_keys().size());
     const NodeIndex reader = index(node);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "models/properties/registry.h"
@@ -93,6 +94,11 @@ class History final : private ClusterListener {
     bool saved_at_shutdown = false;
     std::optional<Keyspace> rdb = {};          // the keys at the last SAVE; unset: before the run
     std::optional<Keyspace> pending_rdb = {};  // those at a later BGSAVE, which may not have ended
+    sim::Instant save_start = {};
+
+    void end_save() {
+      if (pending_rdb) rdb = std::exchange(pending_rdb, std::nullopt);
+    }
   };
   Keyspace read_initial_snapshot(NodeIndex node) const;
 

@@ -259,7 +259,8 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node, const pr
     const bool is_deletion = scenario::deletes_keys(args);
     if (!is_deletion) written_keys_.insert(keys.begin(), keys.end());
     const bool has_own_keys = !keys.empty() && std::ranges::includes(written_keys_, keys);
-    if (!request.ordinary || !is_deletion || has_own_keys)
+    const bool keeps_value = is_call_of(args, "EXPIRE") || is_call_of(args, "PEXPIRE");
+    if (!request.ordinary || (!keeps_value && (!is_deletion || has_own_keys)))
       before.write = direct_writes_.record_request(node, write);
   } else if (write.may_write()) {
     before.key_count = query_key_count(cluster, node).value_or(0);

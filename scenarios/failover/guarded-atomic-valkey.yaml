@@ -13,6 +13,8 @@ cluster:    # anchor: a slot that never migrates
   B1: {replica-of: B}
   C1: {replica-of: C}
 
+servers: {persist-keys: true}
+
 operator:
   fair: true
   retries: unlimited

@@ -21,7 +21,7 @@ cluster:
   A: {slots: [3300, anchor], keys: {3300: [b]}}
   B: {slots: [7, 8, anchor]}
 views: {A: {importing: {8: B}}}
-servers: {options: {%s}}
+servers: {persist-keys: true, options: {%s}}
 operator: {steps: [{step: 1, to: A, send: %s}]}
 faults: [{crash: A, power-loss: true}]
 check: {sometimes: [crashed]}

@@ -12,6 +12,7 @@ cluster:
   A1: {replica-of: A}
 """
 EMPTY = "title: t\ncluster:\n" + "".join(f"  {name}: {{joined: false}}\n" for name in "ABCX")
+AOF = "persist-keys: true"
 SYNCED = "{to: A1, send: INFO replication, assert: 'contains link_status:up', within: 20s}"
 
 
@@ -156,7 +157,7 @@ def test_merge_is_not_the_cause_of_a_later_loss(run):
 def test_cause_of_keys_that_the_source_no_longer_redirects_to(run, step, cause):
     cluster = CLUSTER.replace("  A1: {replica-of: A}\n", "")
     moved = "{migrate: 3300, to: B, last-step: 3}"
-    (finding,) = run(moved, step, cluster=cluster, status=1)["findings"]
+    (finding,) = run(moved, step, cluster=cluster, servers=AOF, status=1)["findings"]
     assert cause in finding["cause"]
 
 
@@ -539,7 +540,7 @@ NO_AOF = ["{to: B, send: CONFIG SET appendonly no}", "{to: B, send: SET c 1}"]
     ],
 )
 def test_mistake_of_an_operator_has_a_cause(run, steps, cause):
-    report = run(*steps, servers="options: {shutdown-on-sigterm: save}", status=1)
+    report = run(*steps, servers=AOF + ", options: {shutdown-on-sigterm: save}", status=1)
     assert cause in report["findings"][0]["cause"]
 
 

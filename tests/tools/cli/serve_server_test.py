@@ -200,7 +200,7 @@ def test_session_replays_on_the_same_binary(slotlab, serve, pytestconfig, tmp_pa
             cluster.reset()
             connection.close()
     slotlab.expect(0, "same replies", "show", path, "--server", pytestconfig.getoption("--server"))
-    slotlab.expect_error("not on model nodes", "show", path)
+    slotlab.expect(3, "needs --server PATH", "show", path)
 
 
 @pytest.mark.long

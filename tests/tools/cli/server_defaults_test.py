@@ -162,7 +162,7 @@ def test_a_refused_import_is_the_cause_on_a_binary(slotlab):
     slotlab.expect(1, "NOREPLICAS", "check", path, "--server", install_server(RELEASES[0]))
 
 
-def test_a_script_has_the_sync_delay_of_a_server_on_a_binary(slotlab, write_file):
+def test_a_script_has_the_sync_delay_of_a_server_on_a_binary(timed, write_file):
     path = write_file("""title: t
 cluster: {A: {slots: [0-16383]}, D: {slots: []}}
 script:
@@ -172,4 +172,4 @@ script:
   - {to: D, send: INFO replication, assert: contains master_link_status:up, within: 5s}
 """)
     server = install_server(RELEASES[0])
-    assert slotlab.run("check", path, "--server", server).returncode == 0
+    timed.output("check", path, "--server", server, "--runs", 1)

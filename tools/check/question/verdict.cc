@@ -322,6 +322,16 @@ std::vector<Finding> omit_counted_failures(std::vector<Finding> findings, const 
   return findings;
 }
 
+// Returns what the timed runs have left unchecked, or "". Those that only try a proof need not be
+// possible, nor finish the procedure.
+std::string describe_timed_gap(const Question& question, const timed::Estimate& estimate) {
+  if (!needs_timed_runs(question) && !estimate.is_stopped) return {};
+  const std::string stop = estimate.scenario.expects.empty() && !estimate.scenario.expected_outcome
+                               ? estimate.describe_usual_stop()
+                               : "";
+  return stop.empty() ? estimate.unchecked : stop;
+}
+
 // Returns the answer of all jobs. `untimed` is that of all but the timed runs.
 CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
                           CheckAnswer answer) {
@@ -386,13 +396,8 @@ CheckAnswer merge_answers(const Question& question, const CheckVerdict& result,
   const bool has_clients = !estimate.scenario.clients.sessions.empty() || estimate.size.traffic > 0;
   answer.is_measurable =
       !answer.scope.needs_refusal && (has_clients || !answer.told() || !answer.told()->has_client);
-  // Runs that only try a proof need not be possible, nor finish the procedure.
-  const bool only_tries_proof = !needs_timed_runs(question) && !estimate.is_stopped;
-  if (answer.answer == Answer::fail || only_tries_proof) return answer;
-  const std::string stop = estimate.scenario.expects.empty() && !estimate.scenario.expected_outcome
-                               ? estimate.describe_usual_stop()
-                               : "";
-  return add_unchecked(std::move(answer), stop.empty() ? estimate.unchecked : stop);
+  if (answer.answer == Answer::fail) return answer;
+  return add_unchecked(std::move(answer), describe_timed_gap(question, estimate));
 }
 
 // A failure of the search displaces its runs with permitted damage, which can be worse.

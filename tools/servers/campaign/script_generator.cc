@@ -9,6 +9,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
+#include "models/scenario/server_options.h"
 #include "tools/cluster/run/sampling.h"
 #include "tools/servers/run/run.h"
 
@@ -390,6 +391,7 @@ scenario::Scenario generate_script(std::uint64_t seed, const cluster::ServerBina
   scenario.nodes = generate_nodes(random);
   // Short timeouts make runs cheap: most of the CPU time is spent on idle servers.
   scenario.servers.node_timeout_ms = sample<std::uint32_t>(random, {2000, 2000, 3000, 6000});
+  scenario.servers.options.push_back({{scenario::kSyncDelayOption}, "0"});
   scenario.servers.persistence =
       random.bernoulli(1, 2) ? scenario::Persistence::aof : scenario::Persistence::none;
   scenario.servers.require_full_coverage = random.bernoulli(1, 2);

@@ -5,6 +5,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/script.h"
+#include "models/scenario/server_options.h"
 #include "tools/cluster/run/sampling.h"
 #include "tools/servers/campaign/scenario_experiment.h"
 #include "tools/servers/compare/damage_runs.h"
@@ -48,6 +49,7 @@ scenario::Scenario make_migration_cluster(const Layout& layout) {
   if (layout.slots == first_of_destination) slots = {{{{0, 5460}}, {}, {{5461, 16383}}}};
   scenario::Scenario cluster;
   cluster.servers.persistence = scenario::Persistence::aof;
+  cluster.servers.options.push_back({{scenario::kSyncDelayOption}, "0"});
   cluster.servers.node_timeout_ms = kShortNodeTimeoutMs;
   for (const std::string name : {"A", "B", "C", "A1", "B1"}) {
     const std::size_t index = cluster.nodes.size();

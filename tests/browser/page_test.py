@@ -433,7 +433,7 @@ def test_released_links_open(page, server):
 def test_a_link_has_its_run_and_keeps_its_defaults(page, place):
     go_to(page, **place)
     if "level" in place:
-        enter(page, "crash B", "settle")
+        enter(page, "crash A", "settle")
     seen = page.text("#task"), page.text("#clock")
     link = dict(urllib.parse.parse_qsl(copy_link(page).fragment))
     assert link.items() >= place.items() and link["version"] and link["do"]

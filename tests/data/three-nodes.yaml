@@ -18,7 +18,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 3300 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 3300 NODE B}
 
-servers: {node-timeout-ms: 2000}
+servers: {persist-keys: true, node-timeout-ms: 2000}
 
 check:
   always: [slot-has-owner, no-key-loss]

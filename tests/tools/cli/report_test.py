@@ -472,7 +472,10 @@ operator:
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
         ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "an outage"]),
         ("--order 1,2,4,5,6", ["data loss, even without a fault: slot 7 loses its 3 keys"]),
-        ("tests/data/field/open-slot-hides-lost-keys.yaml --restart B", ["can be an outage"]),
+        (
+            "tests/data/field/open-slot-hides-lost-keys.yaml --restart B --persistence aof",
+            ["can be an outage"],
+        ),
     ],
 )
 def test_report_has_the_point(slotlab, tmp_path, question, phrases):

@@ -218,15 +218,37 @@ def flatten(text):
 def split_report(text):
     """Returns the parts of a default report of `check` by their labels, each as one line.
 
-    The first paragraph is "Answer", and the run is "Story". Lines with one label are joined.
+    The first paragraph is "Answer", the endings are "Table", and the run is "Story". Lines with one
+    label are joined.
     """
     answer, *paragraphs = text.split("\n\n")
     parts = {"Answer": flatten(answer)}
-    for block in re.findall(r"(?m)^\S.*(?:\n .*)*", "\n".join(paragraphs)):
-        is_story = block.startswith(("That run", "Such a run", "No cause"))
-        label, rest = ("Story", block) if is_story else (block[:11].strip(), block[11:])
-        parts[label] = flatten(parts.get(label, "") + " " + rest)
+    for paragraph in paragraphs:
+        if re.match(r".*Failure  In the end\n", paragraph):
+            parts["Table"] = flatten(paragraph)
+        elif paragraph.startswith(("How ", "A run that is")):
+            parts.setdefault("Story", flatten(paragraph))
+        else:
+            for block in re.findall(r"(?m)^\S.*(?:\n .*)*", paragraph):
+                label = block[:11].strip()
+                parts[label] = flatten(parts.get(label, "") + " " + block[11:])
     return parts
+
+
+def find_told(report):
+    """Returns the ending of a JSON report of `check` that has the story."""
+    (ending,) = [each for each in report["endings"] if each["name"] == report["told"]]
+    return ending
+
+
+def list_random_findings(report):
+    """Returns the findings of `check --server` that its runs with random timing have."""
+    return [each for each in report["findings"] if "events" in each]
+
+
+def list_failures(report):
+    """Returns the outcomes of the endings that fail."""
+    return [each["outcome"] for each in report["endings"] if each["failure"]]
 
 
 def find_violation(report):

@@ -62,8 +62,8 @@ std::vector<PropertyInfo> list_run_checks() {
           "No promoted replica returns to its old master without a second failover.",
           "the failover from {node} to {peer} is undone, which loses any write to {peer}")),
       make_run_check(kNoLastingDamage, kModel,
-                     "No run ends with damage, such as an undone failover. A check of the default "
-                     "properties reports here what violates none of its invariants.",
+                     "No run ends with damage, such as an undone failover. A trace has this name "
+                     "if its damage violates none of the default invariants.",
                      "the run ends with damage"),
       make_skippable(
           make_run_check(kNoAccidentalMerge, kServerFuzz, "Only a command joins two clusters.",

@@ -414,6 +414,9 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
   SIM_ASSERT(!reasons.empty());
   std::vector<Reason> clauses;
   for (const Reason& reason : reasons) {
+    const bool is_plain_crash =
+        reason.effect == Effect::crash && reason.trigger == Trigger::unknown;
+    if (is_plain_crash && contains(clauses, Effect::crash, &Reason::effect)) continue;
     Reason* const same = find_first_if(clauses, [&](auto& c) { return shares_clause(c, reason); });
     if (same == nullptr) {
       clauses.push_back(reason);

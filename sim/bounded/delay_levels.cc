@@ -69,7 +69,7 @@ class DelayLevels::Task {
     result_.visits.reserve(kWorkPerLevelTask);
     const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
     while (!stack_.empty() && worker_.meter.total() < max_work &&
-           worker_.monitor.undecided() != 0 &&
+           worker_.monitor.has_open_question() &&
            levels_.states() + visit_ids_.size() <= levels_.options_.max_states) {
       take_pending_choice();
       const std::ptrdiff_t height = std::ssize(stack_);

@@ -79,6 +79,7 @@ class PropertyMonitor {
 
   // Bit p is set while property p has neither a witness nor a permanent violation.
   std::uint32_t undecided() const { return undecided_; }
+  bool has_open_question() const { return undecided_ != 0 || model_.make_judge; }
 
  private:
   struct FairRound;

@@ -139,8 +139,8 @@ bool ResultCollector::is_finished() const {
     if (results_[p].verdict == Verdict::violated && known_.worst[p] >= options_.stop_at)
       return true;
   }
-  return std::ranges::all_of(known_.worst,
-                             [](auto severity) { return severity == Severity::permanent; });
+  const auto is_worst = [](auto severity) { return severity == Severity::permanent; };
+  return !model_.make_judge && std::ranges::all_of(known_.worst, is_worst);
 }
 
 Run ResultCollector::shrink_candidate(const Property& refuted,

@@ -8,7 +8,7 @@ import urllib.parse
 import pytest
 from selenium.webdriver import Keys
 
-from harness import ROOT, WRONG_ORDER, serve_page
+from harness import ROOT, WRONG_ORDER, find_told, serve_page, split_report
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -531,22 +531,38 @@ def join_words(text):
 
 def assert_has_the_report(browser, report):
     """The page has the terminal's first paragraph, and its labelled lines."""
-    banner, *paragraphs = report.split("\n\n")
+    banner, *paragraphs = re.sub(r"(?m)^More .*(\n .*)*", "", report).split("\n\n")
     assert join_words(browser.find(".result").text).replace(":", "", 1) == join_words(banner)
-    labelled = [each for each in paragraphs if re.match(r"\w[\w ]{8}  \S", each)]
+    labelled = [each for each in paragraphs if re.match(r"\w[\w ]{8}  \S", each)
+                and "  In the end\n" not in each]
     terms = [each.text for each in browser.find_all("#intro > dl")]
     assert labelled and list(map(join_words, terms)) == list(map(join_words, labelled))
+    assert join_words(browser.find("#endings").text) == split_report(report)["Table"]
 
 
 def assert_has_the_story(browser, report):
-    """The page tells the same timed run. The terminal does not repeat a time."""
-    (story,) = [each for each in report.split("\n\n") if each.startswith("That run")]
-    words, previous = [browser.text("#intro h3") + ":"], None
-    cells = [each.text for each in browser.find_all("#story td")]
+    """The page tells the same run. The terminal does not repeat a time."""
+    words, previous = [browser.text("#intro h3")], None
+    cells = [each.text for each in browser.find_all("#causes span")]
     for time, sentence in zip(cells[::2], cells[1::2]):
         words += [sentence] if time == previous else [time, sentence]
         previous = time
-    assert " ".join(words) == join_words(story)
+    assert " ".join(words) == split_report(report)["Story"]
+
+
+def test_each_row_plays_its_own_run(browser, timed, tmp_path):
+    question = "--crash B --between 4,5 --masters 3".split()
+    for ending in open_answer(browser, timed, tmp_path, *question)["endings"]:
+        browser.click(f"[data-key='ending {ending['name']}']")
+        story = ending["example"]["story"]
+        browser.wait_for_text("#causes", story[-1]["text"])
+        assert [each.text for each in browser.find_all("#causes span")][1::2] == [
+            line["text"] for line in story]
+        crash = next(i for i, line in enumerate(story, 1) if line["kind"] == "fault")
+        browser.click(f"#causes li:nth-child({crash}) button")
+        assert "down" in browser.text("[data-node=B]")
+        browser.click("#causes li:nth-child(1) button")
+        assert "down" not in browser.text("[data-node=B]")
 
 
 def test_the_page_has_the_answer_and_the_run_of_the_terminal(browser, timed, tmp_path):
@@ -611,24 +627,25 @@ def test_the_sequence_diagram_says_how_late_a_message_is(browser, slotlab, tmp_p
 
 def test_last_frame_is_the_state_of_the_headline(browser, slotlab, tmp_path):
     open_answer(browser, slotlab, tmp_path, *"--crash A --between 1,2 --runs 3".split())
-    assert "clients of B get CLUSTERDOWN" in browser.text(".result")
+    assert "clients of B get CLUSTERDOWN" in browser.text("#endings")
     assert browser.text("#shards").count("refuses clients") == 1
-    assert "outage3 of 3 runs" in browser.text("#task #outcomes")
+    assert "Outage in 3 of only 3 runs" in browser.text(".result")
     assert "until someone acts" in browser.text("#plot text.damage")
 
 
 def test_all_clear_shows_a_run_with_the_fault(browser, slotlab, tmp_path):
     question = "--crash B --between start,1 --masters 3 --delays 0 --runs 3".split()
     assert open_answer(browser, slotlab, tmp_path, *question)["outcome"] == "unfinished"
-    assert "unfinished in 3 of only 3" in browser.text(".result")
+    assert "Unfinished in 3 of only 3" in browser.text(".result")
     assert "down" in browser.text("#shards")
 
 
 def test_causes_lead_to_their_events(browser, slotlab, tmp_path):
     question = "--crash B --between 4,5 --no-frequency".split()
     report = open_answer(browser, slotlab, tmp_path, *question)
-    assert report["examples"][0]["damage"] in browser.text(".result")
-    for number, event in (1, "B takes slot 7"), (4, "B1 is promoted"), (2, "B crashes"):
+    story = [line["text"] for line in find_told(report)["example"]["story"]]
+    for event in "B takes slot 7", "B1 is promoted", "B crashes":
+        number = next(i for i, text in enumerate(story, 1) if event in text)
         browser.click(f"#causes li:nth-child({number}) button")
         assert event in browser.text("#causes .current") and event in browser.text("#narration")
 
@@ -740,8 +757,11 @@ def test_a_map_without_timed_runs_has_no_bars(browser, timed, tmp_path):
         ("--slots 0-99 --crash none --delays 0 --runs 2", set()),
     ],
 )
-def test_totals_of_the_plot_are_those_of_the_json(browser, slotlab, tmp_path, question, marks):
-    worst = open_answer(browser, slotlab, tmp_path, *question.split())["timed_runs"]["worst_run"]
+def test_totals_of_the_plot_are_those_of_the_json(browser, timed, tmp_path, question, marks):
+    open_answer(browser, timed, tmp_path, *question.split())
+    seed = re.search(r"\(seed (\d+)", browser.text("#report"))[1]
+    only_run = (*question.split()[:-1], 1, "--seed", seed, "--max-depth", 1, "--json")
+    worst = json.loads(timed.run("check", *only_run).stdout)["timed_runs"]["worst_run"]
     failed = sum(count for name, count in worst.items() if name.startswith("failed_"))
     served = worst["commands"] - worst["redirected"] - failed
     assert served > 0 and (failed > 0 if marks else worst["redirected"] > 0)

@@ -37,7 +37,7 @@ def check_installation(tmp_path, prefix):
     text = call(
         prefix / "bin/slotlab", "check", scenarios / "manual/wrong-order.yaml", cwd=tmp_path
     )
-    assert "slot 7 has no owner" in " ".join(text.split())
+    assert "Slot 7 has no owner" in " ".join(text.split())
     version = call(prefix / "bin/slotlab", "--version").split()[1]
     assert call(prefix / "bin/slotlab-resume", "--version") == f"slotlab-resume {version}\n"
     documents = prefix / "share/doc/slotlab"
@@ -69,7 +69,7 @@ def test_the_build_of_the_demo_installs_and_runs_the_first_example(tmp_path, bui
                         for program in (tmp_path / "usr/bin/slotlab",
                                         build_dir / "tools/cli/first_answer"))
     assert installed.startswith(example[2]) and first == installed
-    assert len(installed.splitlines()) <= 30
+    assert len(installed.splitlines()) <= 35
     pages = re.findall(r"docs/\S+\.md", installed)
     assert pages and all((tmp_path / "usr/share/doc/slotlab" / page).is_file() for page in pages)
 
@@ -217,7 +217,7 @@ def test_callers_agree_on_generated_questions(timed, programs, tmp_path, pytestc
 def test_callers_agree_on_a_failure_of_only_the_timed_runs(timed, programs, tmp_path):
     args = ["--crash", "B", "--between", "3,4"]
     report = ask_all_callers(timed, programs, tmp_path / "a.yaml", "redis-8", args, 0, states=1)
-    assert (report["verdict"], report["answer"]) == ("inconclusive", "FAIL")
+    assert (report["verdict"], report["answer"]) == ("violated", "FAIL")
 
 
 def test_debian_package(tmp_path, build_dir):

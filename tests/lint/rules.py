@@ -20,7 +20,7 @@ LAYERS = {
     "tools/cluster": ["cluster actor_driver", "call_table", "cause judge model workload", "monitor",
                       "run", "steps"],
     "tools/check": ["context work_budget reduction", "target", "counterexample", "saved search",
-                    "answer", "explanation", "timed", "question", "crash_points fuzz show"],
+                    "explanation", "timed", "answer", "question", "crash_points fuzz show"],
     "tools/servers": ["process", "replay serve", "run", "campaign", "confirm test", "compare"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "options",
                   "check commands without_commands", "program", "main native wasm"],

@@ -171,9 +171,9 @@ def test_needs_cause_the_damage(slotlab, write_file, case):
     dialect = ["--dialect", "redis-8"] if case.release.startswith("redis") else []
     args = ["check", *case.question.split(), *dialect, "--runs", 200, "--json"]
     report = json.loads(slotlab.run(*args).stdout)
-    finding = next(each for each in report["examples"] if each["source"] == "search")
-    assert (finding["runs"], report["timed_runs"]["runs"]) == (0, 200)  # Only the search finds it.
-    needs = finding["needs"]
+    *_, ending = [each for each in report["endings"] if each["failure"]]  # the worst
+    assert (ending["runs"], report["timed_runs"]["runs"]) == (0, 200)  # Only the search finds it.
+    needs = ending["example"]["needs"]
     links = [f"{n['kind']} {n['subject']} {n['from']} {','.join(n['to'])}".strip() for n in needs]
     assert links == case.needs
 

@@ -9,7 +9,8 @@
 #include <filesystem>
 
 #include "models/scenario/load.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
+#include "tools/check/question/verdict_text.h"
 #include "tools/check/reduction/bystander_reduction.h"
 
 namespace slotlab {
@@ -18,28 +19,28 @@ namespace bystander_reduction_test {
 constexpr std::uint64_t kMaxStates = 60000;
 
 // Searches the target as it is, as though it were the whole scenario.
-SearchResult check_with_limit(CheckTarget target) {
+CheckResult check_with_limit(CheckTarget target) {
   target.kept_nodes.clear();
   Question question{.target = std::move(target), .timed_runs = TimedRuns::none};
   question.search.max_states = kMaxStates;
-  return *make_verdict(question, run_jobs(question)).search;
+  return make_result(question, run_jobs(question));
 }
 
 // A search ends early once each property has a counterexample or witness.
-bool is_decided(const SearchResult& result) {
-  return result.search.complete ||
-         std::ranges::all_of(result.search.properties,
+bool is_decided(const CheckResult& result) {
+  return result.coverage.search.complete ||
+         std::ranges::all_of(result.verdicts(),
                              [](const auto& each) { return each.run.has_value(); });
 }
 
 // Describes the verdicts that differ. REQUIRES: both searches are decided.
-std::string diff_verdicts(const SearchResult& reduced, const SearchResult& full) {
+std::string diff_verdicts(const CheckResult& reduced, const CheckResult& full) {
   std::string text;
-  for (std::size_t i = 0; i < full.search.properties.size(); ++i) {
-    if (reduced.search.properties[i].verdict == full.search.properties[i].verdict) continue;
-    text += fmt::format("{} {}, but {} on the full cluster; ", full.search.properties[i].name,
-                        verdict_name(reduced.search.properties[i].verdict),
-                        verdict_name(full.search.properties[i].verdict));
+  const std::vector<sim::PropertyResult> own = reduced.verdicts(), all = full.verdicts();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (own[i].verdict == all[i].verdict) continue;
+    text += fmt::format("{} {}, but {} on the full cluster; ", all[i].name,
+                        verdict_name(own[i].verdict), verdict_name(all[i].verdict));
   }
   return text;
 }
@@ -50,7 +51,7 @@ TEST(BystanderReduction, KeepsAllVoters) {
     const CheckTarget target = load_target(file, dialect, {});
     SearchOptions options;
     options.max_delays = 0;
-    EXPECT_EQ(search_target(target, options).status, AnalysisStatus::passed) << dialect;
+    EXPECT_EQ(search_target(target, options).decision.status, AnalysisStatus::passed) << dialect;
   }
 }
 
@@ -72,9 +73,9 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
       if (target.pruned_nodes.empty()) continue;
       SCOPED_TRACE(file + " " + dialect + ": " + target.kept_nodes);
       ++reducible;
-      const slotlab::SearchResult reduced = check_with_limit(target);
+      const slotlab::CheckResult reduced = check_with_limit(target);
       slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
-      const slotlab::SearchResult full = check_with_limit(full_target);
+      const slotlab::CheckResult full = check_with_limit(full_target);
       ASSERT_TRUE(is_decided(reduced) && is_decided(full));
       EXPECT_EQ(diff_verdicts(reduced, full), "");
     }
@@ -170,12 +171,12 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   slotlab::prune_bystanders(target);
   const bool is_reduced = !target.pruned_nodes.empty();
   RC_PRE(is_reduced);
-  const slotlab::SearchResult reduced = check_with_limit(target);
+  const slotlab::CheckResult reduced = check_with_limit(target);
   slotlab::CheckTarget full_target = slotlab::parse_target("random", text, {}, {});
-  const slotlab::SearchResult full = check_with_limit(full_target);
+  const slotlab::CheckResult full = check_with_limit(full_target);
   RC_PRE(is_decided(reduced) && is_decided(full));
-  RC_CLASSIFY(full.search.complete, "searched in full");
-  RC_CLASSIFY(full.verdict == sim::Verdict::violated, "violated");
+  RC_CLASSIFY(full.coverage.search.complete, "searched in full");
+  RC_CLASSIFY(slotlab::has_failure(full.endings), "violated");
   const std::string changed = diff_verdicts(reduced, full);
   RC_ASSERT(changed.empty());
 }

@@ -12,6 +12,7 @@
 #include "tools/check/explanation/run_history.h"
 #include "tools/check/question/check.h"
 #include "tools/cli/commands/server_option.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/servers/confirm/server_check.h"
 
@@ -222,12 +223,10 @@ CheckResult search_outcomes(CheckTarget target, std::uint32_t delays, bool adds_
 std::pair<Json, Json> make_searched_run(const std::string& dialect) {
   const CheckResult result =
       search_outcomes(generate_target(dialect, /*is_timed=*/false), 0, /*adds_clients=*/false);
-  RC_PRE(!result.answer.findings.empty());
-  const SearchResult& search = *result.search;
-  auto [property, run] = search.documented_run;
-  if (const auto failed = find_reported_property(search))
-    run = *search.search.properties[property = *failed].run;
-  const CheckTarget& target = find_run_target(result.target(), search, property);
+  RC_PRE(result.told.has_value());
+  const SearchedRun& searched = *result.told_example()->searched;
+  sim::Run run = *searched.result.run;
+  const CheckTarget& target = *searched.target;
   Continuation continuation(target);
   for (const sim::Action action : run.actions) continuation.take(action);
   continuation.finish(/*is_fair_only=*/false,
@@ -250,7 +249,7 @@ std::pair<Json, Json> make_searched_run(const std::string& dialect) {
     };
     nodes[node.address()] = {node.name, send, stores};
   }
-  return {cli::outcomes_to_json(result)["extent"],
+  return {cli::extent_to_json(result.told_finding()->outcome),
           Observer(nodes).observe(*target.scenario, /*has_defect=*/true)};
 }
 
@@ -301,9 +300,11 @@ RC_GTEST_PROP(WorstOutcome, IsNoMilderWithMoreFaultsOrAWiderWindow, ()) {
     // With a delay, the runs with a client are only a sample.
     const CheckResult result =
         search_outcomes(load_varied_target({}, variation, dialect, {}), delays, delays == 0);
-    RC_PRE(result.answer.unsearched.empty() &&
-           result.answer.status != AnalysisStatus::inconclusive);
-    return std::pair(result.answer.answer == Answer::fail, static_cast<int>(result.answer.kind()));
+    RC_PRE(result.coverage.unsearched.empty() &&
+           result.decision.status != AnalysisStatus::inconclusive);
+    return std::pair(
+        result.decision.answer == Answer::fail,
+        static_cast<int>(result.told ? result.told_finding()->kind() : OutcomeKind::done));
   };
   RC_ASSERT(find_worst(narrow) <= find_worst(wide));
 }

@@ -14,9 +14,10 @@
 #include "sim/base/ranges.h"
 #include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
+#include "tools/check/answer/searched_run.h"
 #include "tools/check/counterexample/run_verdicts.h"
 #include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 #include "tools/check/search/engines.h"
 #include "tools/cli/program.h"
 
@@ -43,9 +44,10 @@ void expect_agreement(const Verdicts& full, const Verdicts& other, const std::st
 }
 
 // Saves and reloads a counterexample or witness, and checks that it reproduces the verdict.
-void expect_replay(const CheckTarget& target, const SearchResult& checked, std::size_t property) {
-  const sim::PropertyResult& result = checked.search.properties[property];
-  const std::string text = sim::format_trace(make_trace(target, checked, property));
+void expect_replay(const Example& example) {
+  const sim::PropertyResult& result = example.searched->result;
+  const std::size_t property = example.searched->property;
+  const std::string text = sim::format_trace(make_searched_trace(example));
   const sim::Trace trace = sim::parse_trace(text, "random.trace");
   const CheckTarget reloaded = load_trace_target(trace, SearchKind::full);
   const sim::Run run = resolve_trace_actions(*reloaded.space, trace, "random.trace");
@@ -61,12 +63,11 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
   CheckTarget target = parse_target("random.yaml", text, std::nullopt, kind);
   SearchOptions options;
   options.max_states = kMaxStates;
-  const SearchResult checked = search_target(target, options, {}, /*is_unreduced=*/true);
+  const CheckResult checked = search_target(target, options, {}, /*is_unreduced=*/true);
   Verdicts verdicts;
-  for (std::size_t p = 0; p < checked.search.properties.size(); ++p) {
-    const sim::PropertyResult& result = checked.search.properties[p];
+  for (const sim::PropertyResult& result : checked.verdicts()) {
     verdicts.push_back(result.verdict);
-    if (checked.timelines[p]) expect_replay(target, checked, p);
+    if (const Example* const example = checked.find_run(result.name)) expect_replay(*example);
   }
   return verdicts;
 }

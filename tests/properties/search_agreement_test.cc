@@ -8,7 +8,7 @@
 #include "sim/shrink.h"
 #include "tests/properties/cluster_case.h"
 #include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 #include "tools/check/search/engines.h"
 #include "tools/check/target/initial_orders.h"
 #include "tools/cluster/judge/model_run.h"
@@ -114,8 +114,9 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   }
   SearchOptions options;
   options.max_states = 5000;
-  const sim::ExploreResult checked =
-      search_target(target, options, {}, /*is_unreduced=*/true).search;
+  const CheckResult answer = search_target(target, options, {}, /*is_unreduced=*/true);
+  sim::ExploreResult checked = answer.coverage.search;
+  checked.properties = answer.verdicts();
   const sim::ExploreResult unreduced =
       sim::explore(*target.full_space(), {.max_states = checked.complete ? 50'000u : 5000u});
   const sim::ExploreResult walked = search_by_walks(target);
@@ -123,7 +124,7 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   for (std::size_t p = 0; p < target.properties.size(); ++p) {
     RC_LOG() << target.properties[p].name << "\n";
     std::optional<sim::Verdict> verdict;
-    for (const sim::ExploreResult* result : {&checked, &unreduced, &walked}) {
+    for (const sim::ExploreResult* result : {&std::as_const(checked), &unreduced, &walked}) {
       const sim::PropertyResult& property = result->properties[p];
       if (property.run) assert_trace_replays(target, p, *property.run);
       if (!is_conclusive(property)) continue;

@@ -12,7 +12,7 @@
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "tools/check/counterexample/continuation.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 
 namespace slotlab {
 namespace slot_reduction_test {
@@ -168,7 +168,7 @@ Answer find_answer(const CheckTarget& target) {
   SearchOptions options;
   options.adds_clients = false;  // They are searched only in a sample of the runs.
   const Question question{.target = target, .search = options, .timed_runs = TimedRuns::none};
-  return make_verdict(question, run_jobs(question)).answer.answer;
+  return make_result(question, run_jobs(question)).decision.answer;
 }
 
 // Whether only the number of alike slots can have hidden a failure: `reduced` has a slot of each

@@ -13,9 +13,10 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/os/stopwatch.h"
-#include "tools/check/answer/check_answer.h"
-#include "tools/check/answer/verdict_text.h"
+#include "tools/check/answer/searched_run.h"
 #include "tools/check/question/check.h"
+#include "tools/check/question/decision_text.h"
+#include "tools/check/question/verdict_text.h"
 
 namespace slotlab {
 
@@ -97,46 +98,44 @@ Report::Status to_public(AnalysisStatus status) {
   return status == AnalysisStatus::failed ? Report::Status::failed : Report::Status::inconclusive;
 }
 
-PropertyReport make_property_report(const CheckTarget& target, const SearchResult& result,
-                                    std::size_t index) {
-  const sim::PropertyResult& property = result.search.properties[index];
+PropertyReport make_property_report(const CheckResult& result,
+                                    const sim::PropertyResult& property) {
   PropertyReport report;
   report.name = property.name;
   report.verdict = to_public(property.verdict);
   if (property.severity) report.severity = to_public(*property.severity);
-  if (target.has_expectations) report.expected = to_public(target.expected[index]);
-  report.summary = fmt::format("{}{} {}", verdict_label(property.modality, property.verdict),
-                               report.verdict == Verdict::holds ? "" : ":",
-                               describe_verdict(target, result, index));
-  if (const auto& timeline = result.timelines[index]) {
-    auto& run =
-        property.modality == sim::Modality::sometimes ? report.witness : report.counterexample;
-    run = EventSequence{format_event_labels(*timeline), timeline->cycle_start,
-                        is_shortest_run(property)};
+  if (const Expectation expected = make_expectation(result.question); expected.is_stated)
+    report.expected = to_public(find_or_default(expected.properties, property.name).verdict);
+  report.summary =
+      fmt::format("{}{} {}", verdict_label(property.modality, property.verdict),
+                  report.verdict == Verdict::holds ? "" : ":", describe_verdict(result, property));
+  if (const Example* const example = result.find_run(property.name)) {
+    const Timeline timeline = make_example_timeline(*example);
+    (is_goal(property) ? report.witness : report.counterexample) =
+        EventSequence{format_event_labels(timeline), timeline.cycle_start,
+                      is_shortest_run(example->searched->result)};
   }
   return report;
 }
 
-Report make_report(const CheckResult& answer) {
-  const CheckTarget& target = answer.target();
-  const SearchResult& result = *answer.search;
+Report make_report(const CheckResult& result) {
+  const Coverage& coverage = result.coverage;
   Report report;
-  report.title = target.title;
-  report.dialect = target.dialect;
-  report.status = to_public(answer.answer.status);
-  report.answer = answer_name(answer.answer.answer);
-  report.outcome = describe_answer(answer.answer);
-  report.timed_runs = answer.answer.count_runs();
-  if (answer.estimate) report.damaged_runs = answer.estimate->count_damaged();
-  report.seed = answer.answer.told() ? answer.answer.told()->seed : std::nullopt;
-  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    report.properties.push_back(make_property_report(target, result, i));
-  }
-  for (const auto& assumption : result.assumptions) report.assumptions.push_back(assumption.text);
-  report.states = result.search.states;
-  report.complete = result.search.complete;
-  report.completed_delays = result.completed_delays();
-  if (result.bounded) report.walks = result.bounded->walks;
+  report.title = result.target().title;
+  report.dialect = result.target().dialect;
+  report.status = to_public(result.decision.status);
+  report.answer = answer_name(result.decision.answer);
+  report.outcome = describe_answer(result);
+  report.timed_runs = count_runs(result.endings);
+  if (result.estimate) report.damaged_runs = result.estimate->count_damaged();
+  report.seed = result.told ? result.told_finding()->seed : std::nullopt;
+  for (const sim::PropertyResult& each : result.verdicts())
+    report.properties.push_back(make_property_report(result, each));
+  for (const auto& assumption : coverage.assumptions) report.assumptions.push_back(assumption.text);
+  report.states = coverage.search.states;
+  report.complete = coverage.search.complete;
+  report.completed_delays = coverage.completed_delays();
+  if (coverage.bounded) report.walks = coverage.bounded->walks;
   return report;
 }
 
@@ -181,7 +180,8 @@ Report check(const Scenario& input, const CheckOptions& options) {
                       .search = search,
                       .timed_runs = options.runs == 0u ? TimedRuns::none : TimedRuns::usual,
                       .runs = options.runs,
-                      .seed = options.seed};
+                      .seed = options.seed,
+                      .wants = {.joined_runs = true}};
     return make_report(answer_question(std::move(question), make_context(options)));
   });
 }

@@ -16,8 +16,6 @@
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/check_report.h"
-#include "tools/cli/report/estimate_report.h"
-#include "tools/cli/report/job_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
@@ -34,6 +32,7 @@ struct CheckOptions {
   std::optional<std::string> dialect;   // Overrides the scenario's dialects.
   std::optional<std::string> trace;     // Output path for the trace.
   std::optional<std::string> property;  // Property whose trace to report.
+  std::optional<std::string> ending;    // The row of the table whose run to report.
   std::optional<std::string> goal;      // A state to reach; replaces the properties.
   std::optional<std::uint64_t> runs, seed;
   ReportOptions report;
@@ -52,13 +51,13 @@ enum class Detail : std::uint8_t { verdict, line, full };
 WantedEvidence select_evidence(const CheckOptions& options, Detail detail) {
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   return {.causes = true,
-          .expected_causes = prints_all || options.report.json || options.server || options.open,
-          .counted_causes = options.report.json || options.verbose || options.open || options.trace,
-          .known_risks = detail == Detail::full,
-          .comparison = detail == Detail::full,
-          .example = !options.quiet || options.trace,
-          .any_example = options.verbose || options.open,
-          .plot = options.open};
+          .expected_causes =
+              prints_all || options.report.json || options.server || options.open || options.ending,
+          .joined_runs = options.report.json || options.verbose || options.server,
+          .story = !options.quiet || options.trace,
+          .all_stories = detail == Detail::full && (options.report.json || options.open),
+          .plot = options.open,
+          .comparison = detail == Detail::full};
 }
 
 // Returns the option that leaves out the timed runs, or null. --stop-at and --goal ask about one
@@ -85,6 +84,7 @@ void require_effective_options(const CheckOptions& options) {
   reject(options.variation.traffic && !options.out, "--traffic", untimed);
   const char* const against = options.server_options.against ? "--against" : nullptr;
   reject(options.open, "--open", against);
+  reject(options.ending.has_value(), "--ending", against ? against : textbook);
   reject(options.goal.has_value(), "--goal", against);
   reject(options.property.has_value(), "--property", against);
   reject(options.server_options.stop_at.has_value(), "--stop-at", against);
@@ -97,6 +97,7 @@ void require_effective_options(const CheckOptions& options) {
 Question make_question(const CheckOptions& options, SuiteCase given, Detail detail) {
   Question question{.search = options.search,
                     .property = options.property,
+                    .ending = options.ending,
                     .goal = options.goal,
                     .is_unreduced = options.is_unreduced,
                     .has_open_size = given.file.empty() && !options.variation.states_size(),
@@ -117,8 +118,8 @@ Question make_question(const CheckOptions& options, SuiteCase given, Detail deta
   const auto file = given.file.empty() ? std::nullopt : std::optional(given.file);
   if (options.server && file && options.server->skips_search(*file)) {
     if (options.variation != Variation{} || options.out || options.goal || options.property ||
-        options.open || options.search.max_delays || options.is_unreduced || options.search.kind ||
-        options.search.max_depth || options.search.max_states ||
+        options.ending || options.open || options.search.max_delays || options.is_unreduced ||
+        options.search.kind || options.search.max_depth || options.search.max_states ||
         (options.dialect && is_trace_file(*file))) {
       throw InputError(
           *file +
@@ -169,34 +170,42 @@ TextOptions make_text_options(const CheckOptions& options, const std::string& fi
                           format_server_command(show, servers, {})};
 }
 
-CaseReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
+AnalysisContext make_case_context(ProgressLine& progress, const SuiteCase& given, Detail detail) {
+  return progress.make_context(
+      detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ");
+}
+
+CommandReport check_case(const CheckOptions& options, const SuiteCase& given, Detail detail) {
   const TextOptions text = make_text_options(options, given.file, detail == Detail::full);
   ProgressLine progress(!options.quiet);
-  const std::string prefix =
-      detail == Detail::full ? "" : given.file + " " + given.dialect.value_or("") + ": ";
   const bool prints_all = detail == Detail::full && !options.quiet && !options.report.json;
   const Question question = make_question(options, given, detail);
   if (options.server_options.against) {
     if (question.has_open_size)
       save_scenario(options.out, *question.target, options.search.max_delays);
-    return compare_case(question, options.server_options, progress.make_context(prefix));
+    return compare_case(question, options.server_options,
+                        make_case_context(progress, given, detail));
   }
-  const CheckResult result = answer_question(question, progress.make_context(prefix));
+  const CheckResult result = answer_question(question, make_case_context(progress, given, detail));
   progress.clear();
   if (result.question.has_open_size)
     save_scenario(options.out, result.target(), options.search.max_delays);
-  if (options.property && !result.tells_timed_run() && !find_reported_property(*result.search))
+  const auto violates_it = [&](const Ending& each) {
+    return each.is_failure && each.violated.contains(*options.property);
+  };
+  if (options.property && !result.asked_witness() &&
+      std::ranges::none_of(result.endings, violates_it))
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
-  CaseReport report = make_case_report(result, text);
+  CommandReport report = make_check_report(result, text);
   if (prints_all && options.out && !sim::is_stream(*options.out))
-    report.result->text +=
+    report.text +=
         "Saved      To check the file, run: slotlab check " + quote_path(*options.out) + "\n";
   if (options.open) open_answer_page(result);
   return report;
 }
 
 // In a suite, an invalid file or an interrupt fails only its own case.
-CaseReport check_suite_case(const CheckOptions& options, const SuiteCase& question) try {
+CommandReport check_suite_case(const CheckOptions& options, const SuiteCase& question) try {
   if (Interrupt::flag())
     return make_unchecked_case(ExitStatus::inconclusive, "not checked: interrupted");
   return check_case(options, question, Detail::verdict);
@@ -204,7 +213,19 @@ CaseReport check_suite_case(const CheckOptions& options, const SuiteCase& questi
   return make_unchecked_case(ExitStatus::bad_input, error.what(), error.at().line);
 } catch (const sim::BudgetExceeded& stop) {
   const std::string reason = format_stop_cause(stop.reason);
-  return {{.status = ExitStatus::inconclusive, .summary = reason}, /*statistics=*/reason};
+  return {.cases = {{.status = ExitStatus::inconclusive, .summary = reason, .statistics = reason}}};
+}
+
+ExitStatus check_dialects(const CheckOptions& options, const std::string& file) {
+  if (options.verbose)
+    throw InputError("--verbose: a list of dialects gives one line for each; name one dialect");
+  const std::vector<std::string> dialects = split_dialects(*options.dialect);
+  const auto results = map_to_vector(dialects, [&](const std::string& dialect) {
+    ProgressLine progress(!options.quiet);
+    return answer_question(make_question(options, {file, dialect}, Detail::line),
+                           make_case_context(progress, {file, dialect}, Detail::line));
+  });
+  return write_report(make_dialects_report(dialects, results, options.quiet), options.report);
 }
 
 // Rejects a report path that names a scenario in an input directory. The general check,
@@ -235,13 +256,14 @@ ExitStatus check_as_suite(const CheckOptions& options) {
   options.report.check_files();
   std::size_t columns = 0;
   for (const SuiteCase& question : suite.cases) columns = std::max(columns, question.file.size());
-  std::vector<CaseReport> reports;
+  std::vector<CommandReport> reports;
   for (const SuiteCase& question : suite.cases) {
-    CaseReport& report = reports.emplace_back(check_suite_case(options, question));
+    TestReportCase& report =
+        reports.emplace_back(check_suite_case(options, question)).cases.front();
     report.file = question.file;
     report.dialect = question.dialect.value_or("");
     const bool should_print = !options.quiet || report.status != ExitStatus::success;
-    if (should_print && !options.report.json) write_out(format_case_report(report, columns));
+    if (should_print && !options.report.json) write_out(format_suite_case(report, columns));
   }
   write_report(summarize_suite(suite, reports), options.report);
   return combine_case_statuses(reports);
@@ -253,12 +275,12 @@ ExitStatus run_check(const CheckOptions& given) {
                         std::ranges::any_of(options.paths, is_scenario_directory);
   const bool has_dialect_list = options.dialect && contains(*options.dialect, ',');
   const bool selects_run = options.open || options.out || options.trace || options.property ||
-                           options.goal || options.server_options.stop_at;
+                           options.ending || options.goal || options.server_options.stop_at;
   if (selects_run && (is_suite || has_dialect_list)) {
     throw InputError(
-        "check: --goal, --open, --out, --property, --stop-at and --trace require a single scenario "
-        "and "
-        "dialect, without --junit or --sarif");
+        "check: --ending, --goal, --open, --out, --property, --stop-at and --trace require a "
+        "single "
+        "scenario and dialect, without --junit or --sarif");
   }
   require_effective_options(options);
   if (options.trace) require_writable("--trace", *options.trace, sim::kTraceFile);
@@ -270,19 +292,27 @@ ExitStatus run_check(const CheckOptions& given) {
   if (is_suite) return check_as_suite(options);
 
   const std::string file = options.paths.empty() ? "" : options.paths.front();
-  if (has_dialect_list) {
-    if (options.verbose)
-      throw InputError("--verbose: a list of dialects gives one line for each; name one dialect");
-    std::vector<CaseReport> reports;
-    for (const std::string& dialect : split_dialects(*options.dialect))
-      reports.emplace_back(check_case(options, {file, dialect}, Detail::line)).dialect = dialect;
-    return write_report(make_dialects_report(reports), options.report);
-  }
-  const CaseReport report = check_case(options, {file, options.dialect}, Detail::full);
+  if (has_dialect_list) return check_dialects(options, file);
+  const CommandReport report = check_case(options, {file, options.dialect}, Detail::full);
   if (options.trace && report.trace) save_run(*options.trace, *report.trace, report.logs);
   if (options.trace && !report.trace)
     write_err(fmt::format("slotlab: no counterexample; '{}' was not written\n", *options.trace));
-  return write_report(*report.result, options.report);
+  return write_report(report, options.report);
+}
+
+void add_ending(CLI::App& command, std::optional<std::string>& ending) {
+  add_value(command, "--ending", "ROW", ending,
+            "Row of the table whose run to tell, save and open: its outcome, such as data-loss, or "
+            "outage-2 for the second with one (default: the worst failure)")
+      ->excludes("--property")
+      ->check([](const std::string& name) {
+        const auto begins_it = [&](const char* outcome) { return name.starts_with(outcome); };
+        return std::ranges::any_of(std::array{"done", "unfinished", "outage", "data-loss"},
+                                   begins_it)
+                   ? ""
+                   : "expected done, unfinished, outage or data-loss, with -2 for the second such "
+                     "row";
+      });
 }
 
 void declare(CLI::App& command, CheckOptions& options) {
@@ -315,7 +345,7 @@ void declare(CLI::App& command, CheckOptions& options) {
                                  "Print only the answer, and the verdicts of named properties");
   command
       .add_flag("--verbose", options.verbose,
-                "Also print the owners after each event, the method and all assumptions")
+                "Also print each event of a searched run, the method and all assumptions")
       ->excludes(quiet);
   command.add_flag("--open", options.open, "Also show the answer and a plot in a browser")
       ->excludes(quiet);
@@ -324,6 +354,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_scenario_options(command, options.variation, options.out);
   add_property(command, options.property,
                "Property whose trace to print and save (default: a violated property)");
+  add_ending(command, options.ending);
   add_junit(command, options.report.junit);
   add_file_option(command, "--sarif", options.report.sarif, "Write the failures to FILE as SARIF");
   add_enum<SearchKind>(
@@ -341,7 +372,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_value(command, "--goal", "GOAL", options.goal,
             "Instead of checking the properties, find a run that reaches a state, such "
             "as 'A.owner(7) = B and B.state = down'")
-      ->excludes("--property", "--out");
+      ->excludes("--property", "--ending", "--out");
   move_to_group(command, kExpertGroup,
                 {"--property", "--goal", "--fail-on", "--junit", "--sarif", "--no-reduction",
                  "--stop-at", "--max-depth", "--search"});

@@ -165,8 +165,8 @@ void add_server_check(CLI::App& command, ServerCheckOptions& options);
 // REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
 std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options);
 // Answers `check --against`. REQUIRES: that option is given.
-CaseReport compare_case(const Question& question, const ServerCheckOptions& options,
-                        const AnalysisContext& context);
+CommandReport compare_case(const Question& question, const ServerCheckOptions& options,
+                           const AnalysisContext& context);
 // Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
 std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
                                   std::optional<sim::Severity> fail_on);

@@ -13,14 +13,14 @@ namespace slotlab::cli {
 [[gnu::weak]] std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions&) {
   return nullptr;
 }
-[[gnu::weak]] CaseReport compare_case(const Question&, const ServerCheckOptions&,
-                                      const AnalysisContext&) {
+[[gnu::weak]] CommandReport compare_case(const Question&, const ServerCheckOptions&,
+                                         const AnalysisContext&) {
   return {};
 }
 [[gnu::weak]] void open_answer_page(const CheckResult&) {
   throw InputError("--open: this build has no page");
 }
-[[gnu::weak]] CaseReport make_server_report(const CheckResult&, const TextOptions&) { return {}; }
+[[gnu::weak]] void add_server_report(const CheckResult&, const TextOptions&, CommandReport&) {}
 [[gnu::weak]] ServerText word_servers(const CheckResult&, const std::string&, bool) { return {}; }
 
 }  // namespace slotlab::cli

@@ -1,4 +1,5 @@
 // Tests that printed percentages and intervals are true.
+#include "tools/check/question/verdict_text.h"
 #include "tools/check/timed/estimate.h"
 
 #include <gtest/gtest.h>

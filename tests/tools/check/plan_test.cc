@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 #include "tools/check/target/variant.h"
 
 namespace slotlab {
@@ -170,22 +170,20 @@ TEST(Plan, JudgesTheEndsOfEachVariantOfTheQuestion) {
   const std::vector<JobResult> results = follow_plan(ask(kCrashOfC), pretend_levels({10, 100}));
   EXPECT_THAT(list_jobs(results), Contains(HasSubstr("client DEL")));
   EXPECT_THAT(list_jobs(results), Not(Contains(HasSubstr("termination"))));
-  for (const JobResult& each : results)
-    EXPECT_TRUE(find_end_property(*each.target)) << describe(each.job);
+  for (const JobResult& each : results) EXPECT_TRUE(each.target->judges_ends) << describe(each.job);
 }
 
 // Only a bug of the search leads here, so the timed runs are made up.
 TEST(Verdict, ReportsATimedRunThatContradictsAProof) {
   const Question question = ask({.crash = {"none"}, .masters = 2, .replicas = 0});
   const auto decide = [&](OutcomeKind timed) {
-    return make_verdict(question, follow_plan(question, search_really(question), timed), {});
+    return make_result(question, follow_plan(question, search_really(question), timed), {});
   };
-  EXPECT_EQ(decide(OutcomeKind::done).answer.answer, Answer::pass);
-  const CheckVerdict result = decide(OutcomeKind::outage);
-  EXPECT_EQ(result.answer.answer, Answer::fail);
+  EXPECT_EQ(decide(OutcomeKind::done).decision.answer, Answer::pass);
+  const CheckResult result = decide(OutcomeKind::outage);
+  EXPECT_EQ(result.decision.answer, Answer::fail);
   EXPECT_EQ(result.contradiction, run::Departure::none);
-  EXPECT_FALSE(contains(result.search->search.properties, sim::Verdict::holds,
-                        &sim::PropertyResult::verdict));
+  EXPECT_FALSE(contains(result.verdicts(), sim::Verdict::holds, &sim::PropertyResult::verdict));
 }
 
 }  // namespace plan_test

@@ -1,7 +1,8 @@
 # End-to-end tests that run the program as a subprocess.
 slotlab_pytest(accept_test SPLIT LABELS sanitize ARGS -k "not only_the_known")
 slotlab_pytest(accept_campaign_test FILE accept_test.py LABELS huge ARGS -k only_the_known)
-slotlab_pytest(answer_test SPLIT)
+slotlab_pytest(short_forms_test SPLIT)
+slotlab_pytest(advice_test SPLIT)
 slotlab_pytest(assumptions_test SPLIT LABELS sanitize)
 slotlab_pytest(check_test SPLIT LABELS sanitize)
 slotlab_pytest(compare_test SPLIT LABELS sanitize)
@@ -11,9 +12,9 @@ slotlab_pytest(claims_proofs_test FILE claims_test.py LABELS huge
 slotlab_pytest(claims_wider_test FILE claims_test.py LABELS huge
   ARGS -k generated_failures --scenarios=200)
 slotlab_pytest(client_probes_test SPLIT)
-slotlab_pytest(consistency_test LABELS long)
-slotlab_pytest(consistency_sample_test FILE consistency_test.py LABELS huge
-  ARGS -k generated --scenarios=200)
+slotlab_pytest(endings_test LABELS long)
+slotlab_pytest(endings_sample_test FILE endings_test.py LABELS huge
+  ARGS -k generated --scenarios=100)
 slotlab_pytest(contradiction_test SPLIT ARGS -k "not generated_proofs and not on_a_binary")
 slotlab_pytest(contradiction_sample_test FILE contradiction_test.py LABELS huge
   ARGS -k in_timed_runs --scenarios=500)
@@ -36,13 +37,13 @@ slotlab_pytest(docs_commands_test FILE docs_test.py LABELS long
   ARGS -k "(other_commands or README) and on_model")
 slotlab_pytest(failover_test SPLIT)
 slotlab_pytest(fault_groups_test SPLIT)
-slotlab_pytest(first_use_test SPLIT)
+slotlab_pytest(expected_outcome_test SPLIT)
 slotlab_pytest(frequency_test SPLIT ARGS -k "not on_a_binary and not fails_least")
 slotlab_pytest(frequency_methods_test FILE frequency_test.py LABELS huge ARGS -k fails_least)
 slotlab_pytest(fuzz_test SPLIT LABELS sanitize)
 slotlab_pytest(guarded_migration_test LABELS huge)
 slotlab_pytest(handover_test SPLIT)
-slotlab_pytest(headline_test SPLIT)
+slotlab_pytest(worst_damage_test SPLIT)
 slotlab_pytest(help_test SPLIT)
 slotlab_pytest(hostile_input_test LABELS sanitize)
 slotlab_pytest(initial_orders_test)
@@ -110,7 +111,7 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(serve_commands_test LABELS live sanitize)
   slotlab_pytest(serve_server_test LABELS live sanitize)
   # `check --server` on the server on PATH, in virtual time.
-  foreach(name agreement all_clear check_server end_state random_runs renaming script)
+  foreach(name same_severity hidden_damage check_server end_state random_runs renaming script)
     slotlab_pytest(${name}_test LABELS live)
   endforeach()
   slotlab_pytest(contradiction_server_test FILE contradiction_test.py LABELS live
@@ -126,6 +127,6 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(server_defaults_server_test FILE server_defaults_test.py LABELS live
     ARGS -k on_a_binary)
   slotlab_pytest(saved_files_server_test FILE saved_files_test.py LABELS live ARGS -k on_a_binary)
-  slotlab_pytest(one_answer_test LABELS live ARGS -k "not generated")
-  slotlab_pytest(one_answer_sample_test FILE one_answer_test.py LABELS huge ARGS -k generated)
+  slotlab_pytest(confirmation_test LABELS live ARGS -k "not generated")
+  slotlab_pytest(confirmation_sample_test FILE confirmation_test.py LABELS huge ARGS -k generated)
 endif()

@@ -39,9 +39,22 @@ CHECK_KEYS = [
     "title",
     "dialect",
     "answer",
+    "headline",
+    "question",
+    "endings",
+    "told",
+    "outcome",
+    "extent",
+    "as_expected",
+    "unsearched",
+    "searched",
+    "client_error",
+    "contradiction",
+    "recovery",
+    "afterwards",
+    "jobs",
     "verdict",
     "procedure_stop",
-    "as_expected",
     "properties",
     "tolerated",
     "bounded",
@@ -71,20 +84,6 @@ CHECK_KEYS = [
     "states_bytes",
     "tables_bytes",
     "sent_bytes",
-    "question",
-    "headline",
-    "outcome",
-    "extent",
-    "examples",
-    "counterexamples",
-    "unowned_slot",
-    "unsearched",
-    "recovery",
-    "contradiction",
-    "searched",
-    "client_error",
-    "afterwards",
-    "jobs",
 ]
 PROPERTY_KEYS = [
     "name",
@@ -168,9 +167,7 @@ def test_scenario_suite(slotlab, tmp_path):
 def test_json_keys_are_documented(slotlab):
     for target in (SMALL_MODEL, WRONG_ORDER):
         report = json.loads(slotlab.run("check", target, "--json").stdout)
-        # A textbook model has no question.
-        assert list(report) == [k for k in CHECK_KEYS if k != "question" or target == WRONG_ORDER]
-        assert report["format"] == "slotlab-check/6"
+        assert list(report) == CHECK_KEYS and report["format"] == "slotlab-check/7"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
     document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")
@@ -362,7 +359,7 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert "In step 5, A gives slot 7 to B" in result.stdout
+    assert "Step 5: A gives slot 7 to B" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
     assert "permanent: Slot 7 has no owner. In step 5" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]

@@ -93,7 +93,7 @@ def test_a_search_that_is_stopped_leaves_the_timed_runs(slotlab):
 def test_damage_that_timers_end_is_neither_a_failure_nor_a_proof(slotlab, name):
     """SOURCE: Redis 8.8.0 takes the events of the run that fails without clocks, and recovers."""
     report = check(slotlab, f"tests/data/claims/{name}.yaml", NO_TIMED_RUNS)
-    assert (report["answer"], report["examples"]) == ("NO FAILURE FOUND", [])
+    assert (report["answer"], report["endings"]) == ("NO FAILURE FOUND", [])
 
 
 def make_join(*commands, epochs=(), **more):

@@ -5,7 +5,7 @@ tests/live/field_test.py confirms their failures on servers.
 
 import pytest
 
-from harness import ROOT, list_reasons
+from harness import ROOT, find_told, list_reasons
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -24,7 +24,8 @@ def test_failover_is_searched_timed_and_saved(timed, slotlab, tmp_path):
     args = ("--failover", "B", "--between", "2,3", "--keys", 100, "--runs", 10)
     report = timed.json("check", *args, "--out", tmp_path / "a.yaml", status=1)
     assert count_damaged_runs(report) > 0
-    assert ("B1", "fault") in list_reasons(slotlab.json("check", tmp_path / "a.yaml", status=1))
+    story = find_told(slotlab.json("check", tmp_path / "a.yaml", status=1))["example"]["story"]
+    assert any("B1 gets CLUSTER FAILOVER" in line["text"] for line in story)
 
 
 def test_failover_of_another_shard_is_harmless(timed):

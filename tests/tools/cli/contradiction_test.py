@@ -10,7 +10,7 @@ import random
 
 import pytest
 
-from harness import ROOT, SEED
+from harness import ROOT, SEED, find_told, list_failures
 from small_scenarios import generate_scenario, generate_timing, state_open_inputs
 
 SEARCH = ("--max-states", "200k", "--threads", 1)
@@ -34,7 +34,7 @@ def test_damage_that_violates_no_invariant_is_a_failure(slotlab, options):
     assert (report["answer"], report["verdict"]) == ("FAIL", "violated")
     # With a delay, the worse failure is that the takeover drops the write of an added client.
     has_delay = options == ("--no-frequency",)
-    assert "the failover from A to A1 is undone" in str(report if has_delay else report["headline"])
+    assert "the failover from A to A1 is undone" in str(report if has_delay else find_told(report))
     assert report["contradiction"] is None
 
 
@@ -158,7 +158,7 @@ def test_a_worse_failure_in_the_same_run_does_not_hide_a_contradiction(slotlab, 
     searched = check(slotlab, write_file(text), "--no-frequency")["properties"]
     assert [each["verdict"] for each in searched] == ["violated", "holds"]
     report = check(slotlab, write_file(text), "--runs", 3, "--traffic", 0)
-    assert report["contradiction"] and report["findings"][0]["property"] == "slots-served"
+    assert report["contradiction"] and "slots-served" in find_told(report)["violated"]
     assert "holds" not in [each["verdict"] for each in report["properties"]]
 
 
@@ -176,7 +176,7 @@ def test_the_end_of_a_run_is_not_within_a_cycle_that_a_timeout_ends(slotlab):
     question = "--restart B --between 5,6 --masters 3 --delays 1 --no-frequency".split()
     question += ["--persistence", "aof"]
     report = slotlab.json("check", *question, status=1)
-    assert list(report["counterexamples"]) == ["unfinished"]
+    assert set(list_failures(report)) == {"unfinished"}
 
 
 def list_keys(value):

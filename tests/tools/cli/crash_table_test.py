@@ -21,12 +21,14 @@ def assert_equals_check(slotlab, cell):
     assert (cell["answer"], cell["timed_runs"]) == (report["answer"], report["timed_runs"])
     counts = {kind: report["timed_runs"]["outcomes"][kind]["runs"] for kind in KINDS}
     usual = max(reversed(KINDS), key=counts.get)
-    possible = [kind for kind in KINDS if counts[kind] or kind in report["counterexamples"]]
-    worst = max([*possible, report["outcome"] or "done"], key=KINDS.index)
+    assert [(each["name"], each["runs"]) for each in cell["endings"]] == [
+        (each["name"], each["runs"]) for each in report["endings"]]
+    worst = max((each["outcome"] for each in report["endings"]), key=KINDS.index)
     counts["no owner"] = report["timed_runs"]["extent"]["slots_without_owner"]["runs"]
     ends = {line["end"]: line["runs"] for line in cell["lines"] if line["end"]}
     assert ends.items() <= counts.items(), cell
-    assert ("no owner" in ends) == bool(counts["no owner"] or report["unowned_slot"]), cell
+    assert ("no owner" in ends) == any(
+        each["example"]["extent"]["slots_without_owner"] for each in report["endings"]), cell
     kinds = [end.replace("no owner", "outage") for end in ends]
     assert (kinds[0], max(kinds, key=KINDS.index)) == (usual, worst), cell
     for line in cell["lines"]:
@@ -45,7 +47,7 @@ def test_cells_are_the_answers_of_their_commands(slotlab):
 def test_whole_table(slotlab, args):
     text = slotlab.run("crash-points", *args, timeout=3 * HANG_SECONDS).stdout
     height = 56 if args == WRONG_ORDER else 55  # Its example command takes two lines.
-    height += 1 + text.count("rarely ")  # What a rare outcome needs can take a line of its own.
+    height += 1 + 2 * text.count("rarely ")  # A rare outcome and what it needs can take two lines.
     assert len(text.splitlines()) <= height and max(map(len, text.splitlines())) <= 80
     assert "not fully checked" not in text
     output = slotlab.run("crash-points", *args, "--json", timeout=3 * HANG_SECONDS).stdout
@@ -58,9 +60,10 @@ def test_whole_table(slotlab, args):
 def test_another_outage_does_not_hide_a_slot_without_an_owner(slotlab):
     """B is a replica after its failover, so it refuses step 4. A has then given the slot up."""
     args = ("check", *WRONG_ORDER, "--failover", "B", "--between", "2,3", "--masters", 3)
-    text = slotlab.output(*args, "--delays", 1, "--runs", 10, status=1)
-    assert "no owner" not in " ".join(text.split("\n\n")[0].split())
-    assert re.search("Also +In a run of the search, slot 7 has no owner", text)
+    endings = slotlab.json(*args, "--delays", 1, "--runs", 10, status=1)["endings"]
+    outages = {(each["runs"] == 0, "has no owner" in each["text"])
+               for each in endings if each["outcome"] == "outage"}
+    assert outages == {(False, False), (True, True)}
 
 
 def test_a_step_for_many_masters_has_one_row(slotlab):

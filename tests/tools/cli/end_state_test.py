@@ -198,14 +198,14 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
     assert report["outcome"] == "unfinished"
     # It does give up the slot if a client has deleted that key.
     banner = answer(text, 1)
-    assert banner.startswith("FAIL") and "an outage: slot 3300 has no owner" in banner
+    assert banner.startswith("FAIL") and "outage is possible: slot 3300 has no owner" in banner
 
 
 @pytest.mark.parametrize("importing", ["A", "B"])
 def test_step_that_names_the_node_itself(slotlab, write_file, importing):
     text = read_case("own-id-with-a-reader").replace("IMPORTING B", f"IMPORTING {importing}")
-    report = slotlab.output("check", write_file(text), "--delays", 1, "--verbose", status=1)
-    assert "data loss" in " ".join(report.split("\n\n")[0].split()) and "to itself" in report
+    report = slotlab.output("check", write_file(text), "--delays", 1, status=1)
+    assert report.startswith("FAIL  Data loss") and "to itself" in " ".join(report.split())
 
 
 @pytest.mark.parametrize("forgetting, status", [("", 1), ("AB", 1), ("ABC", 0)])

@@ -6,10 +6,11 @@ chance of a false alarm below 1e-6.
 
 import json
 import math
+import re
 
 import pytest
 
-from harness import SEED, is_unchecked, mask_json, split_report
+from harness import SEED, find_told, flatten, is_unchecked, list_failures, mask_json, split_report
 
 RESHARD = "tests/data/frequency/reshard.yaml"
 # Without the migrating state, A accepts writes of keys that have moved.
@@ -144,7 +145,7 @@ def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slo
     args = ("check", "--crash", "A", "--keys", 100)
     assert slotlab.json(*args, "--no-frequency", status=1)["outcome"] == "data loss"
     report = slotlab.json(*args, "--runs", 40, "--seed", SEED, status=1)
-    assert report["outcome"] == "outage" and "data loss" in report["counterexamples"]
+    assert report["outcome"] == "outage" and "data loss" in list_failures(report)
 
 
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
@@ -343,15 +344,15 @@ def test_show_displays_the_timed_run_that_decides_the_answer(slotlab, write_file
     path, trace = write_file(LEAVES_KEYS), tmp_path / "run.trace"
     assert slotlab.json("check", path, "--no-frequency")["answer"] == "PASS"
     report = slotlab.output("check", path, "--trace", trace, "--verbose", status=1)
-    suggested = report.split("To see it: slotlab ")[1].splitlines()[0].split()
+    suggested = ["show", path, "--seed", re.search(r"happens \(--seed (\d+)", report)[1]]
     shown = slotlab.output(*suggested, status=1)
-    damage = "acknowledged write to slot 7 is lost (permanent)"
-    assert all(damage in split_report(text)["Answer"] for text in (shown, report))
+    assert all("acknowledged write to slot 7 is lost" in flatten(text) for text in (shown, report))
+    assert split_report(shown)["Story"] == split_report(report)["Story"]
     assert "operator -> B: CLUSTER SETSLOT 7 NODE B" in shown
     expecting = write_file(LEAVES_KEYS + "expect: {no-lost-writes: violated}\n", "expecting.yaml")
     for args in ([path], [trace], [path, "--property", "no-lost-writes"], [expecting]):
         assert slotlab.output("show", *args, status=1) == shown
-    slotlab.expect(1, f"That run (--seed {suggested[-1]})", "check", path, path)
+    slotlab.expect(1, f"happens (--seed {suggested[-1]})", "check", path, path)
     orders = ("crash-points", path, "--permute-steps", "--keep", "1<2<3<4")
     assert slotlab.json(*orders, status=1)["answer"] == "FAIL"
 
@@ -361,7 +362,7 @@ def test_show_has_the_fault_at_the_instant_that_the_report_names(slotlab, tmp_pa
     path = tmp_path / "question.yaml"
     args = ("--crash", "A", "--keys", 100, "--max-depth", 1, "--runs", 40, "--seed", SEED)
     # Over half of the runs do damage, so none does for fewer than 1 seed in 10^12.
-    told = slotlab.json("check", *args, "--out", path, status=1)["examples"][0]
+    told = find_told(slotlab.json("check", *args, "--out", path, status=1))["example"]
     (time,) = [line["at_us"] for line in told["story"] if "A crashes" in line["text"]]
     events = slotlab.json("show", path, "--seed", told["seed"], status=1)["events"]
     assert {"at_us": time, "text": "crash A"} in events

@@ -113,7 +113,7 @@ servers: {max-false-suspicions: 2}
 operator: {migrate: 7, from: A, to: B}
 """)
     report = split_report(slotlab.output("check", path, status=1))
-    assert re.match("Gossip from B to .* is late by at least 15 s", report["Needs"])
+    assert re.search("Needs: Gossip from B to .* is late by at least 15 s", report["Table"])
 
 
 @pytest.mark.parametrize("order", ("1,2", "2,1"))

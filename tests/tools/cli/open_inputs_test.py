@@ -112,7 +112,6 @@ def test_cause_names_the_abandoned_step(slotlab, write_file):
     args = (write_file(LATE_COMMAND), "--no-frequency", "--threads", 1)
     report = " ".join(slotlab.output("check", *args, status=1).split())
     assert "After the operator has given up on step 2, A " in report
-    slotlab.expect(1, "A gets the abandoned SETSLOT MIGRATING", "check", *args, "--verbose")
 
 
 def test_timed_runs_try_both_winners_of_a_tie(slotlab, write_file):

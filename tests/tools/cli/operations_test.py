@@ -209,7 +209,7 @@ operators:
 def check_unfinished(slotlab, path):
     """Returns the report. Releases after Redis 7.0 would gossip a FORGET to the other nodes."""
     text = slotlab.run("check", path, "--dialect", "redis-7.0", "--delays", 0, "--runs", 1).stdout
-    assert "the work stays unfinished" in flatten(text.split("\n\n")[0])
+    assert "Unfinished in 1 of" in flatten(text.split("\n\n")[0])
     return flatten(text)
 
 
@@ -257,7 +257,7 @@ operator: {{steps: {json.dumps(steps)}}}
         assert problem in check_unfinished(slotlab, path)
     else:
         args = ("--dialect", "redis-7.0", "--delays", 0, "--runs", 1)
-        assert "the work gets done" in flatten(slotlab.run("check", path, *args).stdout)
+        assert "Done in 1 of" in flatten(slotlab.run("check", path, *args).stdout)
 
 
 @pytest.mark.long

@@ -84,7 +84,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario"),
         (["check", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
-        (["show", RIGHT_ORDER, "--seed", "3", "--format", "html"], "only --format text"),
+        (["show", RIGHT_ORDER, "--seed", "3", "--format", "mermaid"], "no diagram"),
         (["check", RIGHT_ORDER, "--against", "old"], "--against requires --server"),
         (["show", SMALL_MODEL], "textbook model"),
         (["list", "faults", "dialects"], "unexpected argument"),

@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 
-from harness import patch_server
+from harness import list_random_findings, patch_server
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -54,10 +54,10 @@ def test_denied_read_is_no_damage(check, script, command):
 def test_race_is_saved_and_repeats(slotlab, check, live_options, tmp_path):
     trace = tmp_path / "run.trace"
     report = check(RACE, "--seed", 1, "--runs", 5000, "--trace", trace, status=1)
-    (finding,) = report["findings"]
+    (finding,) = list_random_findings(report)
     assert (finding["property"], finding["severity"]) == ("no-key-loss", "permanent")
     for args in shlex.split(finding["reproduce"])[2:], [trace, "--server", live_options.server]:
-        (again,) = slotlab.check_runs(*args, status=1)["findings"]
+        (again,) = list_random_findings(slotlab.check_runs(*args, status=1))
         assert again["events"] == finding["events"]
     header = "setting reproduce: rm -r ~\n"
     trace.write_text(trace.read_text().replace("setting ", header + "setting ", 1))
@@ -199,7 +199,8 @@ def test_deleted_node_that_claims_slots_is_ignored(check, script):
 
 
 def test_random_faults_are_injected(check):
-    (finding,) = check("scenarios/manual/wrong-order.yaml", "--seed", 1, status=1)["findings"]
+    report = check("scenarios/manual/wrong-order.yaml", "--seed", 1, status=1)
+    (finding,) = list_random_findings(report)
     assert any(event["text"].startswith(("abort", "crash")) for event in finding["events"])
 
 

@@ -90,7 +90,7 @@ def count(timed, outcome):
 
 def test_full_node_is_an_outage(slotlab, write_file):
     report = check(slotlab, write_file(FULL), "--runs", 10)
-    assert report.startswith("DOCUMENTED OUTAGE") and "10 runs end in an outage" in report
+    assert report.startswith("DOCUMENTED OUTAGE") and "Outage in 10 of only 10 runs" in report
     assert count(time_runs(slotlab, write_file(FULL)), "outage") == 10
     assert "writes to B fail with OOM" in report and "ends by itself" not in report
     assert check(slotlab, write_file(FULL), "--no-frequency").startswith("DOCUMENTED OUTAGE")
@@ -102,7 +102,7 @@ def test_lost_shard_has_lost_its_data(slotlab):
     assert count(timed, "data loss") == 10
     assert timed["extent"]["unavailable_us"]["median"] == "forever"
     report = check(slotlab, *args, "--runs", 10)
-    assert report.startswith("DOCUMENTED LOSS") and "10 runs lose data" in report
+    assert report.startswith("DOCUMENTED LOSS") and "Data loss in 10 of only 10 runs" in report
     assert "all clients of A and B get CLUSTERDOWN" in report
     assert "loses" not in report.split("--cluster fix")[1]
 
@@ -188,7 +188,7 @@ clients: {sessions: {app: {program: ["MGET {b}1 {b}2"], policy: {attempts: 1}}}}
 def test_own_properties_do_not_hide_a_loss(slotlab, write_file):
     text = "title: t\ncluster: {masters: 3}\ncheck: {always: [one-owner]}\n"
     path = write_file(text + CRASH_OF_B)
-    assert "permit data loss" in check(slotlab, path, "--runs", 3).split(" Searched ")[0]
+    assert check(slotlab, path, "--runs", 3).startswith("NO FAILURE FOUND Data loss in 3 of only 3")
     assert "properties permit" in " ".join(slotlab.output("show", path, "--seed", 1).split())
 
 

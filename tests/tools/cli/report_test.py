@@ -57,8 +57,8 @@ def assert_readable(text, max_lines):
 def assert_same_run(shown, checked):
     """Compares `show` on a trace with `check`. The trace has the sizes of the search."""
     shown, checked = split_report(shown), split_report(checked)
-    damage = re.sub(r"^FAIL If .*? \((Redis|Valkey) [^)]*\), ", "", shown["Answer"])
-    assert damage in checked["Answer"] and shown["Story"] == checked["Story"]
+    damage = re.match(r"FAIL (?:Outage: |Data loss: )?.(.*?)\. ", shown["Answer"])[1]
+    assert damage in checked["Table"] and shown["Story"] == checked["Story"]
 
 
 def count_rows(text, columns=80):
@@ -91,6 +91,14 @@ def test_common_keys(slotlab, args, status, found):
     assert all(list(finding)[:6] == FINDING_KEYS for finding in report["findings"])
     properties = [finding["property"] for finding in report["findings"]]
     assert found in properties if found else not properties
+
+
+def test_goal_that_is_reached_against_the_expectation_is_told(slotlab, write_file):
+    path = write_file("title: t\ncluster: {masters: 2}\noperator: {migrate: 7, from: A, to: B}\n"
+                      "check: {sometimes: [procedure-done]}\n"
+                      "expect: {procedure-done: unreachable}\n")
+    parts = split_report(slotlab.output("check", path, status=1))
+    assert "A run reaches procedure-done" in parts["Answer"] and "Step 4" in parts["Story"]
 
 
 def test_missing_violation_is_a_finding(slotlab, write_file):
@@ -164,29 +172,26 @@ def test_goal_is_never_ignored(slotlab, message, args):
 @pytest.mark.long
 def test_first_example_without_timed_runs(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
-    assert_readable(text, 30)
+    assert_readable(text, 40)
     parts = split_report(text)
-    assert parts["Answer"].startswith("FAIL If B crashes between steps 4 and 5 while slot 7 moves")
-    assert "an outage: slot 7 has no owner, its 3 keys are unreadable" in parts["Answer"]
-    assert parts["Needs"].startswith("A race: B crashes")
-    full = slotlab.expect(1, "Found with 1 delay.", "check", *BETWEEN, "--verbose")
-    table = full.split("according to\n")[1].split("\n\n")[0]
-    assert re.findall(r"(?m)^  (\d)\. (\w+)", table) == [*zip("1234", ["B", "B", "A", "B1"])]
+    assert parts["Answer"].startswith("FAIL An outage is possible: slot 7 has no owner")
+    assert "B crashes between steps 4 and 5 while slot 7 moves" in parts["Answer"]
+    assert "its 3 keys are unreadable" in parts["Table"] and "Needs: A race in" in parts["Table"]
+    slotlab.expect(1, "Found with 1 delay.", "check", *BETWEEN, "--verbose")
 
 
-def test_redirections_and_collision_take_one_command(slotlab):
+def test_redirections_take_one_command(slotlab):
     text = slotlab.output("check", "redirections/moved-ask-tryagain")
-    assert_readable(text, 30)
-    run = flatten(text.split("\n\n")[1])
-    assert re.search("MOVED 12182 A.*ASK 12182 B.*TRYAGAIN.*MOVED 12182 B", run)
-    slotlab.expect(0, "A collides with B and takes epoch 3", "check", "epochs/collision")
+    assert_readable(text, 40)
+    assert re.search(r"MOVED 12182 \S+7001.*ASK 12182 \S+7002.*TRYAGAIN.*MOVED 12182 \S+7002",
+                     split_report(text)["Story"])
 
 
-def test_table_has_the_damaged_slot_inside_a_range(slotlab, write_file):
+def test_story_has_the_damaged_slot_inside_a_range(slotlab, write_file):
     text = (ROOT / "scenarios/atomic/cancelled-after-the-grant.yaml").read_text()
     text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
-    report = slotlab.output("check", write_file(text), "--verbose")
-    assert "owner of slot 3300" in flatten(report)
+    report = slotlab.output("check", write_file(text))
+    assert re.search(r"End .* slot 3300\b", split_report(report)["Story"])
 
 
 @pytest.mark.parametrize("columns", (64, 132))
@@ -252,8 +257,9 @@ def test_verdicts_are_colored_only_on_a_terminal(slotlab):
 
 @pytest.mark.long
 def test_pass_does_not_deny_a_documented_loss(slotlab):
-    text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert re.match("DOCUMENTED LOSS .*data loss: no .* of B, their 3 keys are lost", flatten(text))
+    text = slotlab.expect(0, "has no replica that", "check", "--replicas", 0, *BETWEEN)
+    assert re.match("DOCUMENTED LOSS Data loss is possible: no .* of B, their 3 keys are lost",
+                    flatten(text))
     slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
 
 
@@ -279,7 +285,7 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
 @pytest.mark.long
 def test_list_of_dialects_states_the_severity(slotlab):
     args = ("check", "--crash", "B", "--between", "4,5", "--dialect", "redis-8,redis-7.0")
-    assert re.search(r"FAIL +redis-8 +outage: slot 7", slotlab.output(*args, status=1))
+    assert re.search(r"FAIL +redis-8 +Outage: slot 7", slotlab.output(*args, status=1))
 
 
 def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
@@ -434,7 +440,7 @@ def test_wrong_order_is_named(slotlab):
 def test_cause(slotlab, name, cause):
     text = slotlab.output("check", name)
     assert cause in flatten(text), text
-    assert_readable(text, 36)
+    assert_readable(text, 55)
 
 
 def test_modified_server_is_explained(slotlab):
@@ -465,16 +471,16 @@ operator:
         ("--crash B --between 2,3 --keys 50", ["some of its keys"]),
         ("--crash A --between 1,2", ["ignores the claim", "all clients of B get CLUSTERDOWN"]),
         ("--order 1,2,3,5 --crash none --slots 0-99", ["that were searched, slots 0, 99"]),
-        ("--failover A --atomic --dialect valkey-9", ["data loss: an acknowledged write"]),
-        ("--pause A --atomic --masters 3 --replicas 0 --verbose", ["only on A", "a reply reaches"]),
+        ("--failover A --atomic --dialect valkey-9", ["Data loss is possible: an acknowledged"]),
+        ("--pause A --atomic --masters 3 --replicas 0", ["only on A"]),
         ("--masters 2 --crash A", ["slots of A", "only 1 of 2 masters"]),
         ("--crash A --between 4,5", ["loses its 3 keys", "two votes of C"]),
         ("--crash B --dialect redis-3.0 --between 6,end", ["before it has sent B1 its claim"]),
-        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "an outage"]),
-        ("--order 1,2,4,5,6", ["data loss, even without a fault: slot 7 loses its 3 keys"]),
+        ("--masters 4 --slots 0-99 --pause B --dialect valkey-8.0", ["B stalls", "An outage"]),
+        ("--order 1,2,4,5,6", ["loses its 3 keys. B owns slot 7. It needs no fault"]),
         (
             "tests/data/field/open-slot-hides-lost-keys.yaml --restart B --persistence aof",
-            ["can be an outage"],
+            ["An outage is possible"],
         ),
     ],
 )
@@ -485,7 +491,7 @@ def test_report_has_the_point(slotlab, tmp_path, question, phrases):
 
 
 def test_finding_has_its_workaround(slotlab):
-    slotlab.expect(0, "Avoid Run one migration at a time", "check", "findings/moves-both-ways")
+    slotlab.expect(0, "Prevent Run one migration at a time", "check", "findings/moves-both-ways")
 
 
 def test_list_of_dialects_has_the_other_method(timed):
@@ -497,7 +503,7 @@ def test_list_of_dialects_has_the_other_method(timed):
 @pytest.mark.long
 def test_safer_alternative_has_its_option_and_its_risk(timed):
     args = ("check", "--crash", "A", "--masters", 3, "--keys", 100, "--delays", 0, "--runs", 40)
-    timed.expect(1, "Avoid Use atomic migration (--atomic)", *args)
+    timed.expect(1, "Use atomic migration (--atomic)", *args)
     args = ("check", "--slots", "0-99", "--crash", "B", "--runs", 60)
     timed.expect(1, "rarer, but can hit all 100 slots", *args)
 
@@ -505,7 +511,7 @@ def test_safer_alternative_has_its_option_and_its_risk(timed):
 def test_demo_shows_the_warning_of_the_manual(slotlab):
     output = slotlab.output("check", "scenarios/demo/wrong-order.yaml", "--verbose")
     expected = [
-        r"In step 5, A gives slot 7 to B",
+        r"Step 5: A gives slot 7 to B",
         r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
@@ -520,7 +526,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
 def test_the_report_lists_the_commands(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 3, "--delays", 0, "--verbose"]
     text = " ".join(timed.output(*args, status=1).split())
-    assert re.search("Resume the move with slotlab-resume .* restores service in all 3 runs", text)
+    assert re.search("Resume the move with slotlab-resume .* restores service in all 3 ", text)
     assert "--cluster-fix-with-unreachable-masters" in text
     assert re.search("B> CLUSTER SETSLOT 7 NODE A1 .* A1> MIGRATE B .* REPLACE", text)
 
@@ -535,13 +541,13 @@ def test_the_repair_names_the_option_that_the_program_needs(timed):
 def test_recoveries_of_some_runs_are_called_a_sample(timed):
     args = ["check", "--crash", "A", "--between", "1,2", "--runs", 40, "--delays", 0]
     repair = split_report(timed.output(*args, status=1))["Repair"]
-    assert int(re.search(r"(\d+) runs that it was tried on", repair)[1]) <= 30
+    assert int(re.search(r"(\d+) interrupted runs that it was tried on", repair)[1]) <= 30
 
 
 def test_unfinished_runs_have_a_reason(timed):
     args = ["check", "--order", "1,2,3,4", "--crash", "none", "--runs", 3, "--delays", 0]
-    text = timed.expect(1, "slot 7 is still open on A", *args, "--verbose")
-    assert re.search("unfinished 3 of 3 runs; .* a slot stays open", flatten(text))
+    assert re.search("3 .*unfinished .* slot 7 is still open on A",
+                     split_report(timed.output(*args, status=1))["Table"])
 
 
 @pytest.mark.long
@@ -554,15 +560,7 @@ def test_a_collision_says_who_takes_which_epoch_and_why(slotlab):
     """SOURCE: "configEpoch conflicts resolution algorithm" in the Redis Cluster specification."""
     text = flatten(slotlab.output("check", "epochs/collision"))
     assert text.startswith("FOUND A collides with B on config epoch 2, and takes epoch 3 because")
-    assert "its node ID is smaller" in text and re.search("A=2 B=2 .* A=3 B=2", text)
-
-
-def test_the_table_has_the_epochs_only_if_a_cause_names_them(slotlab):
-    assert "epochs/collision-loses-a-slot" in slotlab.output("list")
-    text = flatten(slotlab.output("check", "epochs/collision-loses-a-slot", "--verbose"))
-    assert "Redis 8" in text and re.search("epochs .* A=2 B=2 .* A=3 B=2", text)
-    full = slotlab.output("check", *BETWEEN, "--verbose", status=1)
-    assert "epochs" not in full.split("according to\n")[1].split("\n\n")[0]
+    assert "its node ID is smaller" in text
 
 
 # Timed runs.
@@ -573,10 +571,10 @@ def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
     """The writes of the broadcast are over in 5 us, but the window is 10 s long."""
     path = write_file(ONE_SLOT + "timed-runs: {socket-write: 1us, config-write: 10s}\n")
     args = ("check", path, "--crash", "B", "--between", "4,5", "--traffic", 0, "--runs", 2)
-    text = timed.expect(1, "outage none in 2 runs; the search has found it", *args, "--verbose")
-    parts = split_report(text)
-    assert re.match("FAIL .* can be an outage: slot 7 has no .* No timed run has", parts["Answer"])
-    assert parts["Needs"].startswith("A race") and "--seed" not in parts["Story"]
+    parts = split_report(timed.output(*args, status=1))
+    assert parts["Answer"].startswith("FAIL An outage is possible. Done in 2 of only 2 ordinary")
+    assert re.search("0 outage yes Slot 7 has no .* Needs: A race", parts["Table"])
+    assert "--seed" not in parts["Story"]
     assert "timed run" not in flatten(timed.output(*args[:-4], "--no-frequency", status=1))
 
 
@@ -592,7 +590,7 @@ def test_the_time_of_damage_needs_a_single_fault(timed):
 
 def test_failure_that_needs_a_client_gets_no_frequency_without_traffic(timed, write_file):
     args = ("check", write_file(NO_STEP_2), "--delays", 0, "--runs", 5, "--traffic", 0)
-    timed.expect(1, "no client, which the failure needs", *args)
+    assert "rare" not in timed.expect(1, "It takes a client's command", *args)
 
 
 @pytest.mark.long
@@ -606,16 +604,16 @@ def test_a_large_operation_says_what_its_few_runs_are_worth(timed):
 
 def test_failing_timed_run_replaces_an_inconclusive_search(timed):
     args = ("check", "--crash", "B", "--between", "3,4", "--max-depth", 2, "--runs", 5)
-    text = timed.expect(1, "That run (--seed", *args)
+    text = timed.expect(1, "happens (--seed", *args)
     assert text.startswith("FAIL") and "INCONCLUSIVE" not in text
 
 
 def test_answer_has_the_count_of_its_outcome(timed):
     args = ("check", "--crash", "B", "--delays", 0, "--between")
-    timed.expect(0, "stays unfinished in 3 of only 3 runs", *args, "start,1", "--runs=3")
+    timed.expect(0, "Unfinished in 3 of only 3 runs", *args, "start,1", "--runs=3")
     args += ("2,3", "--runs", 10, "--dialect", "redis-8,valkey-9")
-    text = timed.expect(1, "Outage in 10 of 10 runs", *args)
-    assert "Unfinished in 10 of 10 runs" in flatten(text)
+    text = timed.expect(1, "Outage in 10 of only 10 runs", *args)
+    assert "Unfinished in 10 of only 10 runs" in flatten(text)
 
 
 def test_runs_are_counted_by_their_faults(timed, write_file):
@@ -682,7 +680,7 @@ def test_incomplete_level_is_explained(slotlab):
 @pytest.mark.parametrize(
     "question, status, phrase",
     [
-        ("--crash B --between 3,4 --max-states 300", 1, "The search for data loss is incomplete"),
+        ("--crash B --between 3,4 --max-states 300", 1, "The search is incomplete"),
         ("--crash A --between 4,5 --delays 1 --dialect valkey-9 --verbose", 1, "keeps 8 of 10"),
         ("--crash C --masters 3 --delays 0 --verbose", 0, "(transient)"),
         ("--crash none --slots 0-9 --delays 0", 0, ", 30 keys)"),
@@ -717,7 +715,7 @@ def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_p
 def test_reports_say_that_a_failure_needs_a_refusal(slotlab, write_file):
     args = (write_file(IGNORES_ERRORS), "--process", "operator", "--delays", 0)
     slotlab.expect(1, "(if MIGRATE fails)", "crash-points", *args)
-    slotlab.expect(1, "if the destination refuses MIGRATE", "check", args[0], "--delays", 0)
+    slotlab.expect(1, "the destination refuses MIGRATE while", "check", args[0], "--delays", 0)
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ import xml.dom.minidom
 
 import pytest
 
-from harness import HANG_SECONDS, ROOT, SEED, WRONG_ORDER, flatten, install_server
+from harness import HANG_SECONDS, ROOT, SEED, WRONG_ORDER, flatten, install_server, split_report
 from questions import generate_question
 
 RELEASED = ROOT / "tests/data/released"
@@ -178,10 +178,11 @@ def test_the_answer_of_a_timed_run_is_not_read_from_its_trace(slotlab, timed_tra
     assert slotlab.output("show", timed_trace, status=1) == report
 
 
-def test_a_trace_has_the_headline_of_its_check(slotlab, tmp_path):
+def test_a_trace_has_the_story_of_its_check(slotlab, tmp_path):
     path = tmp_path / "run.trace"
     checked = slotlab.output("check", "epochs/collision-loses-a-slot", "--trace", path)
-    assert slotlab.output("show", path, status=1).split("\n\n")[0] == checked.split("\n\n")[0]
+    shown = split_report(slotlab.output("show", path, status=1))
+    assert shown["Story"] == split_report(checked)["Story"]
 
 
 @pytest.mark.parametrize("command, path", [

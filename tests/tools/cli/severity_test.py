@@ -108,7 +108,7 @@ def test_missing_key_on_an_up_to_date_replica_is_not_a_stale_read(slotlab):
 def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):
     path = write_file(WRITE_AND_CRASH.replace(": violated", ": holds"))
     junit, sarif = tmp_path / "junit.xml", tmp_path / "sarif.json"
-    slotlab.expect(1, "(documented risk)", "check", path, "--junit", junit, "--sarif", sarif)
+    slotlab.expect(1, "(documented)", "check", path, "--junit", junit, "--sarif", sarif)
     assert ElementTree.parse(junit).find(".//failure").get("type") == "documented"
     (result,) = json.loads(sarif.read_text())["runs"][0]["results"]
     assert result["properties"] == {"severity": "documented"}
@@ -121,7 +121,7 @@ def test_crash_points_with_failover(slotlab):
     assert report["max_delays"] == 0
     labels = {(cell["failure"], cell["between"]): cell["label"] for cell in report["cells"]}
     assert labels["crashes", "6,end"] == "no failure found"
-    assert labels["restarts", "start,1"] == "possibly outage"
+    assert labels["restarts", "start,1"] == "possibly data loss"
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):

@@ -111,7 +111,7 @@ def test_inconclusive_check_falls_back_to_the_run_without_faults(slotlab, write_
     path = write_file(UNREACHABLE_FAULT)
     report = slotlab.json("show", path, status=3)
     assert report["verdict"] == "inconclusive"
-    assert re.match("INCONCLUSIVE: no run reaches .*; the run without faults", report["origin"])
+    assert re.match("INCONCLUSIVE: no run reaches .* the run without faults", report["origin"])
     slotlab.expect(3, "inconclusive", "show", path, "--format", "html")
 
 
@@ -152,9 +152,10 @@ def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file):
     scenario = write_file(re.sub("title: .*", f"title: {title}", (ROOT / WRONG_ORDER).read_text()))
     page = slotlab.output("show", scenario, "--format", "html")
     data = json.loads(re.search('id="data">(.*?)</script>', page)[1])
-    assert data["opened"]["info"]["title"] == title
-    assert len(data["run"]["lines"]) == len(data["opened"]["entries"]) - 1 >= 5
-    assert data["run"]["violation"] == "slot 7 has no owner"
+    told = data["runs"][data["ending"]]
+    assert told["opened"]["info"]["title"] == title
+    assert len(told["run"]["lines"]) == len(told["opened"]["entries"]) - 1 >= 5
+    assert told["run"]["violation"] == "slot 7 has no owner"
     assert bool(data["levels"]) == ('id="engine"></script>' not in page)
 
 

@@ -90,7 +90,7 @@ std::string describe_conditions(const AnswerScope& scope) {
   return scope.conditions.empty() ? "" : "assumes that " + join(scope.conditions, ", and that ");
 }
 
-std::string describe_extent(const AnswerScope& scope) {
+std::string describe_extent(const AnswerScope& scope, bool names_option) {
   if (!scope.all_states && !scope.delays) return {};
   std::string text = "The search tried all runs";
   if (scope.all_states) {
@@ -107,6 +107,7 @@ std::string describe_extent(const AnswerScope& scope) {
     text += fmt::format(", with {} of the {} nodes", scope.kept_node_count, scope.nodes);
   if (!scope.kept_slots.empty()) text += ", with " + scope.kept_slots;
   if (scope.epoch_orders > 0) text += ", in only some orders of the config epochs";
+  if (!names_option) return text + ".";
   if (!scope.all_states && scope.is_limited_by_budget) return text + "; --delays 1 goes further.";
   return text + "; see --verbose.";
 }

@@ -47,7 +47,7 @@ std::string describe_delays(std::uint32_t delays);
 std::string describe_conditions(const AnswerScope& scope);
 
 // Returns one sentence on how far the search has looked, or "" if it has completed nothing.
-std::string describe_extent(const AnswerScope& scope);
+std::string describe_extent(const AnswerScope& scope, bool names_option = true);
 
 // Returns the line "Method" of --verbose: two or three sentences, or "" if nothing was completed
 // or sampled.

@@ -135,12 +135,13 @@ std::string format_with_excuse(const Classification& run) {
 
 Classifier::Classifier(const CheckTarget& target) : target_(target), continuation_(target) {
   const sim::World initial(target.system);
-  if (!find_end_property(target))
+  if (!target.judges_ends)
     initial_damage_ = cluster::ModelRun(*target.roles, initial).judge(initial).damage;
 }
 
 // Evaluates the property in the current state. For `P leads to Q`, evaluates Q.
 bool Classifier::holds(std::size_t property) const {
+  if (property == kNoProperty) return true;
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
   // There is one bit for the P of each property, and then one for each Q.
   const sim::PropertyBits bits = predicates_.check(continuation_.state().components);
@@ -152,8 +153,7 @@ bool Classifier::holds(std::size_t property) const {
 // the first fault after the last violating state, since that fault is unrelated to the violation.
 std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
   const std::size_t size = run.actions.size();
-  const sim::Property& checked = target_.properties[property];
-  if (checked.modality != sim::Modality::always || is_end_property(checked)) return size;
+  if (property == kNoProperty || !is_invariant(target_, property)) return size;
   continuation_.restart();
   std::size_t last_violation = size;  // a position; stays at the end if there is no violation
   for (std::size_t position = 0; position <= size; ++position) {
@@ -221,7 +221,7 @@ void Classifier::set_outcome(const sim::Property& property, const RunObserver& o
   result.outcome = cluster::report_outcome(result.outcome, result.violation);
 }
 
-// Classifies a run for the end property, which any lasting damage violates.
+// Classifies a run by the judge of its end alone.
 void Classifier::set_worst_damage(const RunObserver& observer, const cluster::ModelRun& run,
                                   const sim::SystemView& end, Classification& result) const {
   const cluster::Judgement judgement =
@@ -255,13 +255,13 @@ bool Classifier::exhausts_budget(const sim::Run& run) {
 // transient, even if the property is about liveness.
 Classification Classifier::rate_timed_end(std::size_t property, const RunObserver& observer,
                                           const TimedEnd& end, Classification result) const {
-  const sim::Property& checked = target_.properties[property];
   result.damage.reset();
   result.outcome = {};
-  if (is_end_property(checked)) {
+  if (property == kNoProperty) {
     result.is_violation = false;
     set_worst_damage(observer, end.run, *end.state, result);
   } else {
+    const sim::Property& checked = target_.properties[property];
     const bool is_true = checked.modality == sim::Modality::leads_to ? checked.then(*end.state)
                                                                      : checked.holds(*end.state);
     result.recovery =
@@ -307,7 +307,7 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
 Classification Classifier::evaluate_untimed(std::size_t property, const sim::Run& run) {
   const bool has_cycle = run.cycle_start != SIZE_MAX;
   // An invariant must hold in every state, but a liveness property only in the end.
-  const bool allows_recovery = target_.properties[property].modality != sim::Modality::always;
+  const bool allows_recovery = !is_invariant(target_, property);
   // A bound may be all that keeps a cycle from recovering, so look at what remains without it.
   if (has_cycle && exhausts_budget(run)) {
     Classification continued = classify(property, {.actions = run.actions}, allows_recovery);
@@ -334,8 +334,7 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
     record(run.actions[i]);
   }
 
-  const sim::Property& checked = target_.properties[property];
-  const bool is_liveness = checked.modality != sim::Modality::always;
+  const bool is_liveness = !is_invariant(target_, property);
   const bool has_cycle = is_liveness && run.cycle_start != SIZE_MAX;
   // A liveness property must come true even without the steps that an operator may put off forever.
   const bool is_fully_known =
@@ -343,15 +342,18 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   result.milestones = observer.milestones();
   locate_violations(truth, allows_recovery, has_cycle, result);
   if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
-    result.is_violation |= is_end_property(checked);
+    result.is_violation |= property == kNoProperty;
     result.shown_at = result.first_violation;
-    result.violation = {.property = checked.name,
+    result.violation = {.property = name_property(target_, property),
                         .kind = Violation::Kind::not_quiescent,
                         .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else {
     continuation_.visit([&](const sim::SystemView& end) {
-      if (result.is_violation) set_outcome(checked, observer, observer.recorded(), end, result);
-      if (is_end_property(checked)) set_worst_damage(observer, observer.recorded(), end, result);
+      if (property == kNoProperty) {
+        set_worst_damage(observer, observer.recorded(), end, result);
+      } else if (result.is_violation) {
+        set_outcome(target_.properties[property], observer, observer.recorded(), end, result);
+      }
     });
     result.severity = result.violation.severity;
   }

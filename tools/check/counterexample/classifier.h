@@ -67,7 +67,7 @@ class Classifier {
   // Classifies `run` and its continuation for target.properties[property]. If an invariant becomes
   // true again for the rest of `run`, later faults are unrelated, so `run` is cut before them.
   // REQUIRES: `run` is a path of the unreduced system. If it has a cycle, it violates the property.
-  // The property is not a `sometimes` property.
+  // The property is not a `sometimes` property. With kNoProperty, any lasting damage counts.
   Classification evaluate(std::size_t property, const sim::Run& run);
   // Omits the continuations with clocks, which take far longer. It is for variants of a known run.
   Classification evaluate_untimed(std::size_t property, const sim::Run& run);

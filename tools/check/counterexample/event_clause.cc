@@ -36,11 +36,11 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
 std::string make_sentence(std::string clause) {
   // Only these first words are capitalized. Any other may be the name of a node, key or command.
   static const auto kWords = split_whitespace(
-      "a add after all an at because both client clients commands data documented done every for "
-      "gossip if in incomplete interrupted it its keys memory messages migration neither no "
-      "nothing of on "
-      "only operator outage read replaced replica replication run send slot slots start step steps "
-      "the they time two unaware undocumented unfinished unmodified use wait when with");
+      "a acknowledged add after all also among an any at because both client clients commands data "
+      "documented done every for gossip if in incomplete interrupted it its keys memory messages "
+      "migration neither no nothing of on only operator outage read replaced replica replication "
+      "run send slot slots start step steps the there they this time two unaware undocumented "
+      "unfinished unmodified up use wait when with");
   if (contains(kWords, clause.substr(0, clause.find_first_of(" :")))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }

@@ -38,7 +38,7 @@ std::string describe_missing_effect(const StepEffect& effect) {
   const std::string subject = fmt::format("step {} ({})", step.label.value, command);
   if (effect.kind == StepEffect::Kind::joins_nodes) return subject + " joins the nodes in no run";
   if (effect.kind == StepEffect::Kind::moves_slot) return subject + " moves the slot in no run";
-  return subject + " fails in every run, and the procedure ignores the error";
+  return subject + kIgnoredError;
 }
 
 // Returns the master and the replicas of the shard in which the node `name` starts.
@@ -117,8 +117,8 @@ std::vector<StepEffect> list_doubtful_effects(const CheckTarget& original) {
 
 ProcedureGoals::ProcedureGoals(const CheckTarget& original)
     : effects_(list_doubtful_effects(original)) {
-  // An exhaustive search adds one more.
-  const std::size_t other_properties = original.properties.size() + kFirstEffectGoal + 1;
+  // An exhaustive search adds two more.
+  const std::size_t other_properties = original.properties.size() + kFirstEffectGoal + 2;
   SIM_ASSERT(other_properties < sim::kMaxProperties);
   is_truncated_ = other_properties + effects_.size() > sim::kMaxProperties;
   if (is_truncated_) effects_.resize(sim::kMaxProperties - other_properties);

@@ -6,6 +6,10 @@
 
 namespace slotlab {
 
+// The end of the name of the goal that a step with `on-error: continue` succeeds.
+inline constexpr const char* kIgnoredError =
+    " fails in every run, and the procedure ignores the error";
+
 // Something that a step is meant to do, but may silently fail to do.
 struct StepEffect {
   enum class Kind : std::uint8_t {

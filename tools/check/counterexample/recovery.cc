@@ -26,7 +26,7 @@ void RecoveredRun::set_end(properties::Outcome end, const oper::Operator& recove
   after.is_unfinished = after.has_open_slot;
   has_outcome = !recovery.state().is_error_unmodelled;
   lacks_master = recovery.state().has_missed_master;
-  stop = describe_stop(recovery);
+  stop = locate_stop(recovery).text();
 }
 
 bool RecoveredRun::loses_data() const {
@@ -48,7 +48,7 @@ std::string describe_wait(const oper::Operator& op) {
                        : fmt::format("{} keeps replying: {}", step.to.value, *reply));
 }
 
-std::string describe_stop(const oper::Operator& op) {
+OperatorStop locate_stop(const oper::Operator& op) {
   if (op.is_done()) return {};
   std::string place = "before its first step";
   if (op.phase() < op.plan().size()) {  // A user does not know the numbers of a tool's steps.
@@ -59,11 +59,12 @@ std::string describe_stop(const oper::Operator& op) {
             ? "at MIGRATE"
             : "at " + abbreviate_command(map_to_vector(step.send->args, &oper::CommandArg::text));
   }
-  if (!op.format_error().empty()) return place + ": " + printable(op.format_error());
-  if (op.is_refused()) return place + ", after an unexpected reply";
-  place += op.is_running() ? ", where it waits forever" : ", where it gives up";
+  if (!op.format_error().empty()) return {place, ": " + printable(op.format_error())};
+  if (op.is_refused()) return {place, ", after an unexpected reply"};
+  if (op.is_aborted()) return {place};
   const std::string wait = describe_wait(op);
-  return wait.empty() ? place : place + ", because " + wait;
+  return {place, (op.is_running() ? ", where it waits forever" : ", where it gives up") +
+                     (wait.empty() ? "" : ", because " + wait)};
 }
 
 CheckTarget add_recovery_actor(const CheckTarget& target, const scenario::OperatorSpec& recovery) {

@@ -6,6 +6,7 @@
 
 #include "models/properties/outcome.h"
 #include "tools/check/target/target.h"
+#include "tools/cluster/cause/finding.h"
 
 namespace slotlab {
 
@@ -17,7 +18,7 @@ struct RecoveredRun {
   properties::Outcome before = {}, after = {};  // `after` is unfinished only if a slot is open.
   bool has_outcome = false;   // The cluster has become stable, and the model knows each command.
   bool lacks_master = false;  // A fix has found a master unreachable.
-  std::string stop = {};      // see describe_stop()
+  std::string stop = {};      // see locate_stop()
   std::vector<std::string> commands = {};  // such as "B1> CLUSTER SETSLOT 7 STABLE", if recorded
 
   void set_end(properties::Outcome end, const oper::Operator& recovery);
@@ -30,8 +31,7 @@ struct RecoveredRun {
 
 // Returns why the operator's poll has not ended, as a clause, or "" if it has had no reply to one.
 std::string describe_wait(const oper::Operator& op);
-// Returns where the operator has stopped, as in "at step 5: ERR ...", or "" if it is done.
-std::string describe_stop(const oper::Operator& op);
+OperatorStop locate_stop(const oper::Operator& op);  // It is empty if the operator is done.
 
 // Returns the target's system with `recovery` as its last actor, so that its runs remain valid.
 CheckTarget add_recovery_actor(const CheckTarget& target, const scenario::OperatorSpec& recovery);

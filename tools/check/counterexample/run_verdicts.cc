@@ -53,15 +53,16 @@ std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& ru
 }
 
 RunVerdict evaluate_property(const CheckTarget& target, std::size_t index, const sim::Run& run) {
-  const sim::Property& property = target.properties[index];
-  RunVerdict verdict{.name = property.name, .modality = property.modality};
-  if (is_end_property(property)) {
+  RunVerdict verdict{.name = name_property(target, index), .modality = sim::Modality::always};
+  if (index == kNoProperty) {
     const Classification end = Classifier(target).evaluate(index, run);
     verdict.violated = end.is_violation && end.first_violation <= run.actions.size();
     if (verdict.violated)
       std::tie(verdict.event, verdict.explanation) = std::pair(end.onset, format_with_excuse(end));
     return verdict;
   }
+  const sim::Property& property = target.properties[index];
+  verdict.modality = property.modality;
   sim::World world(target.system);
   const auto explain = [&] { return property.explain ? property.explain(world) : ""; };
   for (std::size_t events = 0; events <= run.actions.size(); ++events) {

@@ -50,7 +50,7 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   try {
     target = parse_target(trace.scenario_path, trace.scenario_text, trace.find_setting("dialect"),
                           search, trace.defaults);
-    if (trace.property == properties::kNoLastingDamage) add_end_property(target);
+    target.judges_ends = trace.property == properties::kNoLastingDamage;
   } catch (const InputError& error) {
     throw locate_in_trace(error);
   }
@@ -60,9 +60,7 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
     if (name == "kept-slots") target.kept_slots = printable(value);
     if (name == "kept-nodes") target.kept_nodes = printable(value);
   }
-  if (!trace.property.empty()) {
-    find_property_index(*target.space, trace.property, "property of the trace");  // throws if none
-  }
+  if (!trace.property.empty()) find_trace_property(*target.space, trace);  // throws if none
   return target;
 }
 
@@ -105,23 +103,9 @@ std::size_t find_property_index(const sim::Space& space, const std::string& name
                                format_name_hint(name, names)));
 }
 
-std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
-                                   const sim::Trace& trace, const std::string& path) {
-  if (!trace.property.empty()) {
-    const std::size_t index = find_property_index(space, trace.property, path + ": property");
-    if (sim::extract_counterexample(space, run, index)) return index;
-    throw InputError(
-        fmt::format("{}: the trace does not violate its declared property '{}'; "
-                    "expected a counterexample",
-                    path, trace.property));
-  }
-  for (std::size_t i = 0; i < space.property_count(); ++i) {
-    if (sim::extract_counterexample(space, run, i)) return i;
-  }
-  throw InputError(
-      fmt::format("{}: the trace violates no property; expected a counterexample "
-                  "saved by check or fuzz",
-                  path));
+std::size_t find_trace_property(const sim::Space& space, const sim::Trace& trace) {
+  if (trace.property == properties::kNoLastingDamage) return kNoProperty;
+  return find_property_index(space, trace.property, "property of the trace");
 }
 
 sim::Trace make_trace(const CheckTarget& target, const std::string& driver,

@@ -31,10 +31,8 @@ FollowedTrace follow_trace(const sim::Space& space, const sim::Trace& trace);
 sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
                                const std::string& path);
 
-// Returns the index of the property named in the trace, or else of the first that `run` violates.
-// ERRORS: throws InputError that names `path` if the run is not such a counterexample.
-std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
-                                   const sim::Trace& trace, const std::string& path);
+// Returns the index of the property that the trace names, or kNoProperty. ERRORS: as below.
+std::size_t find_trace_property(const sim::Space& space, const sim::Trace& trace);
 
 // ERRORS: throws InputError if there is none. Its message starts with `flag`, the name's origin.
 std::size_t find_property_index(const sim::Space& space, const std::string& name,

@@ -176,15 +176,6 @@ Outcome select_loss(const Outcome& outcome) {
 
 }  // namespace
 
-Finding summarize_known_risk(const CheckTarget& target, const Classification& run) {
-  Finding finding = summarize_outcome(target, run);
-  finding.is_failure = false;
-  if (run.severity != sim::Severity::permanent) return finding;
-  if (run.outcome.kind() == OutcomeKind::data_loss) finding.outcome = select_loss(run.outcome);
-  finding.headline = describe_extent(finding.outcome, target.has_fewer_keys);
-  return finding;
-}
-
 Finding summarize_outcome(const CheckTarget& target, const Classification& run) {
   return {.violation = run.violation,
           .outcome = run.outcome,
@@ -199,9 +190,9 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
                           const sim::Run& given, const sim::Budget& budget) {
   Continuation& replay = classifier.continuation();
   const Classification original = classify_with_extent(target, classifier, property, given);
-  const bool is_invariant = target.properties[property].modality == sim::Modality::always;
-  sim::Run run = is_invariant ? extend_to_outcome(target, given, original) : given;
-  const bool must_show_outcome = is_invariant && shows_outcome(run, original);
+  const bool is_finite = is_invariant(target, property);
+  sim::Run run = is_finite ? extend_to_outcome(target, given, original) : given;
+  const bool must_show_outcome = is_finite && shows_outcome(run, original);
   const auto delayed = list_delayed_links(target, replay, run);
   const std::uint64_t command_times = sum_command_times(target, replay, original.actions);
   const auto keeps_outcome = [&](const sim::Run& candidate) {
@@ -209,13 +200,14 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
       return false;
     const Classification classified = classify_with_extent(target, classifier, property, candidate);
     if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
-    if (is_invariant && classified.first_violation > candidate.actions.size()) return false;
+    if (is_finite && classified.first_violation > candidate.actions.size()) return false;
     return classified.has_same_outcome(original) && fits_scenario(target, candidate) &&
            (command_times > 0 || sum_command_times(target, replay, classified.actions) == 0);
   };
-  sim::Property refuted = target.properties[property];
-  if (is_end_property(refuted)) refuted.holds = [](const sim::SystemView&) { return false; };
-  const sim::SystemSpace space(target.system, {refuted});
+  // Without a property, only the outcome decides, so the shrinker gets one that is never true.
+  const sim::Property never{"", sim::Modality::always, [](auto&) { return false; }, nullptr};
+  const sim::SystemSpace space(target.system,
+                               {property == kNoProperty ? never : target.properties[property]});
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
   // Reordering is safe only in a finite run that contains its outcome.
@@ -232,8 +224,9 @@ Classification set_counterexample(const CheckTarget& target, Classifier& classif
   sim::World world(classifier.continuation().system());
   for (std::size_t i = 0; i < depth; ++i)
     world.take(classification.actions[i], sim::TraceLevel::none);
-  result.explanation = explain_state(target.properties[property], world, classification.violation,
-                                     result.explanation);
+  if (property != kNoProperty)
+    result.explanation = explain_state(target.properties[property], world, classification.violation,
+                                       result.explanation);
   result.depth = static_cast<std::uint32_t>(depth);
   result.severity = classification.severity;
   result.run = std::move(run);
@@ -299,8 +292,11 @@ properties::Violation select_reported_violation(Classifier& classifier,
 properties::Violation select_reported_violation(const CheckTarget& target, std::size_t index,
                                                 const sim::Run& run) {
   Classifier classifier(target);
-  return select_reported_violation(classifier, target.properties[index],
-                                   classifier.evaluate(index, run));
+  Classification classified = classifier.evaluate(index, run);
+  if (index != kNoProperty)
+    return select_reported_violation(classifier, target.properties[index], classified);
+  classified.violation.report_as(name_property(target, index));
+  return classified.violation;
 }
 
 // The forms are, with the text of format_violation() in brackets:
@@ -329,7 +325,7 @@ std::string describe_end(const Outcome& outcome, const properties::Violation& vi
                          bool fewer_keys) {
   const std::string extent = describe_extent(outcome, fewer_keys);
   if (extent.empty()) return format_headline(violation);
-  constexpr const char* kExcused = "; also, as a known risk of Redis Cluster, ";
+  constexpr const char* kExcused = "; also, as Redis Cluster permits, ";
   if (outcome.permanent == OutcomeKind::unfinished)
     return format_headline(violation) + kExcused + extent;
   if (outcome.permanent == OutcomeKind::outage && outcome.kind() > outcome.permanent) {

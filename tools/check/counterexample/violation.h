@@ -13,8 +13,6 @@ namespace slotlab {
 
 // Describes how a classified run ends. REQUIRES: it is a violation.
 Finding summarize_outcome(const CheckTarget& target, const Classification& run);
-// Describes only the damage that Redis Cluster permits. REQUIRES: that is the worst of the run.
-Finding summarize_known_risk(const CheckTarget& target, const Classification& run);
 
 // Extends the counterexample of target.properties[property] until it shows its outcome, and shrinks
 // it without changing that outcome. Sets the severity, depth and explanation of `result` to match

@@ -9,6 +9,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/batch.h"
+#include "tools/check/question/decision_text.h"
 
 namespace slotlab::crash_points {
 namespace {
@@ -19,19 +20,18 @@ CellOutcome to_end_state(OutcomeKind kind) {
 }
 
 // "No owner" says more than "outage", and replaces it if it is true of each such run.
-bool is_only_unowned(const Outcome& outcome) {
-  return outcome.kind() == OutcomeKind::outage && !outcome.unowned_slots.empty();
-}
-
-std::vector<CellOutcomeCount> count_timed_ends(const timed::Estimate& estimate) {
-  const OutcomeCounts counts = estimate.count_outcomes();
+std::vector<CellOutcomeCount> count_timed_ends(Endings endings) {
+  const OutcomeCounts counts = count_outcomes(endings);
   const OutcomeKind usual = find_most_frequent(counts);
-  const auto only_unowned = estimate.count([](auto& run) { return is_only_unowned(run.outcome); });
-  const auto unowned = estimate.count([](auto& run) { return !run.outcome.unowned_slots.empty(); });
+  std::uint64_t unowned = 0, only_unowned = 0;
+  for (const Ending& each : endings) {
+    unowned += each.has_unowned_slot ? each.runs : 0;
+    only_unowned += each.has_unowned_slot && each.outcome == OutcomeKind::outage ? each.runs : 0;
+  }
   std::vector<CellOutcomeCount> ends;
   for (const auto& [kind, runs] : counts) {
     // Beside an outage or a loss, it is of no interest that other runs are unfinished.
-    const bool is_minor = kind == OutcomeKind::unfinished && estimate.count_damaged() > 0;
+    const bool is_minor = kind == OutcomeKind::unfinished && counts.rbegin()->first > kind;
     if (kind < usual || (kind != usual && is_minor)) continue;
     if (kind == OutcomeKind::outage && runs == only_unowned) {
       ends.push_back({CellOutcome::no_owner, unowned});
@@ -44,23 +44,26 @@ std::vector<CellOutcomeCount> count_timed_ends(const timed::Estimate& estimate) 
   return ends;
 }
 
-// Of the search, a cell has only the worst outcome and any slot without an owner, since `check`
-// does not look for an outcome that is milder than a known one. A failure is named by its own
-// damage, and not by a known risk that the same run has.
+// Of the endings without a count, a cell has any slot without an owner, the worst failure, and the
+// worst of all.
 std::vector<CellOutcomeCount> list_ends(const CheckResult& result) {
-  std::vector<CellOutcomeCount> ends;
-  if (result.estimate) ends = count_timed_ends(*result.estimate);
-  const Finding* worst = nullptr;
-  for (const Finding& each : result.answer.findings) {
-    if (worst == nullptr || each.kind() > worst->kind()) worst = &each;
-    if (!each.outcome.unowned_slots.empty() &&
-        !contains(ends, CellOutcome::no_owner, &CellOutcomeCount::state))
-      ends.push_back({CellOutcome::no_owner, 0, each.needs});
+  std::vector<CellOutcomeCount> ends = count_timed_ends(result.endings);
+  const auto add = [&](CellOutcome state, const Ending& ending) {
+    ends.push_back({state, 0, ending.finding().needs, is_rare(result, ending)});
+  };
+  const Ending *worst = nullptr, *worst_failure = nullptr;
+  for (const Ending& each : result.endings) {  // The worse ones come later.
+    if (each.runs > 0) continue;
+    if (each.has_unowned_slot && !contains(ends, CellOutcome::no_owner, &CellOutcomeCount::state))
+      add(CellOutcome::no_owner, each);
+    worst = &each;
+    if (each.is_failure && !each.examples.front().is_side_risk) worst_failure = &each;
   }
-  const CellOutcome state = worst ? to_end_state(worst->kind()) : CellOutcome::done;
-  const auto is_milder = [&](const CellOutcomeCount& each) { return each.state < state; };
-  if (state > CellOutcome::done && std::ranges::all_of(ends, is_milder))
-    ends.push_back({state, 0, worst->needs});
+  for (const Ending* each : {worst_failure, worst}) {
+    const CellOutcome state = each ? to_end_state(each->outcome) : CellOutcome::done;
+    const auto is_milder = [&](const CellOutcomeCount& end) { return end.state < state; };
+    if (state > CellOutcome::done && std::ranges::all_of(ends, is_milder)) add(state, *each);
+  }
   return ends;
 }
 
@@ -73,21 +76,20 @@ Question make_cell_question(CheckTarget target, const SearchOptions& search, std
           .runs = runs};
 }
 
-Cell make_cell(const CheckResult& result) {
-  SIM_ASSERT(result.search && !result.server);
-  const SearchResult& search = *result.search;
-  Cell cell{.answer = result.answer,
-            .estimate = result.estimate ? *result.estimate : timed::Estimate(),
-            .ends = list_ends(result),
-            .assumptions = search.assumptions};
+Cell make_cell(CheckResult result) {
+  SIM_ASSERT(result.searched && !result.server());
+  Cell cell{.ends = list_ends(result)};
+  const Coverage& coverage = result.coverage;
+  const bool is_search_open = !result.find_searched_failure() &&
+                              contains(coverage.search.properties, sim::Verdict::inconclusive,
+                                       &sim::PropertyResult::verdict);
   for (const std::string& reason :
-       {result.answer.unchecked, make_answer(result.target(), search).unchecked,
-        cell.estimate.unchecked, result.answer.unsearched}) {
+       {describe_inconclusive(result), is_search_open ? describe_inconclusive(coverage) : "",
+        result.estimate ? result.estimate->unchecked : "", coverage.unsearched}) {
     if (cell.unchecked.empty()) cell.unchecked = reason;
   }
-  const std::optional<std::size_t> shown = find_reported_property(search);
-  cell.fails_without_fault = shown && search.answer == Answer::fail &&
-                             count_faults(*search.search.properties[*shown].run) == 0;
+  result.jobs.clear();
+  cell.result = std::move(result);
   return cell;
 }
 
@@ -108,7 +110,7 @@ std::vector<Cell> check_cells(std::size_t count,
     // The ranks would reach a limit in different cells, so they leave that to the searches.
     if (const auto cause = select_replay_budget(options.search, context).exhausted()) {
       const std::string reason = format_stop_cause(*cause);
-      return {.answer = {.unchecked = reason}, .unchecked = reason};
+      return {.result = {.decision = {.gap = reason}}, .unchecked = reason};
     }
     Question question = make_question(i);
     question.wants = options.wants;

@@ -19,23 +19,26 @@ struct CellOutcomeCount {
   CellOutcome state = CellOutcome::done;
   std::uint64_t runs = 0;  // The timed runs that end in it; 0 if only the search has found it.
   std::optional<std::vector<Need>> needs = {};  // of the search's run, if that is known
+  bool is_rare = false;                         // see is_rare()
 };
 
 struct Cell {
-  CheckAnswer answer = {};        // of the search and the timed runs together
-  timed::Estimate estimate = {};  // without runs if none were made
+  CheckResult result = {};  // without its jobs
   // The most frequent outcome of the timed runs, if there are any. Then follow their worse ones,
   // and last what only the search has found.
   std::vector<CellOutcomeCount> ends = {};
-  std::string unchecked = {};        // Why something worse may be missing, as a clause, or "".
-  bool fails_without_fault = false;  // The reported counterexample has none.
-  std::vector<scenario::Assumption> assumptions = {};
+  std::string unchecked = {};  // Why something worse may be missing, as a clause, or "".
+
+  const timed::Estimate& estimate() const {  // without runs if none were made
+    static const timed::Estimate kNone;
+    return result.estimate ? *result.estimate : kNone;
+  }
 };
 
 // `runs` is the number of timed runs, which may be 0.
 Question make_cell_question(CheckTarget target, const SearchOptions& search, std::uint64_t runs);
 // REQUIRES: the question is about a scenario, and has no servers.
-Cell make_cell(const CheckResult& result);
+Cell make_cell(CheckResult result);
 
 // How the cells of a table are checked.
 struct CellOptions {

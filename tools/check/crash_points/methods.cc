@@ -21,12 +21,12 @@ CheckTarget make_method_target(const Method& method, const Variation& variation)
 std::optional<MethodRisk> measure_risk(std::size_t method, std::span<const Cell> cells) {
   std::uint64_t damaged = 0, runs = 0;
   for (const Cell& cell : cells) {
-    if (cell.estimate.runs.empty() || !cell.estimate.unchecked.empty()) return std::nullopt;
-    damaged += cell.estimate.count_damaged();
-    runs += cell.estimate.runs.size();
+    if (cell.estimate().runs.empty() || !cell.estimate().unchecked.empty()) return std::nullopt;
+    damaged += cell.estimate().count_damaged();
+    runs += cell.estimate().runs.size();
   }
   const auto [low, high] = timed::compute_interval(damaged, runs);
-  const timed::Estimate& first = cells.front().estimate;
+  const timed::Estimate& first = cells.front().estimate();
   return MethodRisk{method, first.scale_window(low), first.scale_window(high)};
 }
 

@@ -80,20 +80,19 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
   };
   result.omits_fault = std::erase_if(permuted.faults, has_empty_window) > 0;
   if (const auto cause = options.budget.exhausted()) {
-    result.check.unchecked = format_stop_cause(*cause);
+    result.check.decision.gap = format_stop_cause(*cause);
     return;
   }
-  const CheckResult answer =
-      answer_question({.target = make_target(permuted),
-                       .search = options,
-                       .has_open_size = has_open_size,
-                       .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::usual,
-                       .runs = runs});
-  const SearchResult& check = *answer.search;
-  result.check = answer.answer;
+  result.check = answer_question({.target = make_target(permuted),
+                                  .search = options,
+                                  .has_open_size = has_open_size,
+                                  .timed_runs = runs == 0u ? TimedRuns::none : TimedRuns::usual,
+                                  .runs = runs});
+  result.check.jobs.clear();
+  const Coverage& check = result.check.coverage;
   result.is_blocked =
-      result.check.status == AnalysisStatus::inconclusive && !check.unreached_step.empty();
-  if (result.check.answer != Answer::fail && !result.is_blocked)
+      result.check.decision.status == AnalysisStatus::inconclusive && !check.unreached_step.empty();
+  if (result.check.decision.answer != Answer::fail && !result.is_blocked)
     merge_assumptions(check.assumptions, analysis.assumptions);
 }
 
@@ -102,10 +101,10 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
   bool excludes_failure = false, admits_success = false, admits_only_proofs = true;
   for (const OrderResult& order : analysis.orders) {
     if (order.is_blocked) continue;
-    const bool fails = order.check.status == AnalysisStatus::failed;
+    const bool fails = order.check.decision.status == AnalysisStatus::failed;
     if (precedes(order.steps, constraint.before, constraint.after)) {
       if (!fails) admits_success = true;
-      if (order.check.answer != Answer::pass) admits_only_proofs = false;
+      if (order.check.decision.answer != Answer::pass) admits_only_proofs = false;
     } else if (fails) {
       excludes_failure = true;
     } else {
@@ -135,7 +134,7 @@ OrderAnalysis analyze_orders(const CheckTarget& target,
     analysis.unchecked.emplace_back("every order reverses the steps between which a fault occurs");
   }
   const auto is_undecided = [](const OrderResult& order) {
-    return order.check.status == AnalysisStatus::inconclusive && !order.is_blocked;
+    return order.check.decision.status == AnalysisStatus::inconclusive && !order.is_blocked;
   };
   if (std::ranges::any_of(analysis.orders, is_undecided)) return analysis;
   const oper::Plan& steps = scenario.operators.front().steps;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/check/answer/check_answer.h"
+#include "tools/check/question/check.h"
 
 namespace slotlab::crash_points {
 
@@ -16,7 +16,7 @@ struct OrderConstraint {
 
 struct OrderResult {
   std::vector<std::string> steps;  // Labels, in execution order.
-  CheckAnswer check = {};          // The answer of `check` for this order.
+  CheckResult check = {};          // The answer of `check` for this order.
   bool is_blocked = false;         // The check is inconclusive, and no run completes some step.
   bool omits_fault = false;        // The order reverses the two steps between which a fault occurs.
 };

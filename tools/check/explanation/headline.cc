@@ -23,7 +23,7 @@ enum class HeadlineForm {
 HeadlineForm select_headline_form(const RunHistory& history, const sim::Property& property) {
   const Classification& run = history.result();
   const properties::Scope reads = find_scope(property.name);
-  if (is_hang(run, property)) return HeadlineForm::hang;
+  if (is_hang(run, run.violation.detected_by())) return HeadlineForm::hang;
   // The general form would add the reason for a documented loss, which is left to the cause.
   if (run.has_documented_data_damage() && reads == properties::Scope::data)
     return HeadlineForm::first_violation;
@@ -58,7 +58,7 @@ std::optional<std::string> describe_recovery(const RunHistory& history) {
   if (position == 0 || position > history.size()) return {};
   const RunHistory::Event& event = history.event(position);
   for (std::size_t node = 0; node < history.node_count(); ++node) {
-    if (history.find_replaced_master(position, node)) return history.name(node) + " is promoted";
+    if (history.is_promoted(position, node)) return history.name(node) + " is promoted";
   }
   const std::string &sender = event.label.from, &receiver = event.label.to;
   if (!history.find_node(receiver)) return {};
@@ -100,9 +100,9 @@ std::optional<std::string> describe_in_form(HeadlineForm form, const RunHistory&
 
 }  // namespace
 
-bool is_hang(const Classification& run, const sim::Property& property) {
+bool is_hang(const Classification& run, const std::string& property) {
   return !run.damage && (!run.recovery || run.is_dismissed) &&
-         properties::is_built_in(property, properties::kProcedureTerminates);
+         property == properties::kProcedureTerminates;
 }
 
 std::string make_headline(const RunHistory& history, Classifier& classifier,

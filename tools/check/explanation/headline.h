@@ -12,6 +12,6 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property);
 
 // Whether the outcome of `run` is a procedure that does not terminate.
-bool is_hang(const Classification& run, const sim::Property& property);
+bool is_hang(const Classification& run, const std::string& property);
 
 }  // namespace slotlab

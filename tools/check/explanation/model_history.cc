@@ -62,29 +62,6 @@ std::optional<protocol::Reason> find_refusal(const RunHistory& run, std::size_t 
       .effect = Effect::refuse, .node = node, .command = run.command_name(sent), .message = error};
 }
 
-ReasonLog collect_reasons(const RunHistory& run, std::size_t end) {
-  ReasonLog history =
-      list_initial_reasons(run.roles(), sim::World(run.target().system), run.slot());
-  for (std::size_t position = 1; position <= end; ++position) {
-    const auto add = [&](const std::optional<protocol::Reason>& reason) {
-      if (reason) history.push_back({*reason, position});
-    };
-    for (RecordedReason& reason :
-         list_event_reasons(*run.target().system, run.event(position), position)) {
-      if (!run.find_node(reason.node)) continue;  // An operator is cut off.
-      if (reason.effect == Effect::crash)
-        reason.trigger = find_crash_trigger(*run.find_fault(position));
-      add(reason);
-      if (reason.effect != Effect::promote) continue;
-      for (const Effect kind : {Effect::miss_gossip, Effect::miss_messages})
-        add(find_missed_messages(run, position, reason, kind));
-    }
-    for (std::size_t op = 0; op < run.roles().operators.size(); ++op)
-      add(find_refusal(run, position, op));
-  }
-  return history;
-}
-
 // Returns the sentences on what the headline names besides `explained`, and on the faults.
 std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
                                                const properties::Violation& explained) {
@@ -110,6 +87,29 @@ std::vector<Chain::Sentence> list_other_causes(const RunHistory& run,
 }
 
 }  // namespace
+
+ReasonLog collect_reasons(const RunHistory& run, std::size_t end) {
+  ReasonLog history =
+      list_initial_reasons(run.roles(), sim::World(run.target().system), run.slot());
+  for (std::size_t position = 1; position <= end; ++position) {
+    const auto add = [&](const std::optional<protocol::Reason>& reason) {
+      if (reason) history.push_back({*reason, position});
+    };
+    for (RecordedReason& reason :
+         list_event_reasons(*run.target().system, run.event(position), position)) {
+      if (!run.find_node(reason.node)) continue;  // An operator is cut off.
+      if (reason.effect == Effect::crash)
+        reason.trigger = find_crash_trigger(*run.find_fault(position));
+      add(reason);
+      if (reason.effect != Effect::promote) continue;
+      for (const Effect kind : {Effect::miss_gossip, Effect::miss_messages})
+        add(find_missed_messages(run, position, reason, kind));
+    }
+    for (std::size_t op = 0; op < run.roles().operators.size(); ++op)
+      add(find_refusal(run, position, op));
+  }
+  return history;
+}
 
 ReasonLog list_initial_reasons(const properties::ActorRoles& roles, const sim::SystemView& initial,
                                protocol::SlotClass slot) {
@@ -151,7 +151,7 @@ ReasonLog list_event_reasons(const sim::System& system, const sim::World::Event&
   return history;
 }
 
-Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
+Chain explain_model_run(const RunHistory& run, const sim::Property* property) {
   if (!run.has_slots()) return {};  // A chain follows one slot of the run.
   const RunFocus focus = find_run_focus(run, property);
   Chain chain = find_chain(collect_reasons(run, focus.end), focus.violation, focus.wrong_read);
@@ -161,7 +161,6 @@ Chain explain_model_run(const RunHistory& run, const sim::Property& property) {
       reasons[0].node = run.event(event).label.id.actor;  // all that crash together
   }
   chain.sentences = select_sentences(chain.sentences);
-  chain.context = explain_promotions(collect_reasons(run, run.size()), chain);
   // The chain follows one key, which stands for all that end in the same way.
   const properties::SlotKeys keys = run.result().outcome.keys_of(protocol::key_slot(run.key()));
   const bool has_many_keys =

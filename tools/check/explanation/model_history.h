@@ -15,9 +15,11 @@ struct RunFocus {
   std::size_t end = 0;  // the position of the last event that can belong to the cause
 };
 
-// REQUIRES, for both: the run violates `property`.
-RunFocus find_run_focus(const RunHistory& history, const sim::Property& property);
-Chain explain_model_run(const RunHistory& run, const sim::Property& property);
+// REQUIRES, for both: the run violates `property` or, if that is null, has damage in its end.
+RunFocus find_run_focus(const RunHistory& history, const sim::Property* property);
+Chain explain_model_run(const RunHistory& run, const sim::Property* property);
+
+ReasonLog collect_reasons(const RunHistory& run, std::size_t end);  // up to that position
 
 // For a run that has no list of actions, such as a timed one: the reasons that state what the nodes
 // know about `slot` in `initial`, and those of the event with this 1-based number.

@@ -27,11 +27,10 @@ bool has_agreed_owner(const RunHistory& history, std::size_t position) {
 enum class Subject { key, slot, neither };
 
 // Returns what the violation is about. Lasting damage takes precedence over the checked property.
-Subject find_subject(const RunHistory& history, const sim::Property& checked) {
+Subject find_subject(const RunHistory& history, const std::string& checked) {
   if (history.result().damage) return history.loses_data() ? Subject::key : Subject::slot;
-  const auto is = [&](std::string_view name) { return properties::is_built_in(checked, name); };
-  const properties::PropertyInfo* const info = properties::find_property_info(checked);
-  const properties::Scope reads = info ? info->scope : properties::Scope::cluster;
+  const auto is = [&](std::string_view name) { return checked == name; };
+  const properties::Scope reads = find_scope(checked);
   if (reads == properties::Scope::data || is(properties::kNoOrphanedKeys)) return Subject::key;
   // No state of a slot shows a hang, or a violation in past events, such as too many redirections.
   if (is_hang(history.result(), checked) || reads == properties::Scope::history)
@@ -45,17 +44,17 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
 
 // Returns the name of the property whose violation needs a cause. For example, if the user checks
 // that the views agree, but the run also loses a key permanently, that is no-key-loss.
-std::string name_explained_property(const Classification& run, const sim::Property& checked) {
-  if (run.damage) return run.violation.detected_by();
-  const properties::PropertyInfo* const info = properties::find_property_info(checked);
-  return info ? std::string(info->name) : checked.name;  // Only built-in properties have an `info`.
+std::string name_explained_property(const Classification& run, const sim::Property* checked) {
+  if (run.damage || !checked) return run.violation.detected_by();
+  const properties::PropertyInfo* const info = properties::find_property_info(*checked);
+  return info ? std::string(info->name)
+              : checked->name;  // Only built-in properties have an `info`.
 }
 
-properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked,
+properties::Violation identify_violation(const RunHistory& history, const std::string& checked,
                                          Subject subject) {
   const Classification& run = history.result();
-  properties::Violation violation{.property = name_explained_property(run, checked),
-                                  .severity = run.severity};
+  properties::Violation violation{.property = checked, .severity = run.severity};
   // Some violations concern only nodes, as in "the failover from B to B1 is undone".
   if ((!run.violation.slots && run.violation.key.empty()) ||
       violation.property == properties::kSlotsServed)
@@ -93,9 +92,10 @@ std::size_t find_end_of_cause(const RunHistory& history, Subject subject) {
 
 }  // namespace
 
-RunFocus find_run_focus(const RunHistory& history, const sim::Property& property) {
-  const Subject subject = find_subject(history, property);
-  RunFocus focus{.violation = identify_violation(history, property, subject)};
+RunFocus find_run_focus(const RunHistory& history, const sim::Property* property) {
+  const std::string name = name_explained_property(history.result(), property);
+  const Subject subject = find_subject(history, name);
+  RunFocus focus{.violation = identify_violation(history, name, subject)};
   if (!focus.violation.key.empty() && history.has_wrong_reply())
     focus.wrong_read = find_wrong_read(history);
   focus.end = focus.wrong_read ? *focus.wrong_read : find_end_of_cause(history, subject);

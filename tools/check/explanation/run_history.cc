@@ -38,7 +38,7 @@ bool sees_migration(const RunHistory& history, std::size_t node, protocol::SlotC
     const auto &before = history.state(at - 1, node), &after = history.state(at, node);
     if (after.is_open(slot)) return true;
     if (after.config.owner[slot] == before.config.owner[slot]) continue;
-    if (history.find_replaced_master(at, node)) continue;  // A failover is no migration.
+    if (history.is_promoted(at, node)) continue;  // A failover is no migration.
     if (history.event(at).abandoned_at > 0) return true;
     if (history.find_operator(at) || (before.has_atomic_job && after.claims(slot))) return true;
   }
@@ -177,8 +177,7 @@ void RunHistory::record(const sim::World& world, Event event) {
     NodeState next{.status = properties::status(world, id),
                    .config = now.config,
                    .keys = now.keys,
-                   .has_atomic_job = !now.jobs.list.empty(),
-                   .serves_clients = now.memory.state_ok};
+                   .has_atomic_job = !now.jobs.list.empty()};
     if (now.memory.migration) next.blocked_on = now.memory.migration->target;
     const auto old = events_.empty() ? nullptr : events_.back().nodes[index];
     const bool is_unchanged = old && *old == next;
@@ -223,8 +222,6 @@ std::string RunHistory::name(protocol::NodeId id) const {
   return id == protocol::kNoNode ? "none" : roles().directory[id].name;
 }
 
-std::string RunHistory::slot_name() const { return properties::format_slot_class(roles(), slot_); }
-
 std::optional<std::size_t> RunHistory::find_operator(std::size_t position) const {
   const auto acts = [&](sim::ActorId actor) { return is_step_of(position, actor); };
   return find_index(roles().operators, /*value=*/true, acts);
@@ -250,24 +247,11 @@ std::string RunHistory::format_step(std::size_t op, const std::string& label) co
              : fmt::format("{}'s {}", operators[op].name.value, step);
 }
 
-const protocol::Reason* RunHistory::find_reason(std::size_t position, std::size_t node,
-                                                protocol::Effect effect) const {
-  for (const sim::Note& note : events_[position].notes) {
+bool RunHistory::is_promoted(std::size_t position, std::size_t node) const {
+  return std::ranges::any_of(events_[position].notes, [&](const sim::Note& note) {
     const auto* const reason = std::any_cast<protocol::Reason>(&note.value);
-    if (reason != nullptr && reason->effect == effect && note.actor == name(node)) return reason;
-  }
-  return nullptr;
-}
-
-std::optional<std::size_t> RunHistory::find_replaced_master(std::size_t position,
-                                                            std::size_t node) const {
-  if (find_reason(position, node, protocol::Effect::promote) == nullptr) return {};
-  return to_node(state(position - 1, node).self().master);
-}
-
-bool RunHistory::resolves_collision(std::size_t position, std::size_t node) const {
-  const protocol::Reason* const reason = find_reason(position, node, protocol::Effect::new_epoch);
-  return reason != nullptr && reason->trigger == protocol::Trigger::collision;
+    return reason && reason->effect == protocol::Effect::promote && note.actor == name(node);
+  });
 }
 
 bool RunHistory::has_owner(std::size_t position, protocol::SlotClass slot) const {
@@ -294,10 +278,6 @@ const sim::LinkSpec* RunHistory::find_link(std::size_t position) const {
   return &target_.system->spec().links[action.a()];  // For a delivery, a() is the link.
 }
 
-std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
-  return properties::find_value(state(position, node).keys[slot()], key());
-}
-
 bool RunHistory::is_fault_or_recovery(std::size_t position) const {
   const sim::ActionKind kind = events_[position].action.kind();
   return kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
@@ -306,10 +286,6 @@ bool RunHistory::is_fault_or_recovery(std::size_t position) const {
 std::string RunHistory::command_name(std::size_t position) const {
   const std::vector<protocol::Args>& commands = events_[position].commands;
   return commands.empty() ? "" : abbreviate_command(commands.front());
-}
-
-std::size_t RunHistory::to_node(protocol::NodeId id) const {
-  return sim::index(roles().directory[id].actor);
 }
 
 std::optional<std::size_t> RunHistory::find_node(const std::string& node_name) const {

@@ -1,5 +1,5 @@
-// The state of every node after every event of a run. Causes and the table of a report are derived
-// from it. Internal to tools/check/explanation.
+// The state of every node after every event of a run. Causes and stories are derived from it.
+// Internal to tools/check/explanation.
 #pragma once
 
 #include <cstddef>
@@ -30,11 +30,8 @@ class RunHistory {
     node::DataSet keys;
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
     bool has_atomic_job = false;                  // It takes part in an atomic slot migration.
-    bool serves_clients = true;                   // Its cluster state is ok.
     bool operator==(const NodeState&) const = default;
 
-    const node::NodeRecord& self() const { return config.nodes.at(config.me); }
-    bool is_master() const { return !self().replica; }
     bool is_live() const { return status <= sim::Status::paused; }  // up or paused
     bool claims(protocol::SlotClass slot) const { return config.owner[slot] == config.me; }
     bool is_open(protocol::SlotClass slot) const;  // It is migrating or importing the slot.
@@ -80,13 +77,11 @@ class RunHistory {
   protocol::SlotClass slot() const { return slot_; }
   // A key of slot() that is misread, lost or unreadable, or else any of its keys, or "".
   const std::string& key() const { return key_; }
-  std::optional<std::string> find_value(std::size_t position, std::size_t node) const;  // of key()
   // Whether a client gets a wrong reply for key().
   bool has_wrong_reply() const { return has_wrong_reply_; }
 
   const std::string& name(std::size_t node) const;
   std::string name(protocol::NodeId id) const;  // "none" for kNoNode
-  std::string slot_name() const;                // "slot 7"
   // The operator that acts in the event, as an index of Scenario::operators.
   std::optional<std::size_t> find_operator(std::size_t position) const;
   bool is_operator_command(std::size_t position) const;  // as opposed to its timeout or poll
@@ -94,12 +89,7 @@ class RunHistory {
   std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
   // For example "step 4", or "NAME's step 4" with the operator's name if there are several.
   std::string format_step(std::size_t op, const std::string& label) const;
-  const protocol::Reason* find_reason(std::size_t position, std::size_t node,
-                                      protocol::Effect effect) const;
-  // If the event promotes `node`, returns its former master.
-  std::optional<std::size_t> find_replaced_master(std::size_t position, std::size_t node) const;
-  // Whether the event makes `node` take a new config epoch to resolve a collision.
-  bool resolves_collision(std::size_t position, std::size_t node) const;
+  bool is_promoted(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_step_of(std::size_t position, sim::ActorId actor) const;  // its command or timer
   bool is_client(std::size_t position) const { return is_step_of(position, roles().clients); }
@@ -110,7 +100,6 @@ class RunHistory {
   bool is_disputed(std::size_t position, protocol::SlotClass slot) const;
   // The first command of the event, such as "SETSLOT NODE", or "" if it sends none.
   std::string command_name(std::size_t position) const;
-  std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.
   std::optional<std::size_t> find_node(const std::string& node_name) const;
 
   // Returns the last position in [1, end] at which `test` is true, or 0.

@@ -4,16 +4,20 @@
 
 #include <bit>
 
+#include "models/properties/view.h"
 #include "models/protocol/reason_text.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/shrink.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/counterexample/recovery.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/fault_text.h"
 #include "tools/check/explanation/headline.h"
 #include "tools/check/explanation/model_history.h"
+#include "tools/check/explanation/need_text.h"
 #include "tools/check/explanation/prompt_replay.h"
-#include "tools/check/explanation/run_table.h"
+#include "tools/check/explanation/story.h"
 
 namespace slotlab {
 namespace {
@@ -31,16 +35,17 @@ bool has_won_tie(const RunHistory& history, std::size_t position) {
 }
 
 // Returns a sentence such as "In step 4, B takes slot 7 on SETSLOT NODE."
-Finding::Link make_chain_link(const RunHistory& history, const cause::Chain::Sentence& sentence) {
+Finding::Link make_chain_link(const RunHistory& history, bool names_step,
+                              const cause::Chain::Sentence& sentence) {
   const auto& [event, reasons, weight] = sentence;
   if (reasons.empty())
-    return {event, 0, history.event(event).label.id.actor, "fault",
+    return {event, history.event(event).label.id.actor, "fault",
             make_sentence(describe_fault(history, event))};
   std::string text = describe_reasons(reasons);
   if (event > 0 && history.is_operator_command(event)) {
     const std::size_t op = *history.find_operator(event);
     const std::string& step = history.operator_before(event, op).step_name;
-    if (!history.scenario().operators[op].tool)
+    if (names_step && !history.scenario().operators[op].tool)
       text.insert(0, "In " + history.format_step(op, step) + ", ");
     if (reasons.front().effect == protocol::Effect::take_slot && has_won_tie(history, event))
       text.insert(0, "Because fix prefers it in a tie, ");
@@ -53,20 +58,7 @@ Finding::Link make_chain_link(const RunHistory& history, const cause::Chain::Sen
     text.insert(
         0, fmt::format("After the {} has given up on {}, ", op ? "operator" : "client", command));
   }
-  Finding::Link link{event, 0, reasons.front().node, name_reason(reasons.front()), text};
-  for (const protocol::Reason& reason : filter_to_vector(reasons, protocol::names_epoch))
-    append_range(link.epoch_nodes, std::array{reason.node, reason.peer, reason.former});
-  return link;
-}
-
-// If the last event of a run resolves a collision, says who takes which config epoch, and why.
-std::string describe_final_collision(const CheckTarget& target, const sim::Run& run) {
-  sim::World world(target.system);
-  cause::ReasonLog last;
-  for (const sim::Action action : run.actions)
-    last = cause::list_event_reasons(*target.system, world.take(action, sim::TraceLevel::notes), 0);
-  const auto* const change = find_by(last, &protocol::Reason::effect, protocol::Effect::new_epoch);
-  return change && change->trigger == protocol::Trigger::collision ? describe_change(*change) : "";
+  return {event, reasons.front().node, name_reason(reasons.front()), text};
 }
 
 // Returns the line of the scenario file with the first step among the causes, or 0.
@@ -83,27 +75,101 @@ std::uint32_t locate_cause(const RunHistory& history, const cause::Chain& chain)
   return 0;
 }
 
-// Returns the faults and recoveries up to the outcome, and the reasons, each with its time.
-std::vector<StoryLine> make_story(const RunHistory& history, const cause::Chain& chain,
-                                  Continuation& continuation) {
-  const std::vector<sim::Duration> times =
-      list_times(history.target(), continuation, history.result().actions);
-  std::multimap<std::size_t, std::string> lines;
-  for (const auto* sentences : {&chain.sentences, &chain.context}) {
-    for (const cause::Chain::Sentence& each : *sentences)
-      lines.emplace(each.event, make_chain_link(history, each).text);
+// Adds the command that an operator sends in an event, and ends those that the event answers.
+void log_commands(const RunHistory& history, OperatorCommand::Moment now,
+                  std::vector<OperatorCommand>& commands) {
+  const auto position = static_cast<std::size_t>(now.moment);
+  const RunHistory::Event& event = history.event(position);
+  const auto end_command = [&](const std::string& sender) {
+    OperatorCommand* const open =
+        find_first_if(commands, [&](auto& each) { return each.sender == sender && !each.ended; });
+    if (open) open->ended = now;
+    return open;
+  };
+  if (const std::optional<std::size_t> op = history.find_operator(position)) {
+    const scenario::OperatorSpec& spec = history.scenario().operators[*op];
+    const std::string step = spec.tool ? "" : history.operator_before(position, *op).step_name;
+    const std::vector<std::string>& args = event.label.id.args;
+    const bool is_sent = !event.commands.empty(),
+               is_abandoned = !is_sent && args.front() == "abandon";
+    if (is_sent || args.front() == "give-up") end_command(spec.name.value);
+    if (is_abandoned) commands.push_back({spec.name.value, args.back(), step, {}, now, now});
+    if (is_sent) {
+      commands.push_back({spec.name.value, event.label.to, step,
+                          map_to_vector(args, [](auto& each) { return printable(each); }), now});
+      std::erase(commands.back().words, "");
+    }
   }
-  const std::size_t last = lines.empty() ? history.size() : lines.rbegin()->first;
-  for (std::size_t position = 1; position <= last; ++position) {
-    if (history.event(position).action.kind() == sim::ActionKind::recovery &&
-        !lines.contains(position))
-      lines.emplace(position, make_sentence(describe_event(history, position)));
+  for (const sim::World::Event::Reply& reply : event.replies) {
+    OperatorCommand* const command = end_command(reply.caller_name);
+    if (!command || !dynamic_cast<const protocol::ReplyMessage*>(reply.message.get())) continue;
+    command->has_reply = true;
+    if (get_reply_value(reply).is_error()) command->error = printable(reply.text.substr(1));
   }
-  std::vector<StoryLine> story;
-  for (const auto& [position, text] : lines) {
-    if (story.empty() || story.back().text != text) story.push_back({times[position], text});
+}
+
+// `finding` has the needs of the run, if they are known. Adds its slot and its story.
+void add_story(const RunHistory& history, const cause::Chain& chain, Continuation& continuation,
+               Finding& finding) {
+  const Classification& run = history.result();
+  const std::size_t size = count_told_events(run);
+  const std::vector<sim::Duration> times = list_times(history.target(), continuation, run.actions);
+  const auto is_disturbance = [&](std::size_t position) {
+    return position > 0 && (history.is_fault_or_recovery(position) ||
+                            sim::is_fault(run.actions[position - 1].kind()));
+  };
+  RunLog log;
+  const auto sentences = cause::add_failovers(cause::collect_reasons(history, size), chain);
+  for (const cause::Chain::Sentence& each : sentences) {
+    if (each.reasons.empty() || is_disturbance(each.event)) continue;
+    const StoryLine line{
+        times[each.event], make_chain_link(history, false, each).text, {}, each.event};
+    const bool is_refusal = each.reasons.front().effect == protocol::Effect::refuse &&
+                            history.find_operator(each.event);
+    if (history.event(each.event).abandoned_at > 0) {
+      log.decisions.push_back({line, {}});
+    } else if (!is_refusal || each.reasons.front().message.empty()) {
+      log.decisions.push_back({line, each.reasons.front(), each.reasons.size() > 1});
+    }
   }
-  return story;
+  sim::World world(continuation.system());
+  for (std::size_t position = 1; position <= size; ++position) {
+    world.take(run.actions[position - 1], sim::TraceLevel::none);
+    log_commands(history, {position, times[position]}, log.commands);
+    if (!is_disturbance(position)) continue;
+    const auto* const sentence = find_by(sentences, &cause::Chain::Sentence::event, position);
+    const bool is_recovery = run.actions[position - 1].kind() == sim::ActionKind::recovery;
+    log.faults.push_back({times[position],
+                          sentence      ? make_chain_link(history, false, *sentence).text
+                          : is_recovery ? describe_event(history, position)
+                                        : describe_fault(history, position),
+                          StoryLine::Kind::fault, position});
+    if (is_recovery) log.recoveries.emplace(history.event(position).label.id.actor, position);
+    for (std::size_t node = 0; node < history.node_count(); ++node) {
+      if (history.state(position, node).status != sim::Status::up)
+        log.stopped_nodes.insert(history.name(node));
+    }
+  }
+  for (std::size_t i = 0; i < history.roles().operators.size(); ++i) {
+    const oper::Operator& op = properties::get_operator(world, history.roles().operators[i]);
+    const bool is_evident = op.is_aborted() || (op.is_running() && size < run.actions.size());
+    if (!op.is_done())
+      log.stops[history.scenario().operators[i].name.value] =
+          is_evident ? OperatorStop() : locate_stop(op);
+  }
+  for (const Need& need : finding.needs.value_or(std::vector<Need>())) {
+    if (need.kind != Need::Kind::race && need.kind != Need::Kind::no_times)
+      log.needs.push_back(
+          {times[need.first], describe_need(need), StoryLine::Kind::need, need.first});
+  }
+  if (size < run.actions.size())
+    log.needs.push_back({times[size],
+                         "The same failover then occurs again, which this story leaves out.",
+                         {},
+                         size});
+  if (const auto slot = select_followed_slot(history.scenario(), finding.violation))
+    finding.slot = inspect_slot(history.roles(), world, *slot);
+  tell_story(history.scenario(), std::move(log), finding);
 }
 
 // Describes one counterexample. The Classifier continues a run under the default schedule, which
@@ -114,30 +180,32 @@ class RunDescriber {
   RunDescriber(const CheckTarget& target, std::size_t property)
       : target_(target), classifier_(target), property_(property) {}
 
-  std::optional<Finding> describe(const sim::Run& run) {
+  std::optional<Finding> describe(const sim::Run& run,
+                                  std::optional<std::vector<Need>> needs = {}) {
     const Classification end = classifier_.evaluate(property_, run);
     if (!end.is_violation) return std::nullopt;
     const RunHistory history(target_, classifier_, end);
-    const cause::Chain chain = cause::explain_model_run(history, target_.properties[property_]);
     Finding finding = summarize_outcome(target_, end);
-    finding.headline = make_headline(history, classifier_, target_.properties[property_]);
+    const sim::Property* const property =
+        property_ == kNoProperty ? nullptr : &target_.properties[property_];
+    if (property) finding.headline = make_headline(history, classifier_, *property);
+    const cause::Chain chain = cause::explain_model_run(history, property);
     if (end.severity == sim::Severity::transient && end.recovery && !end.is_dismissed) {
       finding.reason = fmt::format("the violation ends when {}, and nothing is lost",
                                    describe_event(history, *end.recovery));
     }
     finding.line = locate_cause(history, chain);
-    finding.story = make_story(history, chain, classifier_.continuation());
+    finding.needs = std::move(needs);
+    add_story(history, chain, classifier_.continuation(), finding);
     add_causes(chain, target_.dialect, finding);
     finding.chain =
-        map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history)));
-    finding.table = make_run_table(history, finding.chain);
-    for (Finding::Link& link : finding.chain) {
-      const auto has_event = [&](const RunTable::Row& row) {
-        return contains(row.events, link.event);
-      };
-      link.row = find_index(finding.table.rows, /*value=*/true, has_event).value_or(0);
-    }
+        map_to_vector(chain.sentences, std::bind_front(make_chain_link, std::cref(history), true));
     return finding;
+  }
+
+  std::optional<std::vector<Need>> list_needs(const sim::Run& run) {
+    const std::optional<Needed> needed = find_needed(run, /*moves_faults=*/false);
+    return needed ? std::optional(describe_needs(*needed)) : std::nullopt;
   }
 
   // Returns what the counterexample of `result` needs, or nullopt if it is too long to find out.
@@ -245,15 +313,15 @@ class RunDescriber {
                                               const Classification& known) {
     const Classification end = classifier_.evaluate_untimed(property_, variant);
     if (!end.has_same_outcome(known)) return std::nullopt;
-    const bool is_invariant = target_.properties[property_].modality == sim::Modality::always;
+    const bool is_finite = is_invariant(target_, property_);
     const std::size_t size = std::max(variant.actions.size(), end.first_violation);
-    sim::Run run = make_prefix(end.actions, is_invariant ? size : SIZE_MAX);
-    if (!is_invariant && original.cycle_start != SIZE_MAX) {
+    sim::Run run = make_prefix(end.actions, is_finite ? size : SIZE_MAX);
+    if (!is_finite && original.cycle_start != SIZE_MAX) {
       run.cycle_start = run.actions.size();
       append_range(run.actions, std::span(original.actions).subspan(original.cycle_start));
     }
     if (!fits_scenario(target_, {.actions = run.actions})) return std::nullopt;
-    return is_invariant ? run : sim::extract_counterexample(*target_.full_space(), run, property_);
+    return is_finite ? run : sim::extract_counterexample(*target_.full_space(), run, property_);
   }
 
   // Heartbeats are periodic, so it is a race if one has to come between two commands or faults that
@@ -306,75 +374,68 @@ class RunDescriber {
   const std::size_t property_;
 };
 
-// Returns the table of a witness and its continuation.
-RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
-  Classifier classifier(target);
-  Classification continued = classifier.evaluate(property, run);
-  // A witness (a run that reaches a goal) is no violation, so the table must not focus on damage.
-  continued.is_violation = false;
-  continued.damage.reset();
-  continued.outcome = {};
-  return make_run_table(RunHistory(target, classifier, continued), /*causes=*/{});
-}
-
 }  // namespace
 
 void add_causes(const cause::Chain& chain, const std::string& dialect, Finding& finding) {
   finding.mechanism = name_chain(chain);
   finding.entry = identify_finding(chain, dialect);
-  if (finding.entry) finding.workaround = cause::describe_workaround(*finding.entry);
   finding.minority_replicas = list_minority_replicas(chain);
-}
-
-void explain_violations(const CheckTarget& target, const sim::Budget& budget,
-                        SearchResult& result) {
-  const sim::BudgetScope for_all(budget, sim::kGraceSeconds);
-  for (std::size_t i = 0; i < result.violations.size(); ++i) {
-    if (!result.violations[i]) continue;
-    sim::finish_within(budget, [&] {
-      sim::PropertyResult property = result.search.properties[i];
-      RunDescriber describer(find_run_target(target, result, i), i);
-      std::optional<std::vector<Need>> needs;
-      sim::run_within(budget, [&] { needs = describer.reduce_needs(property, budget); });
-      std::optional<Finding> finding = describer.describe(*property.run);
-      if (!finding) return;
-      // Its needless delays would be in these times.
-      for (StoryLine& line : needs ? std::span<StoryLine>() : finding->story) line.time.reset();
-      finding->needs = std::move(needs);
-      result.violations[i] = std::move(finding);
-      result.search.properties[i] = std::move(property);
-    });
-  }
-  if (result.documented) {
-    auto& [property, run] = result.documented_run;
-    sim::finish_within(budget, [&] {
-      const auto finding = summarize_run(find_run_target(target, result, property), property, run);
-      if (finding && finding->kind() == result.documented->kind())
-        result.documented->story = finding->story;
-    });
-  }
-  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  if (!shown || !target.scenario || !is_goal(result.search.properties[*shown])) return;
-  sim::finish_within(budget, [&] {
-    const CheckTarget& start = find_run_target(target, result, *shown);  // has the run's epochs
-    const sim::Run& run = *result.search.properties[*shown].run;
-    result.witness_event = describe_final_collision(start, run);
-    result.witness_table = tabulate_witness(start, *shown, run);
+  finding.has_collision = std::ranges::any_of(chain.sentences, [](const auto& each) {
+    return contains(each.reasons, protocol::Trigger::collision, &protocol::Reason::trigger);
   });
 }
 
-std::optional<std::vector<Need>> find_needs(const CheckTarget& target, std::size_t property,
-                                            sim::PropertyResult result, const sim::Budget& budget) {
+std::optional<Finding> explain_counterexample(const CheckTarget& target, std::size_t property,
+                                              const sim::Budget& budget,
+                                              sim::PropertyResult& result) {
+  RunDescriber describer(target, property);
   std::optional<std::vector<Need>> needs;
-  sim::run_within(budget,
-                  [&] { needs = RunDescriber(target, property).reduce_needs(result, budget); });
-  return needs;
+  sim::run_within(budget, [&] { needs = describer.reduce_needs(result, budget); });
+  std::optional<Finding> finding = describer.describe(*result.run, needs);
+  // Its needless delays would be in these times.
+  for (StoryLine& line : needs || !finding ? std::span<StoryLine>() : finding->story)
+    line.time.reset();
+  return finding;
+}
+
+Finding explain_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  Classifier classifier(target);
+  const Classification plain{.actions = run.actions};
+  const RunHistory history(target, classifier, plain);
+  Finding finding;
+  cause::Chain all;
+  for (const cause::RecordedReason& each : cause::collect_reasons(history, history.size())) {
+    if (each.event == 0 || each.effect == protocol::Effect::send_keys) continue;
+    if (all.sentences.empty() || all.sentences.back().event != each.event ||
+        all.sentences.back().reasons.front().node != each.node)
+      all.sentences.push_back({each.event});
+    all.sentences.back().reasons.push_back(each);
+    if (each.event == history.size() && each.effect == protocol::Effect::new_epoch &&
+        each.trigger == protocol::Trigger::collision)
+      finding.headline = describe_change(each);
+  }
+  add_story(history, all, classifier.continuation(), finding);
+  finding.story.back().text =
+      fmt::format("The run has reached {}.", name_property(target, property));
+  return finding;
+}
+
+std::size_t count_told_events(const Classification& run) {
+  std::set<std::string> promotions;
+  for (const Milestone& each : run.milestones) {
+    const bool repeats =
+        each.kind == Milestone::Kind::promotion && !promotions.insert(each.text).second;
+    if (repeats && each.event > std::max(run.shown_at, run.first_violation)) return each.event - 1;
+  }
+  return run.actions.size();
 }
 
 std::optional<Finding> summarize_run(const CheckTarget& target, std::size_t property,
-                                     const sim::Run& run) {
-  std::optional<Finding> finding = RunDescriber(target, property).describe(run);
-  if (finding) finding->violation.report_as(target.properties[property].name);
+                                     const sim::Run& run, bool has_needs) {
+  RunDescriber describer(target, property);
+  std::optional<Finding> finding = describer.describe(run);
+  if (finding && has_needs) finding = describer.describe(run, describer.list_needs(run));
+  if (finding) finding->violation.report_as(name_property(target, property));
   return finding;
 }
 
@@ -383,7 +444,7 @@ std::string name_mechanism(const CheckTarget& target, std::size_t property, cons
   const Classification outcome = classifier.evaluate(property, run);
   if (!outcome.is_violation) return {};
   const RunHistory history(target, classifier, outcome);
-  return name_chain(cause::explain_model_run(history, target.properties[property]));
+  return name_chain(cause::explain_model_run(history, &target.properties[property]));
 }
 
 }  // namespace slotlab

@@ -9,6 +9,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/batch.h"
+#include "tools/check/answer/searched_run.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/run_summary.h"
 #include "tools/check/fuzz/scenario_generator.h"
@@ -104,28 +105,23 @@ WalkSummary summarize_walks(const CheckTarget& target, const SearchFindings& wal
 // Presents the run as a result of `check`, so that its functions can shrink and explain the run.
 ViolationGroup make_finding(CheckTarget scenario, const ViolatingRun& failure,
                             const FuzzRequest& options) {
-  ViolationGroup finding;
-  CheckTarget& target = finding.target = std::move(scenario);
-  target.has_expectations = false;
-  SearchResult& result = finding.result;
-  result.assumptions = target.assumptions;
-  result.timelines.resize(target.properties.size());
-  for (const sim::Property& property : target.properties) {
-    sim::PropertyResult& verdict = result.search.properties.emplace_back();
-    verdict.name = property.name;
-    verdict.modality = property.modality;
-  }
-  const std::size_t index = failure.property_index;
-  result.selected_property = index;
-  sim::PropertyResult& violated = result.search.properties[index];
-  violated.verdict = sim::Verdict::violated;
-  violated.run = failure.run;
-  violated.found_by = sim::SearchStage::walk;
-  draw_conclusions(target, result);
-  shrink_counterexamples(target, options.budget, result);
-  explain_violations(target, options.budget, result);
-  result.timelines[index] = make_timeline(target.system, *result.search.properties[index].run);
-  return finding;
+  scenario.has_expectations = false;
+  CheckResult result{.searched = std::make_shared<const CheckTarget>(std::move(scenario)),
+                     .told = 0};
+  const sim::Property& property = result.target().properties[failure.property_index];
+  Example example{{},
+                  SearchedRun{result.searched,
+                              failure.property_index,
+                              {.name = property.name,
+                               .modality = property.modality,
+                               .verdict = sim::Verdict::violated,
+                               .run = failure.run,
+                               .explanation = {},
+                               .found_by = sim::SearchStage::walk}}};
+  explain_example(result.target(), options.budget, /*tells=*/true, example);
+  result.endings = {make_ending(std::move(example))};
+  result.decision = decide(result.endings, result.coverage, {});
+  return {std::move(result)};
 }
 
 // Copies all of `summary` except its failures to `result`, and sets the status.
@@ -222,7 +218,7 @@ ViolationGroup make_group_finding(const std::vector<ViolatingRun>& group,
     finding.occurrences[each.scenario_seed] = describe_procedure_kinds(
         generate_scenario(each.scenario_seed, dialect, /*with_fault=*/false));
   }
-  scenario.checks = {scenario.checks[*finding.result.selected_property]};
+  scenario.checks = {scenario.checks[finding.result.told_example()->searched->property]};
   scenario.expects.clear();
   finding.scenario = scenario::to_yaml(scenario);
   return finding;

@@ -1,5 +1,5 @@
 // Randomized testing on the model: runs the guided walks of `check` on generated scenarios.
-// A violation becomes a SearchResult, shrunk and explained as by `check`. Unless a
+// A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
 // time limit or an interrupt stops the search, results do not depend on the number of threads or
 // MPI ranks. See docs/reference/cli.md.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/check/answer/search_result.h"
+#include "tools/check/question/check.h"
 
 namespace slotlab::fuzz {
 
@@ -26,13 +26,12 @@ struct FuzzRequest {
 
 // A violation of at least the severity FuzzRequest::fail_on.
 struct ViolationGroup {
-  CheckTarget target;      // The scenario, with its expected verdicts removed.
-  SearchResult result;     // Has a verdict only for its `selected_property`.
+  CheckResult result;      // It has one ending, and no expected verdicts.
   std::uint64_t seed = 0;  // Pass it as FuzzRequest::seed to find the violation again.
 
-  std::string scenario;  // YAML that checks only this property.
+  std::string scenario = {};  // YAML that checks only this property.
   // Maps the seed of each scenario with such a violation to its operations: "reshard + failover".
-  std::map<std::uint64_t, std::string> occurrences;
+  std::map<std::uint64_t, std::string> occurrences = {};
 };
 
 struct RunStatistics {

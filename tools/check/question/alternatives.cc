@@ -4,7 +4,7 @@
 #include "models/scenario/node_versions.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/input_error.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 #include "tools/cluster/run/random_faults.h"
 
 namespace slotlab {
@@ -28,8 +28,8 @@ std::vector<Candidate> list_candidates(const CheckTarget& target,
   // The steps that these options name are those of one method.
   if (other && !other->between && !other->order && has_atomic_migration(target.dialect)) {
     other->atomic = !other->atomic;
-    add(other->atomic ? Alternative{"atomic migration", "--atomic"}
-                      : Alternative{"the six-step migration", "no --atomic"},
+    add(other->atomic ? Alternative{"atomic migration", "--atomic", "Atomic"}
+                      : Alternative{"the six-step migration", "no --atomic", "6 steps"},
         other, target.dialect);
   }
   const bool has_own_servers =
@@ -114,7 +114,7 @@ std::optional<Alternative> try_documented_steps(const CheckTarget& target,
   if (!documented || has_same_steps(scenario.operators[0].steps, documented->operators[0].steps))
     return std::nullopt;
   const CheckTarget other = make_target(*documented, target.dialect);
-  Alternative alternative{"the documented steps", {}, /*is_documented=*/true};
+  Alternative alternative{"the documented steps", {}, "Documented", /*is_documented=*/true};
   timed::Estimate& sample = alternative.estimate;
   // Without a fault, its runs differ too little to be worth more.
   const bool has_faults = !run::list_fault_rules(scenario).empty();
@@ -137,8 +137,8 @@ std::optional<Alternative> try_documented_steps(const CheckTarget& target,
 bool can_hit_all_slots(const CheckTarget& target, SearchOptions options,
                        const AnalysisContext& context) {
   options.max_delays = kUsualDelays;
-  const CheckAnswer answer = make_answer(target, search_target(target, options, context));
-  const Outcome found = answer.told() ? answer.told()->outcome : Outcome();
+  const CheckResult result = search_target(target, options, context);
+  const Outcome found = result.told ? result.told_finding()->outcome : Outcome();
   return std::ranges::all_of(
       list_slots(scenario::list_moved_slots(*target.scenario)), [&](protocol::Slot slot) {
         return contains_slot(found.unowned_slots, slot) || found.keys_of(slot).is_damaged();
@@ -151,6 +151,15 @@ std::uint64_t count_damage(const timed::Estimate& estimate, OutcomeKind least) {
   return estimate.count([&](const auto& run) {
     return run.failure >= least || run.outcome.kind() >= std::max(least, OutcomeKind::outage);
   });
+}
+
+const Alternative* select_compared(const std::vector<Alternative>& alternatives) {
+  const Alternative* best = nullptr;
+  for (const Alternative& each : alternatives) {
+    if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
+      best = &each;
+  }
+  return best ? best : find_by(alternatives, &Alternative::is_documented, true);
 }
 
 std::vector<Alternative> try_alternatives(const CheckTarget& target, const timed::Estimate& own,

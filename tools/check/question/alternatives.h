@@ -12,6 +12,7 @@ namespace slotlab {
 
 struct Alternative {
   std::string name, option;    // "Valkey 9", "--dialect valkey-9"
+  std::string title = name;    // of its column
   bool is_documented = false;  // It has the steps of the manual, and no option.
   timed::Estimate estimate = {};
   // Whether its 95 % interval of `measure` is wholly lower, or higher, and not just because one
@@ -23,6 +24,9 @@ struct Alternative {
 
 // Counts the runs with at least this outcome. An unfinished one only counts if it fails.
 std::uint64_t count_damage(const timed::Estimate& estimate, OutcomeKind least);
+
+// Returns the safer one with the least damage, or else the documented steps, or null.
+const Alternative* select_compared(const std::vector<Alternative>& alternatives);
 
 // Returns the alternatives to which the question applies. The documented steps get runs until they
 // differ or have as many as `own`, the estimate for `target`. The others share that many. With

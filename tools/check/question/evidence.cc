@@ -45,6 +45,8 @@ std::vector<KeptRun> list_damaged_runs(const Question& question, JobResults resu
           runs.push_back(make_kept_run(results, result, p, found));
       }
     }
+    for (const FoundRun& found : result.search.ends)
+      runs.push_back(make_kept_run(results, result, kNoProperty, found));
   }
   return runs;
 }
@@ -57,7 +59,7 @@ std::vector<KeptRun> list_failing_runs(const Question& question, JobResults resu
 
 }  // namespace
 
-void PropertyEvidence::add_run(const KeptRun& run) {
+void keep_worse_run(const KeptRun& run, std::optional<KeptRun>& kept) {
   if (!kept || run.found->rank() > kept->found->rank()) {
     kept = run;
     return;
@@ -73,6 +75,20 @@ void PropertyEvidence::add_run(const KeptRun& run) {
 
 bool PropertyEvidence::is_proved() const {
   return !kept && exhaustive_verdict && exhaustive_verdict->verdict != sim::Verdict::inconclusive;
+}
+
+std::vector<KeptRun> SearchEvidence::list_kept_runs() const {
+  std::vector<KeptRun> runs;
+  for (const PropertyEvidence& each : properties) {
+    if (each.kept) runs.push_back(*each.kept);
+  }
+  if (worst_end) runs.push_back(*worst_end);
+  return runs;
+}
+
+bool SearchEvidence::is_final() const {
+  return (worst_end ? worst_end->found->is_final() : has_harmless_ends) &&
+         std::ranges::all_of(properties, &PropertyEvidence::is_final);
 }
 
 const JobResult* SearchEvidence::find_latest(Engine engine) const {
@@ -92,6 +108,10 @@ SearchEvidence gather_evidence(JobResults results, const Variant& variant) {
     const bool is_level = is_complete_level(result) && result.job.delays == evidence.levels.size();
     if (is_level) evidence.levels.push_back(&result);
     if (record.counts.complete) evidence.exhaustive = &result;
+    for (const FoundRun& found : record.ends)
+      keep_worse_run(make_kept_run(results, result, kNoProperty, found), evidence.worst_end);
+    evidence.has_harmless_ends |=
+        !result.target->judges_ends || (record.counts.complete && record.has_harmless_ends);
     for (std::size_t p = 0; p < record.properties.size(); ++p) {
       const PropertyFinding& finding = record.properties[p];
       const std::size_t own = result.target->properties.size();
@@ -100,13 +120,14 @@ SearchEvidence gather_evidence(JobResults results, const Variant& variant) {
       if (index == list.size()) list.push_back({finding.name, finding.modality});
       PropertyEvidence& property = list[index];
       for (const FoundRun& found : finding.runs)
-        property.add_run(make_kept_run(results, result, p, found));
+        keep_worse_run(make_kept_run(results, result, p, found), property.kept);
       if (record.counts.complete) property.exhaustive_verdict = finding.verdict;
       if (is_level && finding.verdict) property.bounded_verdict = finding.verdict;
       // The gap of an overflow ends when the job is repeated with longer links.
       if (property.gap.empty() && !record.needs_longer_links) property.gap = finding.gap;
     }
   }
+  evidence.has_harmless_ends &= !evidence.worst_end;
   return evidence;
 }
 
@@ -128,8 +149,7 @@ Failures list_failures(const Question& question, JobResults results) {
                                    end.outcome.damages_slots_or_keys();
     return std::tuple(run.result->job.variant.added_command.empty(), is_outage_of_data,
                       run.found->rank(), run.result->job.has_brief_delays, run.has_exact_delays,
-                      -std::int64_t{run.min_delays},
-                      run.property != find_end_property(*run.result->target),
+                      -std::int64_t{run.min_delays}, run.property != kNoProperty,
                       run.found->result.modality == sim::Modality::always);
   };
   Failures failures;
@@ -181,15 +201,6 @@ JobResults select_relevant_results(JobResults results) {
   return {results.begin(), std::ranges::find_if(results, [](const JobResult& each) {
             return each.job.variant.has_more_masters || each.job.variant.has_refusal;
           })};
-}
-
-const KeptRun& select_failure(const Failures& failures, JobResults results) {
-  SIM_ASSERT(!failures.empty());
-  const KeptRun& worst = failures.rbegin()->second;
-  const OutcomeCounts counts =
-      count_failures(find_estimate(results, worst.result->job.variant.has_more_masters).get());
-  const KeptRun* const usual = find_or_null(failures, find_most_frequent(counts));
-  return usual && !counts.empty() ? *usual : worst;
 }
 
 }  // namespace slotlab

@@ -21,7 +21,7 @@ struct JobResult {
   SearchRecord search = {};
   std::shared_ptr<const timed::Estimate> estimate = {};
   std::optional<ServerResult> server = {};
-  std::optional<SearchResult> replayed = {};  // the runs of the model that `server` refers to
+  std::shared_ptr<const CheckResult> model = {};  // the answer that `server` refers to, or null
 };
 using JobResults = std::span<const JobResult>;
 
@@ -39,6 +39,9 @@ struct KeptRun {
   OutcomeKind kind() const { return found->end->outcome.permanent; }
 };
 
+// Keeps `run` if it is the first, or more severe.
+void keep_worse_run(const KeptRun& run, std::optional<KeptRun>& kept);
+
 struct PropertyEvidence {
   std::string name;
   sim::Modality modality = sim::Modality::always;
@@ -47,7 +50,6 @@ struct PropertyEvidence {
   std::optional<sim::PropertyResult> exhaustive_verdict = {}, bounded_verdict = {};
   std::string gap = {};  // Why even a complete job may have missed a violation, or "".
 
-  void add_run(const KeptRun& run);  // Keeps it if it is the first, or more severe.
   std::optional<sim::Severity> severity() const { return kept ? kept->severity() : std::nullopt; }
   // Whether the exhaustive job has shown that there is no counterexample or witness.
   bool is_proved() const;
@@ -63,7 +65,12 @@ struct SearchEvidence {
   std::vector<const JobResult*> levels;      // The complete ones that omit no run, from 0 upwards.
   const JobResult* exhaustive = nullptr;     // If it is complete.
   std::uint64_t work = 0;
+  std::optional<KeptRun> worst_end = {};  // of the runs whose damage violates no invariant
+  // It is proved that no run has damage in its end, or the target does not ask that.
+  bool has_harmless_ends = false;
 
+  std::vector<KeptRun> list_kept_runs() const;  // of the properties, and last `worst_end`
+  bool is_final() const;                        // No further run can change a verdict.
   bool has_level(std::uint32_t delays) const { return delays < levels.size(); }
   // Returns the latest job with this engine that omits no run, or null.
   const JobResult* find_latest(Engine engine) const;
@@ -90,10 +97,6 @@ OutcomeCounts count_failures(const timed::Estimate* estimate);
 
 // If a timed run fails, omits the last searches, which add masters or a refusal to the question.
 JobResults select_relevant_results(JobResults results);
-
-// Returns the failure to report: that with the most frequent outcome of the failing timed runs, if
-// the search has found one, and otherwise the worst. REQUIRES: `failures` is not empty.
-const KeptRun& select_failure(const Failures& failures, JobResults results);
 
 inline bool has_unowned_slot(const Outcome& outcome) {  // as a part of a failure
   return outcome.permanent >= OutcomeKind::outage && !outcome.unowned_slots.empty();

@@ -8,7 +8,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
 #include "tools/check/counterexample/run_clock.h"
-#include "tools/check/question/summary.h"
+#include "tools/check/question/search_coverage.h"
 #include "tools/check/target/client_probes.h"
 
 namespace slotlab {
@@ -188,10 +188,11 @@ class Planner {
     constexpr std::size_t kMaxNodes = 8;
     const Variant whole{.is_whole = true};
     const SearchEvidence reduced = gather({});
-    const auto lacks_run = [](const PropertyEvidence& each) { return !each.kept; };
+    const bool has_all_runs =
+        reduced.list_kept_runs().size() == reduced.properties.size() + target_.judges_ends;
     if (target_.is_whole() || !reduced.find_latest(Engine::exhaustive) ||
         target_.has_replaced_properties || target_.whole().nodes.size() > kMaxNodes ||
-        is_decided(whole) || std::ranges::none_of(reduced.properties, lacks_run))
+        is_decided(whole) || has_all_runs)
       return std::nullopt;
     if (gather(whole).results.empty() && !make_variant_target(target_, whole).is_whole())
       return std::nullopt;
@@ -286,7 +287,7 @@ class Planner {
     std::optional<SearchJob> job = may_refuse ? search({.has_refusal = true}) : std::nullopt;
     if (!job && may_grow) job = search({.has_more_masters = true});
     if (!job || !gather(job->variant).results.empty()) return job;
-    const SearchResult known = summarize_search(question_, results_).result;
+    const Decision known = summarize_search(question_, results_).decision;
     return known.status == AnalysisStatus::passed && known.answer != Answer::fail ? job
                                                                                   : std::nullopt;
   }
@@ -298,13 +299,12 @@ class Planner {
       return worst.has_exact_delays && worst.result->search.is_complete ? std::nullopt
                                                                         : simplify(worst);
     }
-    const SearchEvidence evidence = gather({});
+    const std::vector<KeptRun> runs = gather({}).list_kept_runs();
     std::optional<sim::Severity> worst;
-    for (const PropertyEvidence& each : evidence.properties)
-      worst = std::max(worst, each.severity());
+    for (const KeptRun& each : runs) worst = std::max(worst, each.severity());
     if (!worst || (has_default_checks(target_) && failures_.empty())) return std::nullopt;
-    for (const PropertyEvidence& each : evidence.properties) {
-      if (auto job = each.severity() == worst ? simplify(*each.kept) : std::nullopt) return job;
+    for (const KeptRun& each : runs) {
+      if (auto job = each.severity() == worst ? simplify(each) : std::nullopt) return job;
     }
     return std::nullopt;
   }
@@ -389,9 +389,7 @@ class Planner {
 
   // Whether no further run of the variant can change the verdict.
   bool is_decided(const Variant& variant) const {
-    const std::vector<PropertyEvidence> known = gather(variant).properties;
-    return has_final_failure() ||
-           (!known.empty() && std::ranges::all_of(known, &PropertyEvidence::is_final));
+    return has_final_failure() || gather(variant).is_final();
   }
 
   // Returns the latest result of the job, whatever its budget of work and its links were, or null.
@@ -462,10 +460,9 @@ class Planner {
     append_range(evidence.properties, evidence.goals);
     job.ignored_properties.clear();
     for (std::size_t p = 0; p < evidence.properties.size(); ++p) {
-      const PropertyEvidence& property = evidence.properties[p];
-      bool is_ignored = property.is_final() && property.name != properties::kNoLastingDamage;
-      if (job.simplified_property) is_ignored = p != job.simplified_property;
-      if (is_ignored) job.ignored_properties.push_back(p);
+      if (job.simplified_property ? p != job.simplified_property
+                                  : evidence.properties[p].is_final())
+        job.ignored_properties.push_back(p);
     }
     return job;
   }
@@ -521,12 +518,12 @@ std::optional<SearchJob> choose_job_on_model(const Question& question, JobResult
   if (auto job = Planner(question, results.subspan(is_timed ? 1 : 0)).choose()) return job;
   const bool is_proof_untried = !is_timed && allows_timed_runs(question) &&
                                 !find_cancellation(results) &&
-                                summarize_search(question, results).result.answer == Answer::pass;
+                                summarize_search(question, results).decision.answer == Answer::pass;
   if (is_proof_untried) return timed;
   timed.variant.has_more_masters = true;
   if (!is_timed || find_cancellation(results) ||
       gather_evidence(results, timed.variant).results.empty() ||
-      !summarize_search(question, results).result.scope.needs_more_masters())
+      !summarize_search(question, results).coverage.scope.needs_more_masters())
     return std::nullopt;
   return timed;
 }

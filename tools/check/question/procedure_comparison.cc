@@ -10,11 +10,10 @@
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
-#include "tools/check/answer/check_answer.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/procedure_difference.h"
-#include "tools/check/question/verdict.h"
+#include "tools/check/question/check.h"
 #include "tools/check/target/client_probes.h"
 #include "tools/check/target/variation.h"
 
@@ -25,16 +24,12 @@ constexpr std::uint64_t kMaxVariantStates = 150'000;  // for each search that a 
 constexpr std::size_t kMaxCorrections = 32;
 
 // Searches the runs of `scenario` with up to `max_delays` delays, in the dialect of `original`.
-SearchResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
-                           std::uint32_t max_delays, SearchOptions options) {
+CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
+                          std::uint32_t max_delays, SearchOptions options) {
   options.max_delays = max_delays;
   options.max_states = std::min(options.max_states.value_or(UINT64_MAX), kMaxVariantStates);
   scenario.expects.clear();  // The expected verdicts are those of the original.
   return search_target(make_target(scenario, original.dialect), options);
-}
-
-void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
-  std::erase_if(scenario.checks, [&](const auto& check) { return check.name() != name; });
 }
 
 // Adds a client that reads the first key of the scenario, and a missing key of the same slot.
@@ -60,10 +55,10 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
 
 // Returns all violations, including those too mild to fail the check. The most severe come first,
 // and among equally mild ones those that a client notices, which the check lists last.
-std::vector<properties::Violation> list_found_violations(const SearchResult& result) {
+std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
-  for (const auto& summary : result.violations) {
-    if (summary) found.push_back(summary->violation);
+  for (const Ending& ending : result.endings) {
+    if (ending.is_failure) found.push_back(ending.finding().violation);
   }
   std::ranges::stable_sort(found, std::greater(), &properties::Violation::severity);
   return found;
@@ -73,10 +68,10 @@ std::vector<properties::Violation> list_found_violations(const SearchResult& res
 std::optional<properties::Violation> find_own_violation(const CheckTarget& target,
                                                         const scenario::Scenario& documented,
                                                         const SearchOptions& options) {
-  const SearchResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
-  const SearchResult other = check_variant(make_fault_free(documented), target, 0, options);
+  const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
+  const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
   // The comparison needs a baseline that passes. All its violations are then in `tolerated`.
-  if (other.status != AnalysisStatus::passed) return {};
+  if (other.decision.status != AnalysisStatus::passed) return {};
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -137,48 +132,41 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
   }
 }
 
-// Whether `documented` violates `property` permanently in the conditions of its counterexample: as
-// many delays, the same clients (`check` may have added one), and faults only if it has any.
-// Returns nullopt if the search is inconclusive.
+// Whether `documented` fails as badly in the conditions of a counterexample: as many delays, the
+// same clients (`check` may have added one), and faults only if it has any. Returns nullopt if the
+// search is inconclusive.
 std::optional<bool> has_same_failure(scenario::Scenario documented, const CheckTarget& target,
-                                     const SearchResult& result, std::size_t property,
-                                     SearchOptions options) {
+                                     const Example& failure, SearchOptions options) {
   options.fail_on = sim::Severity::permanent;
-  const sim::PropertyResult& violated = result.search.properties[property];
-  documented.clients = find_run_target(target, result, property).scenario->clients;
-  if (count_faults(*violated.run) == 0) documented.faults.clear();
-  if (violated.name == properties::kNoLastingDamage) {  // It exists only beside the default ones.
-    documented.checks = scenario::make_default_checks(documented);
-  } else {
-    keep_only_check(violated.name, documented);
-  }
-  const std::uint32_t delays = result.origins.at(property).delays;  // of the counterexample
-  const auto found = check_variant(documented, target, delays, options);
-  const auto* const same =
-      find_by(found.search.properties, &sim::PropertyResult::name, violated.name);
-  if (same != nullptr && same->severity == sim::Severity::permanent) return true;
-  return found.status == AnalysisStatus::passed ? std::optional(false) : std::nullopt;
+  documented.clients = failure.searched->target->scenario->clients;
+  if (failure.finding.faults == 0) documented.faults.clear();
+  documented.checks = scenario::make_default_checks(documented);
+  const CheckResult found = check_variant(documented, target, failure.searched->delays, options);
+  const auto is_as_bad = [&](const Ending& each) {
+    return each.is_failure && each.failure >= failure.finding.kind();
+  };
+  if (std::ranges::any_of(found.endings, is_as_bad)) return true;
+  return found.decision.status == AnalysisStatus::passed ? std::optional(false) : std::nullopt;
 }
 
 // ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError
 // if they do not fit the rest of the scenario.
-ProcedureComparison compare_with_corrected(const CheckTarget& target, const SearchResult& result,
+ProcedureComparison compare_with_corrected(const CheckTarget& target, const Example* failure,
                                            const SearchOptions& options) {
   scenario::Scenario documented = *target.scenario;
   const std::vector<std::string> differences = correct_procedure(documented);
-  const std::optional<std::size_t> property = find_reported_property(result);
   if (differences.empty()) {  // The steps may still have another form than the documented ones.
-    const auto other = property ? use_documented_steps(documented) : std::nullopt;
+    const auto other = failure ? use_documented_steps(documented) : std::nullopt;
     if (!other || has_same_steps(documented.operators[0].steps, other->operators[0].steps))
       return {};
-    return {.shares_failure = has_same_failure(*other, target, result, *property, options)};
+    return {.shares_failure = has_same_failure(*other, target, *failure, options)};
   }
 
   if (const auto cause = options.budget.exhausted()) return {.cancelled_by = cause};
   ProcedureComparison comparison{differences};
-  if (property) {
-    comparison.shares_failure = has_same_failure(documented, target, result, *property, options);
-    const bool is_fault_free = count_faults(*result.search.properties[*property].run) == 0;
+  if (failure) {
+    comparison.shares_failure = has_same_failure(documented, target, *failure, options);
+    const bool is_fault_free = failure->finding.faults == 0;
     // Such a failure already shows what only the user's steps cause.
     if (is_fault_free && comparison.shares_failure != true) return comparison;
   }
@@ -196,11 +184,11 @@ ProcedureComparison compare_with_corrected(const CheckTarget& target, const Sear
 
 }  // namespace
 
-ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
-                                            const SearchOptions& options) {
+ProcedureComparison compare_with_documented(const CheckResult& result) {
+  const CheckTarget& target = result.target();
   if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
   try {
-    return compare_with_corrected(target, result, options);
+    return compare_with_corrected(target, result.find_searched_failure(), result.question.search);
   } catch (const std::invalid_argument&) {
     return {};
   } catch (const InputError&) {

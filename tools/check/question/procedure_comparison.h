@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/check/answer/search_result.h"
+#include "tools/check/question/question.h"
 
 namespace slotlab {
 
@@ -19,7 +19,6 @@ struct ProcedureComparison {
 
 // Compares the only operator's steps with the documented ones. The result is empty unless they
 // differ, and the scenario has the default properties.
-ProcedureComparison compare_with_documented(const CheckTarget& target, const SearchResult& result,
-                                            const SearchOptions& options);
+ProcedureComparison compare_with_documented(const CheckResult& result);
 
 }  // namespace slotlab

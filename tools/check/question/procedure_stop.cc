@@ -137,14 +137,17 @@ bool is_never_done(const SearchEvidence& main) {
 }
 
 std::string describe_procedure_gap(const SearchEvidence& main,
-                                   const std::optional<ProcedureStop>& stop) {
+                                   const std::optional<ProcedureStop>& stop,
+                                   const timed::Estimate* timed) {
   if (main.goals.empty()) return {};
   // If that needs a late message, it is only one more way in which the procedure can stop.
   if (stop && stop->is_endless && !stop->needs_delay)
     return "a run that never ends cannot be judged; limit the step's 'retries'";
   const JobResult& first = *main.results.front();
   if (main.goals[kDoneGoal].kept) {
+    const auto succeeds = [](const timed::OrdinaryRun& run) { return run.has_taken_all_steps; };
     for (const PropertyEvidence& effect : std::span(main.goals).subspan(kFirstEffectGoal)) {
+      if (timed && effect.name.ends_with(kIgnoredError) && timed->count(succeeds) > 0) continue;
       if (!effect.kept) return effect.name;  // "step 2 (...) joins the nodes in no run"
     }
     if (first.search.has_unchecked_effects)

@@ -19,7 +19,9 @@ std::string describe_client_error(const SearchEvidence& main);
 bool is_never_done(const SearchEvidence& main);
 
 // Returns why the absence of a failure does not show that the procedure works, or "".
+// `timed` may be null.
 std::string describe_procedure_gap(const SearchEvidence& main,
-                                   const std::optional<ProcedureStop>& stop);
+                                   const std::optional<ProcedureStop>& stop,
+                                   const timed::Estimate* timed);
 
 }  // namespace slotlab

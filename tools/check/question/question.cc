@@ -35,7 +35,7 @@ Question prepare_question(Question question) {
         {question.is_unreduced, properties::list_goal_operands(question.goal.value_or(""))});
   }
   if (question.goal) set_reachability_goal(*question.goal, target);
-  if (has_default_checks(target)) add_end_property(target);
+  target.judges_ends = has_default_checks(target);
   std::map<std::string, std::string> idle;
   if (target.scenario && !question.goal && target.scenario->expects.empty())
     sim::run_within(question.search.budget, [&] { idle = find_idle_tools(target); });
@@ -69,6 +69,25 @@ Question prepare_question(Question question) {
 std::optional<std::uint32_t> find_requested_delays(const Question& question) {
   if (question.search.max_delays || !question.target->scenario) return question.search.max_delays;
   return question.target->scenario->max_delays;
+}
+
+Expectation make_expectation(const Question& question) {
+  if (!question.target) return {};
+  const CheckTarget& target = *question.target;
+  Expectation expectation{{}, find_expected_outcome(question), target.has_expectations};
+  for (std::size_t i = 0; i < target.space->property_count(); ++i) {
+    ExpectedVerdict& expected = expectation.properties[target.space->property_name(i)];
+    if (target.has_expectations)
+      expected = {target.expected[i], target.expected_severity[i],
+                  !target.expected_dialect.empty()};
+    expected.is_optional =
+        target.is_textbook() && target.space->property_modality(i) == sim::Modality::sometimes;
+  }
+  return expectation;
+}
+
+timed::Backend select_backend(const Question& question) {
+  return question.servers ? question.servers->make_backend() : timed::make_model_backend();
 }
 
 std::optional<OutcomeKind> find_expected_outcome(const Question& question) {

@@ -5,18 +5,24 @@
 #include <optional>
 #include <string>
 
+#include "tools/check/answer/decision.h"
 #include "tools/check/target/variation.h"
 #include "tools/check/timed/estimate.h"
 
 namespace slotlab {
 
+struct CheckResult;
 struct Question;
 struct ServerEvidence;  // see tools/servers/confirm/server_check.h
 
+// What binaries have shown.
 struct ServerResult {
-  CheckAnswer answer;  // It replaces that of the search.
+  // The runs of the model that they have not refuted, and their own runs with random timing.
+  std::vector<Example> examples;
   std::shared_ptr<const ServerEvidence> evidence;
-  bool shows_runs = false;    // The answer is that of the runs with random timing.
+  std::string name;           // "redis 8.8.0"
+  bool shows_runs = false;    // See Coverage::is_server_sample.
+  bool has_doubt = false;     // A replay or those runs have no result.
   bool has_diverged = false;  // The binary leaves a counterexample, so its other runs decide.
 };
 
@@ -30,8 +36,8 @@ class Servers {
   virtual std::string measure_dialect(const sim::Budget& budget) = 0;
   // Whether the file is a trace, or a scenario that only binaries can run.
   virtual bool skips_search(const std::string& path) const = 0;
-  // Replays the counterexamples of the search, and makes runs with random timing.
-  virtual ServerResult confirm(const Question& question, const std::optional<SearchResult>& search,
+  // Replays the counterexamples of `model`, which may be null, and makes runs with random timing.
+  virtual ServerResult confirm(const Question& question, const CheckResult* model,
                                const AnalysisContext& context) const = 0;
   virtual timed::Backend make_backend() const = 0;  // for the timed runs
 };
@@ -53,16 +59,13 @@ struct AlternativeRequest {
 
 // The evidence that a caller wants. It takes time, but does not change the answer or the status.
 struct WantedEvidence {
-  // The causes and needs of a counterexample whose outcome no timed run has, unless the check
-  // passes.
-  bool causes = false;
+  bool causes = false;           // the stories and needs of the search's runs, unless it passes
   bool expected_causes = false;  // also if it passes
-  bool counted_causes = false;   // also if timed runs have its outcome
-  bool known_risks = false;      // that only the search finds, and that are worse than the failures
+  bool joined_runs = false;      // Its runs are shrunk even if they join an ending of timed runs.
+  bool story = false;            // of the told ending, if that has timed runs
+  bool all_stories = false;      // of every ending that has some
+  bool plot = false;             // of those runs
   bool comparison = false;       // of the steps with the documented ones
-  bool example = false;          // see CheckResult, if the answer tells a timed run
-  bool any_example = false;      // also if it does not
-  bool plot = false;             // of the example
   bool recoveries = false;
   std::optional<AlternativeRequest> alternatives = {};  // only on the model
 };
@@ -72,6 +75,7 @@ struct Question {
   std::string file = {};  // Instead of a target: a path for which Servers::skips_search() holds.
   SearchOptions search = {};                 // Its threads, budget and `fail_on` apply to all jobs.
   std::optional<std::string> property = {};  // whose run is reported
+  std::optional<std::string> ending = {};    // whose run is reported; see name_ending()
   std::optional<std::string> goal = {};      // a state to reach; replaces the properties
   // The search has all nodes and, if it can hold them, all moving slots and all keys.
   bool is_unreduced = false;
@@ -103,6 +107,8 @@ Question prepare_question(Question question);
 
 // Returns the bound that the command line or the scenario gives, if any.
 std::optional<std::uint32_t> find_requested_delays(const Question& question);
+Expectation make_expectation(const Question& question);
+timed::Backend select_backend(const Question& question);
 // Returns the outcome that the scenario expects, if the question is that of its default checks.
 std::optional<OutcomeKind> find_expected_outcome(const Question& question);
 

@@ -5,9 +5,11 @@
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
+#include "tools/check/answer/decision.h"
+#include "tools/check/answer/ending_text.h"
+#include "tools/check/counterexample/classifier.h"
 #include "tools/check/counterexample/step_coverage.h"
 #include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/question/verdict.h"
 
 namespace slotlab {
 namespace {
@@ -68,18 +70,18 @@ sim::Trace make_timed_trace(const CheckTarget& target, const timed::RecordedRun&
   add("ending", outcome_name(run.outcome.kind()));
   add("damage", format_damage(run.outcome));
   if (run.violation) {
-    Finding finding = make_timed_finding(run, !trace.property.empty());
+    Finding finding = make_timed_finding(run);
+    finding.is_failure = !trace.property.empty();
     finding.names_outcome = checks_outcome(target);
-    const CheckAnswer answer = make_answer(finding);
     add("answer", answer_name(finding.is_failure ? Answer::fail
                                                  : make_documented_answer(run.outcome.kind())));
     add("outcome",
-        describe_headline(answer) +
-            (answer.names_outcome ? ""
-                                  : fmt::format(" ({})", severity_name(run.violation->severity))));
+        describe_finding(finding) +
+            (finding.names_outcome ? ""
+                                   : fmt::format(" ({})", severity_name(run.violation->severity))));
   } else if (run.unchecked.empty()) {
     const std::string extent = describe_extent(run.outcome, /*fewer_keys=*/false);
-    const std::string stop = run.stop.empty() ? "" : ": the procedure stops " + run.stop;
+    const std::string stop = run.stop.empty() ? "" : ": the procedure stops " + run.stop.text();
     add("outcome",
         fmt::format("{}{}", outcome_name(run.outcome.kind()),
                     extent.empty() ? stop : ", which the checked properties permit: " + extent));
@@ -115,7 +117,7 @@ TimedReplay replay_timed_trace(const sim::Trace& saved, const timed::Backend& ba
   const bool ends_alike = trace.property == saved.property &&
                           (!saved.find_setting("ending") || (agrees("ending") && agrees("damage")));
   if (!difference && !ends_alike) difference = {saved.events.size()};
-  return {std::move(trace), difference};
+  return {std::move(trace), difference, target, run};
 }
 
 }  // namespace slotlab

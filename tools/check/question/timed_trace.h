@@ -19,6 +19,8 @@ std::string find_timed_server(const sim::Trace& trace);
 struct TimedReplay {
   sim::Trace trace;                                // of the run as it is now
   std::optional<sim::TraceDifference> difference;  // in an event, or after the last in the ending
+  CheckTarget target;
+  timed::RecordedRun run;
 };
 // ERRORS: throws InputError if the trace's scenario is invalid, and as the backend does.
 TimedReplay replay_timed_trace(const sim::Trace& saved, const timed::Backend& backend);

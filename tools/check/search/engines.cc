@@ -64,7 +64,7 @@ class DefaultEndJudge final : public sim::EndJudge {
 
   std::optional<sim::EndClass> judge_run(const sim::Run& run) override {
     if (!classifier_) classifier_.emplace(target_);
-    const Classification end = classifier_->evaluate(find_end_property(target_).value(), run);
+    const Classification end = classifier_->evaluate(kNoProperty, run);
     return end.is_violation ? classify_end(end.outcome, end.severity) : std::nullopt;
   }
 
@@ -73,10 +73,10 @@ class DefaultEndJudge final : public sim::EndJudge {
   std::optional<Classifier> classifier_;
 };
 
-// An exhaustive search has no history. So in place of the end property, it checks two that together
-// imply it: no end has damage, whatever has led to it, and no failover occurs that could be undone.
-// The second is the last property of the result.
-CheckTarget replace_end_property(CheckTarget target, std::size_t index) {
+// An exhaustive search has no history for the judge. So it gets two more properties, which together
+// imply that all ends are harmless: none has damage, whatever has led to it, and no failover occurs
+// that could be undone.
+CheckTarget add_end_conditions(CheckTarget target) {
   const auto has_no_damage = [roles = target.roles,
                               checked = target.properties](const sim::SystemView& view) {
     cluster::ModelRun run(*roles, view);
@@ -92,8 +92,10 @@ CheckTarget replace_end_property(CheckTarget target, std::size_t index) {
     });
   };
   std::vector<sim::Property> checked = target.properties;
-  checked[index].modality = sim::Modality::eventually_always;
-  checked[index].holds = sim::ProjectedPredicate{has_no_damage, cluster::encode_judged_state};
+  checked.push_back({"no damage",
+                     sim::Modality::eventually_always,
+                     sim::ProjectedPredicate{has_no_damage, cluster::encode_judged_state},
+                     {}});
   checked.push_back({"no role changes",
                      sim::Modality::always,
                      sim::ProjectedPredicate{keeps_roles, properties::encode_slots_and_keys},
@@ -102,23 +104,19 @@ CheckTarget replace_end_property(CheckTarget target, std::size_t index) {
   return target;
 }
 
-// Undoes replace_end_property() in `result`. The counterexamples of the two become its ends.
-void restore_end_property(const CheckTarget& target, std::size_t index, SearchFindings& result) {
-  const sim::PropertyResult roles = result.search.properties.back();
-  result.search.properties.pop_back();
-  result.gaps.pop_back();
-  sim::PropertyResult& own = result.search.properties[index];
+// Removes those two from `result`. Their counterexamples become its ends.
+void collect_ends(const CheckTarget& target, SearchFindings& result) {
+  std::vector<sim::PropertyResult>& verdicts = result.search.properties;
   DefaultEndJudge judge(target);
-  for (const std::optional<sim::Run>& found : {own.run, roles.run}) {
-    const sim::Run run{.actions = found.value_or(sim::Run()).actions};
-    const auto end = found && fits_scenario(target, run) ? judge.judge_run(run) : std::nullopt;
+  result.has_harmless_ends = true;
+  for (const sim::PropertyResult& each : std::span(verdicts).subspan(target.properties.size())) {
+    result.has_harmless_ends &= each.verdict == sim::Verdict::holds;
+    const sim::Run run{.actions = each.run.value_or(sim::Run()).actions};
+    const auto end = each.run && fits_scenario(target, run) ? judge.judge_run(run) : std::nullopt;
     if (end) result.ends.push_back({*end, run, sim::SearchStage::exhaustive});
   }
-  const bool is_proved = own.verdict == sim::Verdict::holds && roles.verdict == own.verdict;
-  own = {.name = own.name,
-         .modality = sim::Modality::always,
-         .verdict = is_proved ? sim::Verdict::holds : sim::Verdict::inconclusive,
-         .explanation = {}};
+  verdicts.resize(target.properties.size());
+  result.gaps.resize(target.properties.size());
 }
 
 // An operator's phase is the number of steps that it has completed. REQUIRES: a complete search.
@@ -184,9 +182,8 @@ SearchFindings reject_unsound_verdicts(const CheckTarget& target, bool requires_
 }  // namespace
 
 SearchFindings search(const CheckTarget& asked, const ExhaustiveSearch& request) {
-  const std::optional<std::size_t> end = find_end_property(asked);
-  const CheckTarget replaced = end ? replace_end_property(asked, *end) : CheckTarget();
-  const CheckTarget& target = end ? replaced : asked;
+  const CheckTarget extended = asked.judges_ends ? add_end_conditions(asked) : CheckTarget();
+  const CheckTarget& target = asked.judges_ends ? extended : asked;
   SearchFindings result;
   result.search = sim::explore(*target.space, request.options);
   // Puts the omitted messages back into the runs.
@@ -196,19 +193,20 @@ SearchFindings search(const CheckTarget& asked, const ExhaustiveSearch& request)
   }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
-  if (end) restore_end_property(asked, *end, result);
+  if (asked.judges_ends) collect_ends(asked, result);
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
 SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
   sim::BoundedModel model = make_bounded_model(target);
-  if (!request.properties.empty()) model.properties.clear();
-  for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
+  if (request.properties)
+    model.properties =
+        map_to_vector(*request.properties, [&](auto i) { return target.properties[i]; });
   if (contains(model.properties, kLearnLevelGoal, &sim::Property::name)) {
     model.make_classifier = nullptr;  // A classifier computes severities, and this goal has none.
     model.history.reset();
   }
-  if (std::ranges::none_of(model.properties, is_end_property)) model.make_judge = nullptr;
+  if (request.ignores_ends) model.make_judge = nullptr;
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   SearchFindings result;
   result.search = std::move(bounded.search);
@@ -217,10 +215,11 @@ SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
   result.has_overflow = bounded.needs_longer_links;
-  if (const auto end =
-          find_index(model.properties, properties::kNoLastingDamage, &sim::Property::name);
-      end && result.has_overflow)
-    result.gaps[*end] = kOverflowGap;
+  if (model.make_judge && result.has_overflow) {  // The run may have had any damage.
+    for (std::size_t i = 0; i < model.properties.size(); ++i) {
+      if (!is_goal(model.properties[i])) result.gaps[i] = kOverflowGap;
+    }
+  }
   result.coverage = std::move(bounded.coverage);
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
@@ -233,7 +232,7 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   sim::BoundedModel model{target.system,       target.properties,
                           target.roles->nodes, encode_node_feature,
                           make_classifier,     cluster::make_history_model(*target.roles)};
-  if (find_end_property(target))
+  if (target.judges_ends)
     model.make_judge = [&target] { return std::make_unique<DefaultEndJudge>(target); };
   return model;
 }

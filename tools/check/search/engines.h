@@ -22,10 +22,11 @@ inline constexpr const char* kLearnLevelGoal = "goal";
 struct SearchFindings {
   sim::ExploreResult search;  // The verdict and the run of each property, and the state counts.
   std::optional<sim::BoundedSummary> bounded;  // Set if a bounded search has run.
-  std::vector<sim::EndRun> ends;  // The runs with lasting damage, if the end property is searched.
-  sim::WalkStatistics walks;      // The random walks of that search.
-  sim::SearchCoverage coverage;   // The faults and steps that some run has reached.
-  std::string unreached_step;     // "no run completes step 2", or "" if all steps are reached.
+  std::vector<sim::EndRun> ends;   // The runs with lasting damage; see CheckTarget::judges_ends.
+  bool has_harmless_ends = false;  // An exhaustive search has shown that there is none.
+  sim::WalkStatistics walks;       // The random walks of that search.
+  sim::SearchCoverage coverage;    // The faults and steps that some run has reached.
+  std::string unreached_step;      // "no run completes step 2", or "" if all steps are reached.
 
   // Per property, why a violation may have been missed, such as "the search stopped early", or "".
   std::vector<std::string> gaps;
@@ -55,8 +56,9 @@ struct ExhaustiveSearch {
 // default schedule, and then runs guided random walks. REQUIRES: the target is a scenario.
 struct BoundedSearch {
   sim::BoundedOptions options;
-  std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
+  std::optional<std::vector<std::size_t>> properties = {};  // the indices to check; unset: all
   bool requires_coverage = true;
+  bool ignores_ends = false;
 };
 
 // Each returned run has all its messages, even if the search has omitted those without an effect.

@@ -29,7 +29,7 @@ struct SearchJob {
   std::uint32_t max_faults = UINT32_MAX;  // per run
   bool is_sparse = false;                 // see sim::BoundedOptions
   bool has_brief_delays = false;          // No delay outlasts a timer of more than a cron tick.
-  // The job only looks for a simpler run than the known one of the property with this index.
+  // The job only looks for a simpler run than the known one of this property, or of kNoProperty.
   std::optional<std::size_t> simplified_property = {};
 
   // The budget.

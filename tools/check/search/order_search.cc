@@ -70,6 +70,7 @@ class OrderSearch {
         weight_(weigh_transitions(target, job.engine)) {
     record_.orders =
         job.orders ? *job.orders : list_epoch_orders(target, job.engine == Engine::exhaustive);
+    record_.has_harmless_ends = true;  // until an order has not shown it
     add_properties(target);
   }
 
@@ -227,7 +228,12 @@ class OrderSearch {
       options.max_total_work = std::max(work, kMinUsefulWork);
       options.seed = job_.seed + order;
     }
-    return search(ordered, BoundedSearch{options, searched, /*requires_coverage=*/false});
+    return search(ordered,
+                  BoundedSearch{options, searched, /*requires_coverage=*/false, !judges_ends()});
+  }
+
+  bool judges_ends() const {
+    return target_.judges_ends && job_.simplified_property.value_or(kNoProperty) == kNoProperty;
   }
 
   void add_properties(const CheckTarget& target) {
@@ -242,23 +248,20 @@ class OrderSearch {
     return filter_to_vector(indices, [&](std::size_t p) {
       const bool is_final = std::ranges::any_of(record_.properties[p].runs, &FoundRun::is_final);
       return job_.engine == Engine::exhaustive ||
-             (!contains(job_.ignored_properties, p) && (!is_final || p == end_property_));
+             (!contains(job_.ignored_properties, p) && !is_final);
     });
   }
 
   bool has_stop_run() const {
-    const auto runs =
-        record_.properties | std::views::transform(&PropertyFinding::runs) | std::views::join;
     return job_.engine != Engine::exhaustive && job_.stop_at &&
-           std::ranges::any_of(runs,
-                               [&](auto& run) { return run.result.severity >= job_.stop_at; });
+           record_.find_worst_severity() >= job_.stop_at;
   }
 
   bool is_decided() const {
     if (job_.engine == Engine::exhaustive) return false;
     const std::vector<std::size_t> searched = list_searched_properties();
-    return (has_stop_run() && record_.work >= job_.min_work) || searched.empty() ||
-           searched.front() >= target_.properties.size();
+    const bool has_only_goals = searched.empty() || searched.front() >= target_.properties.size();
+    return (has_stop_run() && record_.work >= job_.min_work) || (has_only_goals && !judges_ends());
   }
 
   bool can_lengthen_links() const {
@@ -276,6 +279,7 @@ class OrderSearch {
     if (found.bounded) record_.walks += found.bounded->walks;
     record_.coverage.add(found.coverage);
     record_.ignored_input = found.ignored_input;
+    record_.has_harmless_ends &= found.has_harmless_ends;
     has_overflow_ = has_overflow_ || found.has_overflow;
     std::optional<Classifier> classifier;
     for (std::size_t i = 0; i < searched.size(); ++i) {
@@ -317,12 +321,12 @@ class OrderSearch {
       record_.unconfirmed_property.clear();
     }
     if (!is_better()) return;
-    if (!end_property_) kept.clear();
+    if (!target_.judges_ends) kept.clear();
     kept.push_back(std::move(run));
   }
 
-  // Makes the run a counterexample of each invariant that it violates with this end, or else of the
-  // end property. `found` has its order and its target.
+  // Makes the run a counterexample of each invariant that it violates with this end, or else adds
+  // it to the ends. `found` has its order and its target.
   void add_end(const sim::EndRun& end, FoundRun found, Classifier& classifier) {
     const auto add = [&](std::size_t property) {
       const auto has_class = [&](const Classification& each) {
@@ -331,17 +335,17 @@ class OrderSearch {
       sim::Run run = end.run;
       found.end = classifier.evaluate(property, run);
       const std::size_t depth = found.end->first_violation;
-      if (!has_class(*found.end) || (depth > run.actions.size() && property != end_property_))
+      if (!has_class(*found.end) || (depth > run.actions.size() && property != kNoProperty))
         return false;
       // Such an end concerns only the properties that report it, as for an open slot.
-      if (property == end_property_ && !found.end->violation.excuse.empty() &&
+      if (property == kNoProperty && !found.end->violation.excuse.empty() &&
           found.end->outcome.kind() < OutcomeKind::outage)
         return false;
       const sim::Run prefix = make_prefix(run.actions, depth);
       if (classifier.evaluate_untimed(property, prefix).has_same_outcome(*found.end) &&
           classifier.evaluate(property, prefix).has_same_outcome(*found.end))
         run = prefix;
-      found.result = {.name = target_.properties[property].name,
+      found.result = {.name = name_property(target_, property),
                       .modality = sim::Modality::always,
                       .verdict = sim::Verdict::violated,
                       .explanation = format_with_excuse(*found.end)};
@@ -349,16 +353,16 @@ class OrderSearch {
       std::tie(found.result.run, found.result.severity) = std::tie(run, found.end->severity);
       // Only the invariant itself has a shortest run.
       found.result.found_by = std::max(end.found_by, sim::SearchStage::level);
-      record_.properties[property].runs.push_back(found);
+      (property == kNoProperty ? record_.ends : record_.properties[property].runs).push_back(found);
       return true;
     };
     if (end.end.severity == sim::Severity::permanent)
       record_.unconfirmed_property = properties::kNoLastingDamage;
     bool is_added = false;
-    for (std::size_t p = 0; p < end_property_; ++p) {
-      if (target_.properties[p].modality == sim::Modality::always && add(p)) is_added = true;
+    for (std::size_t p = 0; p < target_.properties.size(); ++p) {
+      if (is_invariant(target_, p) && add(p)) is_added = true;
     }
-    if (!is_added) add(*end_property_);
+    if (!is_added) add(kNoProperty);
     record_.unconfirmed_property.clear();
   }
 
@@ -367,7 +371,6 @@ class OrderSearch {
   const SearchOptions& options_;
   const AnalysisContext& context_;
   const std::uint64_t weight_;
-  const std::optional<std::size_t> end_property_ = find_end_property(target_);
   sim::KnownEnds known_ends_;
   std::optional<ProcedureGoals> goals_;
   bool has_overflow_ = false;
@@ -379,7 +382,7 @@ class OrderSearch {
 
 // Of the documented ends, a check of the default properties reports the worst.
 std::tuple<std::optional<sim::Severity>, OutcomeKind, std::int64_t> FoundRun::rank() const {
-  const bool has_outcome = end && !end->violation.excuse.empty() && find_end_property(*target);
+  const bool has_outcome = end && !end->violation.excuse.empty() && target->judges_ends;
   return {result.severity, has_outcome ? end->outcome.kind() : OutcomeKind::done,
           prefers_fewer_faults ? -std::int64_t{count_faults(*result.run)} : 0};
 }
@@ -388,6 +391,15 @@ std::optional<sim::StopCause> SearchRecord::find_cancellation() const {
   using enum sim::StopCause;
   const std::optional<sim::StopCause> cause = counts.stopped_by;
   return cause == interrupt || cause == time || cause == memory ? cause : std::nullopt;
+}
+
+std::optional<sim::Severity> SearchRecord::find_worst_severity() const {
+  std::optional<sim::Severity> worst;
+  for (const FoundRun& run : ends) worst = std::max(worst, run.result.severity);
+  for (const PropertyFinding& each : properties) {
+    for (const FoundRun& run : each.runs) worst = std::max(worst, run.result.severity);
+  }
+  return worst;
 }
 
 SearchRecord run_search_job(const CheckTarget& target, const SearchJob& job,

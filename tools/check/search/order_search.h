@@ -29,7 +29,7 @@ struct FoundRun {
 struct PropertyFinding {
   std::string name;
   sim::Modality modality = sim::Modality::always;
-  // The worst run. With the end property, one for each class of ends follows it.
+  // The worst run. If ends are judged, one for each class of ends follows it.
   std::vector<FoundRun> runs = {};
   std::optional<sim::PropertyResult> verdict = {};  // of a complete job that has not ignored it
   std::string gap = {};  // Why even a complete job may have missed a violation, or "".
@@ -49,6 +49,8 @@ struct SearchRecord {
 
   // The target's own properties. With the default ones, those of ProcedureGoals follow.
   std::vector<PropertyFinding> properties = {};
+  std::vector<FoundRun> ends = {};     // Their damage violates no invariant.
+  bool has_harmless_ends = false;      // see SearchFindings
   bool has_unchecked_effects = false;  // see ProcedureGoals::is_truncated()
   sim::SearchCoverage coverage = {};
   std::string ignored_input = {};  // see SearchFindings
@@ -57,6 +59,7 @@ struct SearchRecord {
 
   // Returns the interrupt, or the limit on time or memory, that has ended the job.
   std::optional<sim::StopCause> find_cancellation() const;
+  std::optional<sim::Severity> find_worst_severity() const;  // of all its runs
 };
 
 // `target` is the job's variant. Takes the threads and the limits on depth, time and memory from

@@ -14,10 +14,11 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/run.h"
 #include "sim/shrink.h"
-#include "tools/check/answer/check_answer.h"
-#include "tools/check/answer/verdict_text.h"
+#include "tools/check/answer/searched_run.h"
+#include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/counterexample/violation.h"
+#include "tools/check/question/decision_text.h"
+#include "tools/check/question/verdict_text.h"
 
 namespace slotlab::show {
 namespace {
@@ -42,11 +43,12 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
     if (change.empty()) change = properties::describe_membership_change(*target.roles, world);
   }
   std::vector<RunVerdict> verdicts;
-  for (std::size_t i = 0; i < target.properties.size(); ++i) {
-    verdicts.push_back(evaluate_property(target, i, run));
+  for (std::size_t i = 0; i < target.properties.size() + target.judges_ends; ++i) {
+    const std::size_t property = i < target.properties.size() ? i : kNoProperty;
+    verdicts.push_back(evaluate_property(target, property, run));
     if (!verdicts[i].violated) continue;
     // What is permanent is the outcome, which can concern another slot than the first violation.
-    const properties::Violation outcome = select_reported_violation(target, i, run);
+    const properties::Violation outcome = select_reported_violation(target, property, run);
     verdicts[i].severity = outcome.severity;
     if (outcome.severity != sim::Severity::permanent || !has_message(outcome)) continue;
     const std::string text = format_violation(outcome);
@@ -57,39 +59,24 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
           .membership_change = change};
 }
 
-std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
-  for (std::size_t i = search.properties.size(); i-- > 0;) {
-    const sim::PropertyResult& result = search.properties[i];
-    if (is_goal(result) && result.run) return i;
-  }
-  return std::nullopt;
-}
-
 // Returns how certain it is that the property that the user has selected, or else every property,
-// has no counterexample. A `sometimes` property has none, so it `holds` even if it is unreachable.
-sim::Verdict judge_absence_of_violation(const CheckResult& check) {
+// has no counterexample, and a text such as "'slot-has-owner' is not violated". A `sometimes`
+// property has none, so it `holds` even if it is unreachable.
+std::pair<sim::Verdict, std::string> judge_absence_of_violation(const CheckResult& check) {
   using enum sim::Verdict;
-  if (const std::optional<std::size_t> selected = check.search->selected_property) {
-    const sim::Verdict own = check.search->search.properties[*selected].verdict;
-    if (own != bounded) return own == inconclusive ? inconclusive : holds;
-  } else if (check.answer.answer == Answer::fail) {
-    return violated;
+  const std::vector<sim::PropertyResult> verdicts = check.verdicts();
+  const auto* const own =
+      find_by(verdicts, &sim::PropertyResult::name, check.question.property.value_or(""));
+  if (own && own->verdict != bounded && own->verdict != inconclusive) {
+    const std::string label = to_lower(verdict_label(own->modality, own->verdict));
+    return {holds, fmt::format("'{}' is {}", own->name, is_goal(*own) ? label : "not violated")};
   }
-  if (check.answer.status == AnalysisStatus::inconclusive) return inconclusive;
-  return check.answer.answer <= Answer::pass ? holds : bounded;
-}
-
-// Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
-// Otherwise returns the answer of the whole check, which also says how far the search went.
-std::string describe_absence_of_violation(const CheckResult& check, sim::Verdict verdict) {
-  const SearchResult& result = *check.search;
-  if (result.selected_property && verdict == sim::Verdict::holds) {
-    const sim::PropertyResult& property = result.search.properties[*result.selected_property];
-    const std::string label = to_lower(verdict_label(property.modality, property.verdict));
-    return fmt::format("'{}' is {}", property.name, is_goal(property) ? label : "not violated");
-  }
-  const CheckAnswer& brief = check.answer;
-  return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
+  const auto& [answer, status] = std::pair(check.decision.answer, check.decision.status);
+  const std::string text = fmt::format("{}: {}", answer_name(answer), describe_answer(check));
+  if (!own && answer == Answer::fail) return {violated, text};
+  if (status == AnalysisStatus::inconclusive || (own && own->verdict == inconclusive))
+    return {inconclusive, text};
+  return {answer <= Answer::pass ? holds : bounded, text};
 }
 
 // Returns the run without delays in which each fault occurs as soon as it can.
@@ -111,49 +98,40 @@ sim::Run make_run_with_faults(const CheckTarget& target) {
   return run;
 }
 
-// A continuation may retry more often than the scenario allows, so this can omit its end.
-sim::Trace make_fitting_trace(const CheckTarget& target, sim::Run run) {
-  while (!fits_scenario(target, run)) run.actions.resize(run.actions.size() * 15 / 16);
-  return make_trace(target, "replay", make_timeline(target.system, run));
+SelectedRun select_example(const CheckResult& result, const Example& example) {
+  const sim::Trace trace = make_example_trace(result, example).value();
+  if (!example.searched) return {trace};
+  const std::string& name = example.searched->result.name;
+  if (is_goal(example.searched->result)) return {trace, fmt::format("a witness for '{}'", name)};
+  if (!example.finding.is_failure) return {trace, "a run with that damage"};
+  return {trace, fmt::format("a counterexample for '{}'", name), sim::Verdict::violated};
 }
 
 }  // namespace
 
-SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result) {
-  std::optional<std::size_t> index = find_reported_property_or_witness(result);
-  if (!index) index = find_last_witness(result.search);
-  if (!target.obstacle.empty())
-    return {make_trace(target, "replay", make_timeline(target.system, sim::Run())), "no run"};
-  if (!index && result.documented) {
-    const auto& [property, run] = result.documented_run;
-    return {make_fitting_trace(find_run_target(target, result, property), run),
-            "a run with that damage"};
-  }
-  if (!index) {
-    const sim::Run plain = make_run_with_faults(target);
-    return {make_fitting_trace(target, plain), count_faults(plain) > 0
-                                                   ? "a run with the fault, and no delay"
-                                                   : "the run without faults and delays"};
-  }
-  const sim::PropertyResult& property = result.search.properties[*index];
-  const sim::Trace trace = make_trace(target, result, *index);
-  if (!result.violations[*index])
-    return {.trace = trace, .origin = fmt::format("a witness for '{}'", property.name)};
-  return {.trace = trace,
-          .origin = fmt::format("a counterexample for '{}'", property.name),
-          .verdict = sim::Verdict::violated};
+SelectedRun select_harmless_run(const CheckResult& result) {
+  const CheckTarget& target = result.target();
+  const std::vector<Example>& witnesses = result.coverage.witnesses;
+  if (!witnesses.empty())
+    return select_example(result,
+                          result.asked_witness() ? *result.asked_witness() : witnesses.back());
+  if (!target.obstacle.empty()) return {make_fitting_trace(target, {}), "no run"};
+  const sim::Run plain = make_run_with_faults(target);
+  return {make_fitting_trace(target, plain), count_faults(plain) > 0
+                                                 ? "a run with the fault, and no delay"
+                                                 : "the run without faults and delays"};
 }
 
 SelectedRun select_checked_run(const CheckResult& result) {
   SIM_ASSERT(result.target().scenario.has_value());
-  if (result.tells_timed_run() && !find_reported_property(*result.search))
-    return {make_timed_trace(result.target(), result.example.value(), result.estimate->server,
-                             result.question.search.fail_on)};
-  SelectedRun run = select_searched_run(result.target(), *result.search);
-  if (run.verdict == sim::Verdict::violated) return run;
-  run.verdict = judge_absence_of_violation(result);
-  run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
-  return run;
+  const std::optional<std::string>& property = result.question.property;
+  const bool is_asked =
+      result.told && (!property || result.endings[*result.told].violated.contains(*property));
+  SelectedRun run =
+      is_asked ? select_example(result, *result.told_example()) : select_harmless_run(result);
+  if (run.verdict || (is_asked && result.told_example()->timed)) return run;
+  const auto [verdict, text] = judge_absence_of_violation(result);
+  return {run.trace, fmt::format("{} This is {}.", make_sentence(text), run.origin), verdict};
 }
 
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
@@ -182,20 +160,17 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
 std::optional<Finding> summarize_selected_run(const CheckTarget& target, const SelectedRun& run) {
   if (run.trace.property.empty()) return std::nullopt;
   const std::unique_ptr<sim::Space> full = target.full_space();
-  const std::size_t property = find_property_index(*full, run.trace.property, "property");
+  const std::size_t property = find_trace_property(*full, run.trace);
   const sim::Run actions = resolve_trace_actions(*full, run.trace, target.name);
-  if (!is_end_property(target.properties[property]) &&
-      !sim::extract_counterexample(*full, actions, property))
+  if (property != kNoProperty && !sim::extract_counterexample(*full, actions, property))
     return std::nullopt;
-  return summarize_run(target, property, actions);
+  return summarize_run(target, property, actions, /*has_needs=*/true);
 }
 
 sim::Trace extend_trace(const CheckTarget& target, const sim::Trace& trace) {
   const std::unique_ptr<sim::Space> full = target.full_space();
-  const Classification continued =
-      Classifier(target).evaluate(find_property_index(*full, trace.property, "property"),
-                                  resolve_trace_actions(*full, trace, target.name));
-  const sim::Trace longer = make_fitting_trace(target, {.actions = continued.actions});
+  const sim::Trace longer = make_whole_trace(target, find_trace_property(*full, trace),
+                                             resolve_trace_actions(*full, trace, target.name));
   return longer.events.size() > trace.events.size() ? longer : trace;
 }
 

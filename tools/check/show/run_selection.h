@@ -24,14 +24,13 @@ struct SelectedRun {
   std::optional<sim::Verdict> verdict = {};  // of the check, or of a saved liveness violation
 };
 
-// Returns the counterexample or witness that `check` prints, or else the last witness, or else a
-// run with the faults. Only a counterexample has a verdict.
-SelectedRun select_searched_run(const CheckTarget& target, const SearchResult& result);
+// Returns a witness of a `sometimes` property, or else a run with the faults.
+SelectedRun select_harmless_run(const CheckResult& result);
 
 // Returns the run that `slotlab check` reports, which can be a timed run. If it reports none,
 // returns a witness of a `sometimes` property or else a run with the faults; `origin` and
 // `verdict` then have the result of the check. The trace has the run's own config epochs and node
-// IDs. REQUIRES: the question is about a scenario, and wants an example if it has timed runs.
+// IDs. REQUIRES: the question is about a scenario, and wants a story if it has timed runs.
 SelectedRun select_checked_run(const CheckResult& result);
 // Wraps a trace that was read from `path`, and finds the liveness properties that it violates.
 // If the trace violates `property`, the result's trace.property is set to `property`.

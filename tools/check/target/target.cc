@@ -164,17 +164,6 @@ bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& di
   });
 }
 
-bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found) {
-  const bool is_unlisted_release = !target.expected_dialect.empty();
-  const bool expects_violation = target.expected.at(index) == sim::Verdict::violated;
-  return is_unlisted_release && expects_violation && found != sim::Verdict::violated;
-}
-
-bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found) {
-  const bool must_hold = !target.has_expectations || is_expectation_waived(target, index, found);
-  return found == (must_hold ? sim::Verdict::holds : target.expected.at(index));
-}
-
 std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
                                                       const scenario::CheckSpec& check,
                                                       const std::string& dialect) {
@@ -189,20 +178,13 @@ bool has_default_checks(const CheckTarget& target) {
          scenario::has_default_checks(*target.scenario);
 }
 
-void add_end_property(CheckTarget& target) {
-  if (find_end_property(target)) return;
-  const sim::ProjectedPredicate is_true{[](const sim::SystemView&) { return true; },
-                                        [](const sim::Actor&, sim::Encoder&) {}};
-  target.properties.push_back({properties::kNoLastingDamage, sim::Modality::always, is_true, {}});
-  reset_space(target);
+std::string name_property(const CheckTarget& target, std::size_t property) {
+  return property == kNoProperty ? properties::kNoLastingDamage
+                                 : target.space->property_name(property);
 }
 
-bool is_end_property(const sim::Property& property) {
-  return property.name == properties::kNoLastingDamage;
-}
-
-std::optional<std::size_t> find_end_property(const CheckTarget& target) {
-  return find_index(target.properties, properties::kNoLastingDamage, &sim::Property::name);
+bool is_invariant(const CheckTarget& target, std::size_t property) {
+  return property == kNoProperty || target.properties[property].modality == sim::Modality::always;
 }
 
 CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenario& variant,
@@ -212,7 +194,7 @@ CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenar
   target.has_fewer_slots = original.has_fewer_slots;
   target.kept_slots = original.kept_slots;
   target.kept_nodes = original.kept_nodes;
-  if (find_end_property(original)) add_end_property(target);
+  target.judges_ends = original.judges_ends;
   return target;
 }
 

@@ -36,6 +36,8 @@ struct CheckTarget : scenario::CompiledScenario {
   std::string obstacle;  // If not empty, why there is no search; see SlotReduction.
   std::map<std::string, std::string> idle_tools;  // After a check: see find_idle_tools().
   bool has_replaced_properties = false;           // Whether set_properties() has been called.
+  bool judges_ends =
+      false;  // The end of each run is judged, whether or not a property is violated.
   std::vector<scenario::Assumption> assumptions;
 
   // The scenario's `expect` section. The vectors have one element per property.
@@ -71,13 +73,6 @@ const oper::PlanStep* find_command_step(const scenario::Scenario& scenario, cons
 }
 
 bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect);
-// Whether the property at `index` lacks a violation that is expected only of another release. For
-// example, a scenario lists only Redis 7.0, and is checked with 8.0, which has the fix.
-// REQUIRES: the target has expectations.
-bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found);
-// Whether `found` is the expected verdict. If there is none, or it is waived, it must be `holds`.
-bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found);
-
 // Returns what the scenario expects of `check` in `dialect`, or nullopt if it has no expectations.
 // For an unlisted dialect, it uses the closest listed release, or else the first listed dialect.
 // REQUIRES: `check` belongs to the scenario, and `dialect` is known.
@@ -88,12 +83,12 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // Whether the target has the default properties, which fail only on a permanent violation.
 bool has_default_checks(const CheckTarget& target);
 
-// A check of the default properties judges the end of every run. Damage that violates none of them,
-// such as an undone failover, is reported as a violation of one more, the end property. That
-// depends on the history, so its predicate is always true, and a Classifier decides it.
-void add_end_property(CheckTarget& target);  // unless it has it
-bool is_end_property(const sim::Property& property);
-std::optional<std::size_t> find_end_property(const CheckTarget& target);
+// Stands for the index of a property where a run violates none, but has damage in its end, such as
+// an undone failover. A trace has the name `no-lasting-damage` for that.
+inline constexpr std::size_t kNoProperty = SIZE_MAX;
+std::string name_property(const CheckTarget& target, std::size_t property);
+// Whether one state shows the violation, as opposed to a run that never gets somewhere.
+bool is_invariant(const CheckTarget& target, std::size_t property);
 
 // Returns the target for the same question, but with `searched` as the scenario of its search.
 CheckTarget replace_searched_scenario(const CheckTarget& target,

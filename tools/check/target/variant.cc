@@ -15,7 +15,7 @@ CheckTarget resize_cluster(const CheckTarget& asked, const Variant& variant, boo
   if (variant.has_more_masters) scenario = add_shards(std::move(scenario), masters + 2);
   const bool keeps_all = is_unreduced || variant.is_whole;
   CheckTarget target = make_target(scenario, asked.dialect, asked.search, {.keeps_all = keeps_all});
-  if (find_end_property(asked)) add_end_property(target);
+  target.judges_ends = asked.judges_ends;
   if (!keeps_all) prune_bystanders(target);
   return target;
 }
@@ -45,7 +45,7 @@ CheckTarget make_variant_target(const CheckTarget& asked, const Variant& variant
     if (!variant.added_command.empty()) scenario = add_probe(scenario, variant.added_command);
     if (variant.check == Variant::Check::termination) scenario = check_termination(scenario);
     if (link_capacity > 0) scenario.network.max_messages_in_flight = link_capacity;
-    if (variant.check != Variant::Check::asked) target.properties.clear();  // with the end property
+    if (variant.check != Variant::Check::asked) target.judges_ends = false;
     target = replace_searched_scenario(target, scenario);
     if (asked.has_replaced_properties) set_properties(asked.properties, target);
   }

@@ -105,8 +105,10 @@ std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, 
 }
 
 void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& estimate) {
-  if (is_failed_run(run, estimate.scenario, fail_on))
-    run.failure = rate_outcome(run.outcome, *run.violation);
+  if (is_failed_run(run, estimate.scenario, fail_on)) {
+    const bool is_permanent = run.violation->severity == sim::Severity::permanent;
+    run.failure = is_permanent ? run.outcome.permanent : run.outcome.kind();
+  }
   if (!run.unchecked.empty() && estimate.unchecked.empty())
     estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
   const bool is_counted = run.unchecked.empty() && !run.lacks_fault;
@@ -142,19 +144,6 @@ std::uint64_t Estimate::median(Measure measure, std::optional<OutcomeKind> kind)
 std::uint64_t Estimate::max(Measure measure, std::optional<OutcomeKind> kind) const {
   const std::vector<std::uint64_t> values = list(measure, kind);
   return values.empty() ? 0 : values.back();
-}
-
-const OrdinaryRun* Estimate::find_worst(OutcomeKind failure) const {
-  const auto rank = [&](const OrdinaryRun& run) {
-    return std::tuple(run.failure == failure && run.outcome.kind() == failure,
-                      run.failure == failure, run.failure, run.outcome.rank(),
-                      run.get(Measure::longest_wait));
-  };
-  const OrdinaryRun* worst = nullptr;
-  for (const auto* group : {&runs, &other_runs}) {
-    for (const OrdinaryRun& run : *group) worst = !worst || rank(run) > rank(*worst) ? &run : worst;
-  }
-  return worst;
 }
 
 std::string Estimate::describe_usual_stop() const {

@@ -8,9 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "tools/check/answer/check_answer.h"
-#include "tools/check/answer/verdict_text.h"
+#include "tools/check/context.h"
 #include "tools/check/timed/ordinary_run.h"
+
+namespace slotlab {
+using OutcomeCounts = std::map<OutcomeKind, std::uint64_t>;  // of timed runs; none of them is 0
+}
 
 namespace slotlab::timed {
 
@@ -50,8 +53,6 @@ struct Estimate {
   // These return 0 without such runs. Of two middle values, the median is the greater.
   std::uint64_t median(Measure measure, std::optional<OutcomeKind> kind = {}) const;
   std::uint64_t max(Measure measure, std::optional<OutcomeKind> kind = {}) const;
-  // Returns the worst run, if possible of those with this OrdinaryRun::failure, or else null.
-  const OrdinaryRun* find_worst(OutcomeKind failure = OutcomeKind::data_loss) const;
   // Says that the procedure stops in most runs without a fault, as a clause, or returns "".
   std::string describe_usual_stop() const;
   // Returns the mean time per slot of the first operator's steps with these labels, if it is known.

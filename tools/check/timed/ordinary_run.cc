@@ -16,6 +16,7 @@
 #include "sim/time/time_text.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/model_history.h"
+#include "tools/check/explanation/story.h"
 #include "tools/check/timed/recorded_plan.h"
 #include "tools/check/timed/run_story.h"
 #include "tools/cluster/model/simulated_cluster.h"
@@ -203,17 +204,29 @@ struct StartedRun {
   run::Execution execution;
 };
 
-// Describes the first operator that was refused, or else that has not finished, or returns "".
-std::string describe_stop(const StartedRun& run) {
-  std::string first;
+OperatorStop find_operator_stop(const StartedRun& run, std::size_t index) {
+  OperatorStop stop = locate_stop(run.get_operator(index));
+  stop.detail = protocol::replace_addresses(stop.detail, run.context.cluster.endpoints());
+  return stop;
+}
+
+// Returns that of the first operator that was refused, or else that has not finished, if any.
+OperatorStop find_first_stop(const StartedRun& run) {
+  OperatorStop first;
   for (std::size_t i = 0; i < run.context.scenario.operators.size(); ++i) {
-    const oper::Operator& op = run.get_operator(i);
-    const std::string stop =
-        protocol::replace_addresses(slotlab::describe_stop(op), run.context.cluster.endpoints());
-    if (op.is_refused()) return stop;
-    if (first.empty()) first = stop;
+    if (run.get_operator(i).is_refused()) return find_operator_stop(run, i);
+    if (first.empty()) first = find_operator_stop(run, i);
   }
   return first;
+}
+
+SlotState find_slot_state(const cluster::Evidence& end, protocol::Slot slot) {
+  SlotState state{slot};
+  for (const properties::NodeSnapshot& node : end.members.nodes) {
+    if (node.status == sim::Status::up && node.view && node.view->claims(slot))
+      state.owners.push_back(node.name);
+  }
+  return state;
 }
 
 // Operators that wait for no other can meet in any way. The longest starts at once, and each other
@@ -340,7 +353,7 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
     first.execution.finish_work();
     own_run = first.measure_times();
     setup.poll_without_faults = first.find_endless_poll();
-    if (is_one_procedure(setup.scenario)) run.stop_without_faults = describe_stop(first);
+    if (is_one_procedure(setup.scenario)) run.stop_without_faults = find_first_stop(first).text();
     if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
         is_done(first.execution.judge(first.execution.observe_end())))
       run.stop_without_faults.clear();
@@ -386,52 +399,22 @@ OrdinaryRun plan_recorded_run(const TimedScenario& timed, const Pilot& pilot, Se
   return run;
 }
 
-RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
-                     std::uint64_t seed, sim::Draws* draws, bool records, bool has_plot = false) {
-  SeedSetup setup(timed, backend, seed, draws);
-  OrdinaryRun run =
-      draws ? plan_recorded_run(timed, pilot, setup, *draws) : plan_run(timed, pilot, setup);
-  setup.request.records = records;
-  setup.request.ordinary->has_plot = has_plot;
-  StartedRun started(setup, records ? &backend : nullptr);
+RecordedRun add_records(RecordedRun result, StartedRun& started, const RunOutcome& outcome) {
   PlotContext& context = started.context;
-  run::Execution& execution = started.execution;
-  if (timed.changes_topology()) context.census.emplace(context);
-  execution.finish_work();
-  const RunOutcome outcome = execution.judge(execution.observe_end());
-  if (context.census) run.change = context.census->finish();
-  run.change.unmet = context.member_requests.find_unmet(context);
-  for (const PlannedFault& fault : setup.request.ordinary->faults) {
-    const std::string name = scenario::format_fault_name(fault.rule);
-    if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
-    run.faults.push_back(describe_planned_fault(timed.scenario(), fault, outcome));
-  }
-  run.work += started.measure_work();
-  run.fault_count = outcome.fault_count;
-  run.departure = find_departure(timed, started, outcome);
-  run.stop = describe_stop(started);
-  if (const std::optional<EndlessPoll>& poll = setup.poll_without_faults)
-    run.has_awaited_fault = started.get_operator(poll->operator_index).phase() > poll->phase;
-  if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario) &&
-      !is_done(outcome))
-    run.stop_without_faults = run.stop;
-  run.extent = measure_extent(started, outcome);
-  std::vector<sim::Duration> step_times;
-  if (!setup.scenario.operators.empty())
-    step_times = outcome.step_times.at(setup.scenario.operators.front().name.value);
-  if (setup.request.ordinary->faults.empty() && !step_times.empty())
-    run.step_lengths = timed.sum_step_lengths(step_times);
-  RecordedRun result{add_verdict(std::move(run), context, outcome)};
-  if (!records) return result;
+  const run::Execution& execution = started.execution;
   if (result.violation)
     context.trace({sim::EventKind::step, "monitor"},
                   "in the end, " + format_violation(*result.violation));
   result.start = {context.cluster.now().us - context.elapsed().us};
-  std::tie(result.events, result.injections, result.failovers, result.step_times) =
-      std::tie(context.events(), context.injections(), context.failovers(), step_times);
+  std::tie(result.events, result.injections, result.failovers, result.commands) = std::tie(
+      context.events(), context.injections(), context.failovers(), context.operator_commands);
+  for (std::size_t i = 0; i < context.scenario.operators.size(); ++i) {
+    if (!started.get_operator(i).is_done())
+      result.stops[context.scenario.operators[i].name.value] = find_operator_stop(started, i);
+  }
   if (context.observer && result.violation)
     result.reasons = context.observer->make_history(*result.violation);
-  if (has_plot) {
+  if (context.request.ordinary->has_plot) {
     const cluster::KeyTable& keys = context.monitor.history().values.keys;
     result.plot =
         context.make_plot(execution.traffic(), {result.get(Measure::duration)},
@@ -444,6 +427,50 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
         std::ranges::upper_bound(result.events, write->at, {}, &sim::TraceEvent::at), *write);
   for (sim::TraceEvent& event : result.events) event.at->us -= result.start.us;
   return result;
+}
+
+RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
+                     std::uint64_t seed, sim::Draws* draws, bool records, bool has_plot = false) {
+  SeedSetup setup(timed, backend, seed, draws);
+  OrdinaryRun run =
+      draws ? plan_recorded_run(timed, pilot, setup, *draws) : plan_run(timed, pilot, setup);
+  setup.request.records = records;
+  setup.request.ordinary->has_plot = has_plot;
+  StartedRun started(setup, records ? &backend : nullptr);
+  PlotContext& context = started.context;
+  run::Execution& execution = started.execution;
+  if (timed.changes_topology()) context.census.emplace(context);
+  execution.finish_work();
+  const std::optional<cluster::Evidence> end = execution.observe_end();
+  const RunOutcome outcome = execution.judge(end);
+  if (context.census) run.change = context.census->finish();
+  run.change.unmet = context.member_requests.find_unmet(context);
+  for (const PlannedFault& fault : setup.request.ordinary->faults) {
+    const std::string name = scenario::format_fault_name(fault.rule);
+    if (!outcome.achieved.contains({run::Goal::fault_injected, name})) run.lacks_fault = true;
+    run.faults.push_back(describe_planned_fault(timed.scenario(), fault, outcome));
+  }
+  run.work += started.measure_work();
+  run.fault_count = outcome.fault_count;
+  run.departure = find_departure(timed, started, outcome);
+  run.stop = find_first_stop(started);
+  run.has_taken_all_steps = run.stop.empty() && !context.has_failed_command;
+  run.has_interrupted_command = context.has_interrupted_command;
+  if (const std::optional<EndlessPoll>& poll = setup.poll_without_faults)
+    run.has_awaited_fault = started.get_operator(poll->operator_index).phase() > poll->phase;
+  if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario) &&
+      !is_done(outcome))
+    run.stop_without_faults = run.stop.text();
+  run.extent = measure_extent(started, outcome);
+  if (setup.request.ordinary->faults.empty() && !setup.scenario.operators.empty()) {
+    const auto& times = outcome.step_times.at(setup.scenario.operators.front().name.value);
+    if (!times.empty()) run.step_lengths = timed.sum_step_lengths(times);
+  }
+  run = add_verdict(std::move(run), context, outcome);
+  const auto slot =
+      select_followed_slot(timed.with_ranges(), run.violation.value_or(properties::Violation()));
+  if (end && slot) run.slot = find_slot_state(*end, *slot);
+  return records ? add_records({std::move(run)}, started, outcome) : RecordedRun{std::move(run)};
 }
 
 std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario scenario,
@@ -504,7 +531,7 @@ std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backe
     StartedRun run(setup);
     run.execution.finish_work();
     const auto polls = [](const oper::PlanStep& step) { return step.until.has_value(); };
-    if (!describe_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
+    if (!find_first_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
       return {};
     runs.push_back(run.execution.summarize());
     const auto count_steps = [](auto& each) { return each.step_times.begin()->second.size(); };
@@ -534,23 +561,8 @@ RecordedRun explain_timed_run(const TimedScenario& timed, RecordedRun run,
                  cause::explain_slot_damage(history, run.outcome, *run.violation, {slot, slot}));
     append_range(run.chain.sentences, cause::explain_missing_failovers(history, slot));
     run.chain.sentences = cause::select_sentences(run.chain.sentences);
-    run.chain.context = cause::explain_promotions(history, run.chain);
   }
-  for (auto& [event, reasons, weight] : run.chain.sentences) {
-    const sim::Instant time = find_by(history, &cause::RecordedReason::event, event)->time;
-    run.plot.marks.push_back(
-        {std::max(time, run.start) - run.start, "cause", describe_reasons(reasons)});
-  }
-  // The chain follows one key, which stands for all that end in the same way.
-  RecordedRun told = run;
-  if (run.get(Measure::lost_keys) + run.outcome.count(&properties::SlotKeys::unreadable) > 1) {
-    for (cause::Chain::Sentence& sentence : told.chain.sentences) {
-      for (protocol::Reason& reason : sentence.reasons) {
-        if (reason.trigger != protocol::Trigger::command) reason.keys.clear();
-      }
-    }
-  }
-  run.story = tell_timed_run(timed.scenario(), told, history);
+  run.told = tell_timed_run(timed.with_ranges(), run, history);
   return run;
 }
 
@@ -571,6 +583,19 @@ bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
                    std::optional<sim::Severity> fail_on) {
   return run.violation &&
          run.violation->severity >= run::select_fail_on(scenario, run.violation->property, fail_on);
+}
+
+Finding make_timed_finding(const OrdinaryRun& run) {
+  return {.source = Finding::Source::timed_run,
+          .is_failure = run.failure != OutcomeKind::done,
+          .violation = run.violation.value_or(properties::Violation()),
+          .outcome = run.outcome,
+          .headline = run.violation ? describe_end(run.outcome, *run.violation)
+                                    : describe_extent(run.outcome, /*fewer_keys=*/false),
+          .reason = run.violation ? format_with_excuse(*run.violation) : "",
+          .slot = run.slot,
+          .faults = run.fault_count,
+          .seed = run.seed};
 }
 
 OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutcome judged) {
@@ -656,6 +681,24 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
   return result;
 }
 
+// Adds the changes of the nodes to the events, apart from those of unrelated keys.
+static void add_change_events(const cause::ReasonLog& changes, RecordedRun& run) {
+  std::vector<sim::TraceEvent> shown;
+  for (const cause::RecordedReason& each : changes) {
+    const bool is_other_key =
+        !each.keys.empty() && (!run.violation || !contains(each.keys, run.violation->key));
+    const bool is_shown =
+        !is_other_key && each.time >= run.start && each.effect != protocol::Effect::miss_gossip;
+    const std::string text = is_shown ? describe_change(each) : "";
+    const sim::Instant time{each.time.us - run.start.us};
+    if (text.empty() || (!shown.empty() && shown.back().label == text))
+      continue;  // as for each heartbeat
+    shown.push_back({time, {sim::EventKind::step, each.node}, text});
+  }
+  run.events.insert(run.events.end() - (run.violation ? 1 : 0), shown.begin(), shown.end());
+  std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
+}
+
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
                             const OrdinaryRun& known, bool has_plot, const sim::Draws& earlier) {
   constexpr std::size_t kMaxChangesOfOtherKeys = 10'000;
@@ -665,6 +708,7 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   const auto repeat = [&] {
     run = run_seed(timed, backend, pilot, seed, draws.get(), /*records=*/true, has_plot);
     run.draws = draws;
+    run.failure = known.failure;
     if (known.violation && contains(run.named_violations, *known.violation))
       run.violation = known.violation;
   };
@@ -709,22 +753,34 @@ RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const P
   };
   repeat();
   if (run.unchecked.empty()) run.unchecked = nodes->describe_membership_change();
-  std::vector<sim::TraceEvent> shown;
-  for (const cause::RecordedReason& each : changes) {
-    const bool is_other_key =
-        !each.keys.empty() && (!run.violation || !contains(each.keys, run.violation->key));
-    const bool is_shown =
-        !is_other_key && each.time >= run.start && each.effect != protocol::Effect::miss_gossip;
-    const std::string text = is_shown ? describe_change(each) : "";
-    const sim::Instant time{each.time.us - run.start.us};
-    if (text.empty() || (!shown.empty() && shown.back().label == text))
-      continue;  // as for each heartbeat
-    shown.push_back({time, {sim::EventKind::step, each.node}, text});
-  }
-  run.events.insert(run.events.end() - (run.violation ? 1 : 0), shown.begin(), shown.end());
-  std::ranges::stable_sort(run.events, {}, &sim::TraceEvent::at);
+  if (const auto slot =
+          run.slot ? inspect_slot(*nodes->roles(), nodes->world(), run.slot->slot) : std::nullopt)
+    run.slot->holders = slot->holders;
+  add_change_events(changes, run);
   append_range(history, changes);
   return explain_timed_run(timed, std::move(run), history);
+}
+
+void watch_ordinary(const TimedScenario& timed, const RecordedRun& run, const RunWatcher& watch) {
+  std::unique_ptr<cluster::SimulatedCluster> nodes;
+  std::optional<sim::World> initial;
+  bool has_started = false;
+  const auto observe = [&](const sim::World& world, const sim::RunStep& step) {
+    if (!nodes || step.at < run.start) return;
+    if (!std::exchange(has_started, true)) watch(*nodes->roles(), *initial, nullptr, {});
+    watch(*nodes->roles(), world, &step.event, step.at - run.start);
+  };
+  const auto start = [&](const scenario::Scenario& scenario, std::uint64_t seed) -> ClusterSource {
+    return [&, seed](sim::Draws* draws) -> cluster::Cluster& {
+      nodes = start_model_nodes(scenario, seed, draws, observe);
+      initial.emplace(nodes->world());
+      return *nodes;
+    };
+  };
+  sim::Draws draws = *run.draws;
+  for (auto& [name, list] : draws) list.rewind();
+  run_seed(timed, {start}, Pilot(), run.seed, &draws, /*records=*/false);
+  watch(*nodes->roles(), nodes->world(), nullptr, nodes->now() - run.start);
 }
 
 RecordedRun replay_ordinary(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,

@@ -10,12 +10,14 @@
 #include <vector>
 
 #include "models/properties/outcome.h"
+#include "sim/system/world.h"
 #include "sim/trace/trace.h"
 #include "tools/check/counterexample/recovery.h"
 #include "tools/check/timed/run_plot.h"
 #include "tools/check/timed/timed_scenario.h"
 #include "tools/cluster/cause/chain.h"
 #include "tools/cluster/cause/finding.h"
+#include "tools/cluster/cause/operator_command.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::timed {
@@ -75,10 +77,12 @@ struct OrdinaryRun {
   std::string unchecked = {};                    // why the run has no verdict, if so
   sim::Duration window = {};                     // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
-  // Where an operator has stopped, as in "at step 5: ERR ...", and where the procedure does anyway,
-  // with work left.
-  std::string stop = {}, stop_without_faults = {};
-  bool has_awaited_fault = false;  // A fault has ended a poll that is endless without one.
+  OperatorStop stop = {};                // of the first that was refused, or else is unfinished
+  std::string stop_without_faults = {};  // where the procedure stops anyway, with work left
+  bool has_interrupted_command = false;  // see run::RunContext
+  bool has_taken_all_steps = false;      // and none of them has failed
+  std::optional<SlotState> slot = {};    // see select_followed_slot()
+  bool has_awaited_fault = false;        // A fault has ended a poll that is endless without one.
   std::array<std::uint64_t, kMeasureCount> extent = {};  // by Measure
   ClusterChange change = {};
   std::uint64_t work = 0;  // of simulating it, in the events of Cluster::count_events()
@@ -88,12 +92,15 @@ struct OrdinaryRun {
   auto members() {  // for serialization
     return std::tie(seed, outcome, violation, named_violations, faults, fault_count, departure,
                     lacks_fault, unchecked, window, step_lengths, stop, stop_without_faults,
-                    has_awaited_fault, extent, change, work);
+                    has_interrupted_command, has_taken_all_steps, slot, has_awaited_fault, extent,
+                    change, work);
   }
 };
 
 bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
                    std::optional<sim::Severity> fail_on);
+
+Finding make_timed_finding(const OrdinaryRun& run);  // without its causes
 
 // What the runs of a scenario need to know in advance. It does not depend on their seeds.
 struct Pilot {
@@ -123,10 +130,11 @@ struct RecordedRun : OrdinaryRun {
   std::vector<sim::TraceEvent> events = {};
   std::vector<std::pair<sim::Duration, sim::Fault>> injections = {};  // of nodes, and recoveries
   std::vector<RunPlot::Mark> failovers = {};
-  std::vector<sim::Duration> step_times = {};  // when the first operator has begun each step
+  std::vector<OperatorCommand> commands = {};
+  std::map<std::string, OperatorStop> stops = {};  // by operator, if it has not finished
   cause::ReasonLog reasons = {};  // of its ReasonObserver, if it has one and a violation
   cause::Chain chain = {};        // empty if no reason is known
-  std::vector<StoryLine> story = {};
+  Finding told = {};              // with its story
   RunPlot plot = {};
   std::shared_ptr<const sim::Draws> draws = {};  // with its plan; see recorded_plan.h
 };
@@ -134,6 +142,12 @@ struct RecordedRun : OrdinaryRun {
 RecordedRun record_ordinary(const TimedScenario& timed, Backend backend, const Pilot& pilot,
                             const OrdinaryRun& known, bool has_plot = false,
                             const sim::Draws& earlier = {});
+
+// Gets the nodes after each event, and the time since the start of the run.
+using RunWatcher = std::function<void(const properties::ActorRoles&, const sim::World&,
+                                      const sim::World::Event*, sim::Duration)>;
+// Repeats a recorded run of the model. The first and the last call of `watch` have no event.
+void watch_ordinary(const TimedScenario& timed, const RecordedRun& run, const RunWatcher& watch);
 
 // Records a run that takes the `earlier` draws, and from its seed only what they lack. It reports
 // a violation of `property`, if it has several.

@@ -19,7 +19,7 @@ struct RunPlot {
   };
   struct Mark {
     sim::Duration time;
-    std::string kind, text;  // "fault", "failover", "lost-write" or "cause"
+    std::string kind, text;  // "fault", "failover" or "lost-write"
   };
   // A slot moves in milliseconds, and a failover takes many seconds. If the start of the run would
   // be too short to see, the time up to here has finer bins, and needs a scale of its own.

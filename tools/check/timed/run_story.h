@@ -1,4 +1,4 @@
-// Tells a recorded timed run: its faults and the reasons for its damage, each with its time.
+// Collects what the story of a recorded timed run has; see ../explanation/story.h.
 #pragma once
 
 #include "tools/check/timed/ordinary_run.h"
@@ -8,8 +8,8 @@
 namespace slotlab::timed {
 
 // `history` has the reasons of `run.chain`, with times on the cluster's clock. It is empty for
-// binaries, whose story then has the failovers instead. REQUIRES: `run` belongs to `scenario`.
-std::vector<StoryLine> tell_timed_run(const scenario::Scenario& scenario, const RecordedRun& run,
-                                      const cause::ReasonLog& history);
+// a run on binaries that has no violation. REQUIRES: `run` belongs to `scenario`.
+Finding tell_timed_run(const scenario::Scenario& scenario, const RecordedRun& run,
+                       const cause::ReasonLog& history);
 
 }  // namespace slotlab::timed

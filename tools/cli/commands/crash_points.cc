@@ -105,12 +105,7 @@ crash_points::CellOptions make_cell_options(const CrashPointsOptions& options,
   crash_points::CellOptions cells{options.search, options.runs.value_or(timed::kUsualRuns)};
   cells.search.max_delays = delays.value_or(kUsualDelays);
   if (!options.open) return cells;
-  cells.wants = {.causes = true,
-                 .expected_causes = true,
-                 .counted_causes = true,
-                 .example = true,
-                 .any_example = true,
-                 .plot = true};
+  cells.wants = {.causes = true, .expected_causes = true, .all_stories = true, .plot = true};
   cells.on_result = [&pages](std::size_t i, const CheckResult& result) {
     pages.at(i) = serialize_answer(result);
   };

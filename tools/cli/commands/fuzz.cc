@@ -12,10 +12,10 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
-#include "tools/check/answer/check_answer.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/counterexample/violation.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
@@ -150,29 +150,26 @@ std::string summarize_failures(const std::vector<FoundFailure>& failures,
          make_command(groups.begin()->second.seed) + "\n";
 }
 
-// Saves the finding if --out is given, and returns the report of `check` on it.
-ReportedFinding report_fuzz_finding(const FuzzOptions& options,
-                                    const fuzz::ViolationGroup& finding) {
-  const std::size_t property = *finding.result.selected_property;
-  CommandReport check = summarize_check(finding.target, finding.result);
-  ReportedFinding reported = check.findings.front();
-  reported.seed = finding.seed;
-  reported.commands.reproduce = format_fuzz_command(options, finding.seed);
-  reported.details = check.details["properties"][property];
+// Saves the finding if --out is given, adds it to `report`, and returns its text.
+std::string report_fuzz_finding(const FuzzOptions& options, const fuzz::ViolationGroup& finding,
+                                CommandReport& report) {
+  const CheckResult& check = finding.result;
+  const Example& example = *check.told_example();
+  const Finding& run = example.finding;
+  std::string command = format_fuzz_command(options, finding.seed);
   if (options.out) {
-    const std::string stem = save_finding(*options.out, finding.scenario,
-                                          make_trace(finding.target, finding.result, property));
-    reported.commands.reproduce = "slotlab check " + quote_path(stem + ".yaml");
+    const std::string stem =
+        save_finding(*options.out, finding.scenario, *make_example_trace(check, example));
+    command = "slotlab check " + quote_path(stem + ".yaml");
   }
-  reported.text =
-      format_answer_text(word_answer(finding.target, make_answer(finding.target, finding.result))) +
-      format_answer_line("Avoid", finding.result.violations[property]->workaround);
-  reported.text += format_answer_line("Setting", finding.target.title) + "Repeat     " +
-                   reported.commands.reproduce + "\n";
-  reported.details["scenario"] = finding.scenario;
+  Json& json = report.findings.emplace_back(finding_to_json(run, command));
+  json.update(verdict_to_json(check, example.searched->result));
+  json.update({{"seed", finding.seed}, {"scenario", finding.scenario}});
   for (const auto& [seed, operations] : finding.occurrences)
-    reported.details["found_in"].push_back({{"seed", seed}, {"operations", operations}});
-  return reported;
+    json["found_in"].push_back({{"seed", seed}, {"operations", operations}});
+  return format_failed_run(check.target(), run) +
+         format_answer_line("Prevent", cause::describe_workaround(run.entry)) +
+         format_answer_line("Setting", check.target().title) + "Repeat     " + command + "\n";
 }
 
 std::string summarize_search_without_findings(const fuzz::FuzzResult& result) {
@@ -223,22 +220,19 @@ Json fuzz_result_to_json(const fuzz::FuzzResult& result) {
 
 CommandReport run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
   const fuzz::FuzzResult result = compute_fuzz_result(options, context);
-  CommandReport report{.format = "slotlab-fuzz/5",
+  CommandReport report{.format = "slotlab-fuzz/6",
                        .status = result.status,
                        .assumptions = result.assumptions,
                        .details = fuzz_result_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<FoundFailure> failures;
-  std::vector<std::string> checks;  // the JUnit cases
+  std::vector<std::string> checks, texts;  // The checks are the JUnit cases.
   for (const fuzz::ViolationGroup& finding : result.findings) {
-    const ReportedFinding reported = report_fuzz_finding(options, finding);
-    report.findings.push_back(reported);
-    report.text += reported.text + "\n";
-    append_if_absent(checks, reported.property);
-    const std::size_t shown = *finding.result.selected_property;
-    const bool has_fault = count_faults(*finding.result.search.properties[shown].run) > 0;
+    report.text += texts.emplace_back(report_fuzz_finding(options, finding, report)) + "\n";
+    const Finding& example = *finding.result.told_finding();
+    append_if_absent(checks, example.violation.property);
+    const bool has_fault = example.faults > 0;
     const auto seeds = std::views::keys(finding.occurrences);
-    const Finding& example = *finding.result.violations[shown];
     failures.push_back({example.violation,
                         std::max(example.kind(), OutcomeKind::unfinished),
                         example.headline,
@@ -260,7 +254,8 @@ CommandReport run_model_fuzz(const FuzzOptions& options, const AnalysisContext& 
     report.text += "\n" + format_answer_line("Setting", result.title);
   }
   report.text += scope;
-  add_check_cases(report, checks, {.dialect = result.dialect, .summary = summary, .note = scope});
+  add_check_cases(report, checks, texts,
+                  {.dialect = result.dialect, .summary = summary, .note = scope});
   return report;
 }
 
@@ -331,9 +326,7 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   CommandReport report = run(options, progress.make_context());
   progress.clear();
   // A limit can end the shrinking of a run of --against before it has a scenario.
-  const auto has_scenario = [](const ReportedFinding& each) {
-    return !each.commands.reproduce.empty();
-  };
+  const auto has_scenario = [](const Json& each) { return !each.at("reproduce").is_null(); };
   if (options.out && std::ranges::any_of(report.findings, has_scenario))
     report.text +=
         format_answer_line("Saved", "in " + *options.out + ", as scenarios for slotlab check");

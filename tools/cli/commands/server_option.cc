@@ -117,23 +117,22 @@ std::unique_ptr<Servers> load_checked_servers(const ServerCheckOptions& options)
   return make_servers(binaries);
 }
 
-CaseReport compare_case(const Question& question, const ServerCheckOptions& options,
-                        const AnalysisContext& context) {
+CommandReport compare_case(const Question& question, const ServerCheckOptions& options,
+                           const AnalysisContext& context) {
   const run::DamageComparison result =
       compare_question(question, load_compared_servers(options.servers, *options.against), context);
-  const CommandReport report = make_damage_report(
+  CommandReport report = make_damage_report(
       result,
       describe_compared_servers(options.servers, *options.against, question.search.fail_on));
-  CaseReport answer{{.status = to_exit_status(report.status),
-                     .summary = report.details.at("headline").get<std::string>(),
-                     .text = report.status == AnalysisStatus::passed ? "" : report.text,
-                     .note = strip_colours(report.text)},
-                    format_count(result.count_runs(), "run") + " of each build",
-                    report};
-  if (result.worse.empty()) return answer;
-  answer.trace = result.worse.front().example.trace;
-  answer.logs = result.worse.front().example.logs;
-  return answer;
+  report.cases = {{.status = to_exit_status(report.status),
+                   .summary = report.details.at("headline").get<std::string>(),
+                   .text = report.status == AnalysisStatus::passed ? "" : report.text,
+                   .note = strip_colours(report.text),
+                   .statistics = format_count(result.count_runs(), "run") + " of each build"}};
+  if (result.worse.empty()) return report;
+  report.trace = result.worse.front().example.trace;
+  report.logs = result.worse.front().example.logs;
+  return report;
 }
 
 }  // namespace slotlab::cli

@@ -14,6 +14,7 @@
 #include "sim/trace/trace_keywords.h"
 #include "tools/check/counterexample/step_coverage.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/question/timed_trace.h"
 #include "tools/check/saved/trace_file.h"
 #include "tools/check/show/run_selection.h"
 #include "tools/cli/commands/report/trace_report.h"
@@ -60,6 +61,15 @@ void write_result(const ShowOptions& options, const std::string& text) {
   write_file("--out", *options.out, kind, needs_signature ? "# slotlab show\n" + text : text);
 }
 
+// Writes an export, and says which run it has.
+void write_page(const ShowOptions& options, const std::string& page, const std::string& origin) {
+  write_result(options, page);
+  if (options.out && !sim::is_stream(*options.out))
+    write_out(fmt::format("{}: {}", *options.out, origin));
+  if (options.open && !open_in_browser(std::filesystem::absolute(*options.out).string()))
+    write_err(fmt::format("slotlab: cannot start a browser; open {} in one\n", *options.out));
+}
+
 // Describes how the run was chosen, and adds the assumptions if the search found no violation.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
   const bool is_pass = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
@@ -73,7 +83,7 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
   if (const auto summary =
           target.scenario ? show::summarize_selected_run(target, run) : std::nullopt;
       summary && replayed.verdict == sim::Verdict::violated)
-    text = format_answer_text(word_answer(target, make_answer(*summary)));
+    text = format_failed_run(target, *summary);
   text += target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
   if (const std::string kept = describe_reductions(target); !kept.empty())
     text += wrap_text("", kept);
@@ -123,16 +133,12 @@ ExitStatus show_model_run(const CheckTarget& target, show::SelectedRun run,
           ? ExitStatus::inconclusive
           : warn_if_unmodelled(target, replayed);
   if (options.format != "text") {  // An export succeeds even if its run has a violation.
-    write_result(options, options.format == "html"
-                              ? render_page(target, run)
-                              : sim::to_mermaid(target.system, run.trace, target.title));
-    if (options.out && !sim::is_stream(*options.out)) {
-      write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
-    } else if (run.verdict == sim::Verdict::inconclusive) {
+    write_page(options,
+               options.format == "html" ? render_page(target, run)
+                                        : sim::to_mermaid(target.system, run.trace, target.title),
+               describe_origin(target, run));
+    if (run.verdict == sim::Verdict::inconclusive && (!options.out || sim::is_stream(*options.out)))
       write_err(fmt::format("slotlab: {}\n", run.origin));
-    }
-    if (options.open && !open_in_browser(std::filesystem::absolute(*options.out).string()))
-      write_err(fmt::format("slotlab: cannot start a browser; open {} in one\n", *options.out));
     return status;
   }
   write_result(options, options.json ? format_json(shown_run_to_json(target, run, replayed))
@@ -194,16 +200,22 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
   return ExitStatus::success;
 }
 
-// A timed run has every heartbeat and a clock, so the model of the page cannot replay it.
-ExitStatus show_timed_run(const sim::Trace& trace, const ShowOptions& options) {
-  if (options.format != "text") {
+ExitStatus show_timed_run(const CheckTarget& target, const timed::RecordedRun& run,
+                          const sim::Trace& trace, const ShowOptions& options) {
+  if (options.format == "mermaid") {
     throw InputError(
-        fmt::format("show: the run is the timed run with --seed {}, which supports only --format "
-                    "text and --json",
-                    trace.seed.value_or(0)));
+        "show: a timed run has no diagram; to get a run of the search, add --no-frequency to "
+        "slotlab check");
   }
   if (options.trace) write_trace_file(trace, *options.trace);
-  return show_report(make_timed_run_report(trace), options);
+  Finding told = run.told;
+  told.is_failure = !trace.property.empty();
+  const CommandReport report = make_timed_run_report(trace, told);
+  if (options.format == "text") return show_report(report, options);
+  write_page(options, render_timed_page(target, {told, {}, run}, find_timed_server(trace)),
+             fmt::format("the timed run with --seed {}\n", run.seed));
+  return report.status == AnalysisStatus::inconclusive ? ExitStatus::inconclusive
+                                                       : ExitStatus::success;
 }
 
 ExitStatus show_saved_timed_run(const sim::Trace& saved, const ShowOptions& options) {
@@ -214,9 +226,9 @@ ExitStatus show_saved_timed_run(const sim::Trace& saved, const ShowOptions& opti
   if (!server.empty() && options.servers.empty())
     return show_recorded(make_unreplayed_report(saved, describe_missing_server(server)), options);
   const auto servers = server.empty() ? nullptr : load_checked_servers({options.servers});
-  const auto [replayed, difference] =
+  const auto [replayed, difference, target, run] =
       replay_timed_trace(saved, servers ? servers->make_backend() : timed::make_model_backend());
-  if (!difference) return show_timed_run(replayed, options);
+  if (!difference) return show_timed_run(target, run, replayed, options);
   return show_recorded(make_changed_run_report(saved, options.file, *difference), options);
 }
 
@@ -226,16 +238,18 @@ ExitStatus show_seed(const ShowOptions& options) {
   const CheckTarget target = load_target(options.file, dialect, SearchKind::exact);
   const timed::Backend backend = servers ? servers->make_backend() : timed::make_model_backend();
   const auto run = replay_ordinary(timed::TimedScenario(target), backend, *options.seed);
-  return show_timed_run(make_timed_trace(target, run, backend.server, /*fail_on=*/{}), options);
+  return show_timed_run(target, run, make_timed_trace(target, run, backend.server, /*fail_on=*/{}),
+                        options);
 }
 
-show::SelectedRun check_shown_target(CheckTarget target, const ShowOptions& options) {
+CheckResult check_shown_target(CheckTarget target, const ShowOptions& options) {
   Question question{
-      .target = std::move(target), .property = options.property, .wants = {.example = true}};
+      .target = std::move(target), .property = options.property, .wants = {.story = true}};
+  // A diagram has the messages between the nodes, which a timed run does not record.
+  if (options.format == "mermaid") question.timed_runs = TimedRuns::none;
   question.search.threads = default_thread_count();
   question.search.budget.interrupt = &Interrupt::flag();
-  return show::select_checked_run(
-      answer_question(std::move(question), ProgressLine().make_context()));
+  return answer_question(std::move(question), ProgressLine().make_context());
 }
 
 ExitStatus show_scenario_text(const std::string& text, const ShowOptions& options) {
@@ -296,8 +310,10 @@ ExitStatus show_file(const ShowOptions& options) {
   CheckTarget target = load_target(options.file, options.dialect, SearchKind::exact);
   if (target.is_textbook()) reject_textbook(options);
   if (!runs) return show_scenario_text(target.scenario_text, options);
-  const show::SelectedRun run = check_shown_target(std::move(target), options);
-  if (run.trace.driver == sim::kTimedRunDriver) return show_timed_run(run.trace, options);
+  const CheckResult check = check_shown_target(std::move(target), options);
+  const show::SelectedRun run = show::select_checked_run(check);
+  if (run.trace.driver == sim::kTimedRunDriver)
+    return show_timed_run(check.target(), *check.told_example()->timed, run.trace, options);
   return show_model_run(load_trace_target(run.trace, SearchKind::exact), run, options);
 }
 

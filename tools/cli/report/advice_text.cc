@@ -7,9 +7,11 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
+#include "tools/cluster/cause/chain.h"
 #include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::cli {
@@ -34,7 +36,9 @@ RecoveryCounts count_recovered_runs(const Recoveries& recoveries,
     const RecoveredRun& run = both.*tool;
     counts.lost_before += run.before.kind() == OutcomeKind::data_loss;
     counts.damaged_before += run.before.kind() >= OutcomeKind::outage;
-    counts.hidden_before += run.before.count(&properties::SlotKeys::unreadable) > 0;
+    counts.hidden_before += run.before.count(&properties::SlotKeys::unreadable) +
+                                run.before.count(&properties::SlotKeys::unreadable_writes) >
+                            0;
     counts.unknown += !run.has_outcome;
     if (!run.has_outcome) continue;
     ++counts.outcomes[run.kind()];
@@ -86,7 +90,7 @@ std::string name_tried_runs(const Recoveries& recoveries, std::uint64_t count) {
   if (total == 1) return "the one run that it was tried on";
   if (total == 2 && count == 2) return "both runs that it was tried on";
   return fmt::format(
-      "{} {} runs that it was tried on",
+      "{} {} interrupted runs that it was tried on",
       count == total ? "all" : (count == 0 ? "none" : format_number(count)) + " of the", total);
 }
 
@@ -138,8 +142,7 @@ std::string describe_recoveries(const Recoveries& recoveries) {
 }
 
 std::string describe_repair(const CheckResult& check) {
-  const CheckAnswer& answer = check.answer;
-  const Finding* const told = answer.told();
+  const Finding* const told = check.told_finding();
   std::vector<std::string> parts;
   if (told && !told->minority_replicas.empty()) {
     parts.push_back(fmt::format(
@@ -156,15 +159,17 @@ std::string describe_repair(const CheckResult& check) {
   if (recoveries.stopped_by)
     parts.push_back(fmt::format("The repairs were not all tried ({}).",
                                 format_stop_cause(*recoveries.stopped_by)));
-  if (!told && recoveries.runs.empty() && answer.stop && answer.stop->open_slot &&
-      answer.status == AnalysisStatus::passed)
+  if (!told && recoveries.runs.empty() && check.coverage.stop && check.coverage.stop->open_slot &&
+      check.decision.status == AnalysisStatus::passed)
     parts.push_back(fmt::format("If it stops with a slot open, see {}.", kResumeGuide));
   std::erase(parts, "");
-  if (parts.empty() && told && answer.names_outcome && told->outcome.needs_recovery())
+  if (parts.empty() && told && check.names_outcome() && told->outcome.needs_recovery())
     parts.push_back(fmt::format("No repair was tried on this run; see {}.", kResumeGuide));
-  if (told && answer.names_outcome && told->worst_kind() == OutcomeKind::data_loss) {
+  if (told && !told->outcome.needs_recovery() && !parts.empty() && !recoveries.runs.empty() &&
+      recoveries.first_seed)
+    parts.front().insert(0, "In other runs, the move stops halfway. ");
+  if (told && check.names_outcome() && told->worst_kind() == OutcomeKind::data_loss) {
     if (!told->outcome.needs_recovery()) {
-      if (!parts.empty()) parts.front().insert(0, "Other runs need a repair. ");
       parts.insert(parts.begin(),
                    "The cluster is up in the end, but what was lost has to come from a backup.");
     } else if (std::ranges::none_of(recoveries.runs, helps) && told->outcome.lost_slots.empty()) {
@@ -187,34 +192,22 @@ std::string compare_counts(const Alternative& other, const timed::Estimate& own)
                      count(other.estimate), count(own));
 }
 
-std::string describe_documented_steps(const CheckResult& check) {
-  const Alternative* const other = find_by(check.alternatives, &Alternative::is_documented, true);
-  if (other == nullptr || other->estimate.is_stopped || other->is_safer) return {};
-  // Timed runs that lack the failure say nothing about it.
-  const auto is_uncounted = [](const Finding& each) { return each.is_failure && each.runs == 0; };
-  const bool has_rare_failure = std::ranges::any_of(check.answer.findings, is_uncounted);
-  if (has_rare_failure && check.answer.failed_runs.empty() && !other->is_riskier) return {};
-  const std::string counts = compare_counts(*other, *check.estimate);
-  if (other->is_riskier && has_rare_failure)
-    return "The documented steps have " + counts +
-           " here. That leaves out what only the search finds.";
-  if (other->is_riskier)
-    return "These steps are safer than the documented ones, which have " + counts + " here.";
-  return fmt::format("No difference was measured: the documented steps have {} here.{}", counts,
-                     check.estimate->window().us == 0 ? "" : " More --runs can show a small one.");
-}
-
 std::string describe_differences(const CheckResult& check) {
   const std::vector<std::string>& differences = check.comparison.differences;
-  return differences.empty() ? "" : " In yours, " + join_with_and(differences) + ".";
+  const bool has_other_cause = check.told && check.told_finding()->has_ignored_error;
+  return differences.empty() || has_other_cause ? ""
+                                                : " In yours, " + join_with_and(differences) + ".";
 }
 
 std::string describe_safer_choice(const CheckResult& check, const Alternative& best) {
   using timed::Measure;
   const std::string counts = compare_counts(best, *check.estimate);
   if (best.is_documented) {
-    return fmt::format("Use the documented steps, which have {} here.{}", counts,
-                       describe_differences(check));
+    const bool has_worse = check.told && check.told_finding()->worst_kind() > best.measure &&
+                           best.measure < OutcomeKind::outage;
+    return fmt::format("Use the documented steps, which have {} here.{}{}", counts,
+                       describe_differences(check),
+                       has_worse ? " They may still have the damage of this story." : "");
   }
   const std::uint64_t milder = count_damage(best.estimate, OutcomeKind::unfinished) -
                                count_damage(best.estimate, best.measure);
@@ -239,68 +232,100 @@ bool has_only_failovers(const CheckTarget& target) {
          !scenario::list_moved_slots(*target.scenario).empty();
 }
 
-// Returns "" unless the reported run loses a key because a node restarts from its snapshot.
-std::string describe_missing_snapshot(const CheckResult& check) {
-  const Finding* const told = check.answer.told();
-  const bool is_unsaved =
-      told && told->violation.excuse.kind == properties::Excuse::Kind::volatile_write;
-  if (!is_unsaved || check.target().whole().servers.persistence != scenario::Persistence::snapshot)
-    return {};
-  return fmt::format(
-      "Send SAVE to {} once the keys are there, or BGSAVE and wait until INFO says "
-      "rdb_bgsave_in_progress:0. Only an "
-      "append-only "
-      "file also protects them until then; for that, use --persistence aof.",
-      told->violation.excuse.holder);
+bool starts_with_equal_epochs(const scenario::Scenario& scenario) {
+  std::set<protocol::Epoch> epochs;
+  return std::ranges::any_of(scenario.nodes, [&](const scenario::NodeSpec& node) {
+    return !node.replica_of && node.epoch && !epochs.insert(node.epoch->value).second;
+  });
 }
 
-std::string describe_avoidance(const CheckResult& check) {
-  std::vector<std::string> lines, equal;
-  const Alternative* best = nullptr;
+// Returns what removes a cause of the told run, and what keeps unsaved keys in any run.
+std::vector<std::string> list_remedies(const CheckResult& check) {
+  const Finding& told = *check.told_finding();
+  const scenario::Scenario& scenario = check.target().whole();
+  std::vector<std::string> remedies;
+  const Ending* const unsaved =
+      find_by(check.endings, &Ending::excuse, properties::Excuse::Kind::volatile_write);
+  const bool has_unsaved =
+      unsaved && scenario.servers.persistence == scenario::Persistence::snapshot;
+  const auto saves = [](const oper::PlanCommand& command) {
+    return to_upper(command.args.front().text).ends_with("SAVE");
+  };
+  if (has_unsaved && find_command_step(scenario, saves)) {
+    remedies.emplace_back(
+        "A snapshot protects the keys only once it is written. An append-only file does so at "
+        "once; for that, use --persistence aof.");
+  } else if (has_unsaved) {
+    remedies.push_back(
+        fmt::format("Send SAVE to {} once the keys are there, or BGSAVE and wait until INFO says "
+                    "rdb_bgsave_in_progress:0. Only an append-only file also protects them until "
+                    "then; for that, use --persistence aof.",
+                    unsaved->finding().violation.excuse.holder));
+  }
+  if (told.has_collision && starts_with_equal_epochs(scenario))
+    remedies.emplace_back(
+        "Before step 1, wait until CLUSTER NODES shows different config epochs for all masters.");
+  if (told.has_replaced_blocked_node)
+    remedies.emplace_back(
+        "Give MIGRATE a timeout well below cluster-node-timeout, so that the source is not "
+        "replaced while it waits.");
+  if (told.has_ignored_error)
+    remedies.emplace_back("Stop at a step that is refused, and do not send the later ones.");
+  remedies.push_back(cause::describe_workaround(told.entry));
+  const auto is_fault_free = [](const Example& each) { return each.finding.faults == 0; };
+  if (has_only_failovers(check.target()) &&
+      std::ranges::none_of(check.endings[*check.told].examples, is_fault_free))
+    remedies.emplace_back("Do not start a manual failover while slots move.");
+  return remedies;
+}
+
+std::string describe_prevention(const CheckResult& check) {
+  const bool has_damage = check.told && (check.told_finding()->has_violation() ||
+                                         check.told_finding()->worst_kind() >= OutcomeKind::outage);
+  std::vector<std::string> lines =
+      has_damage && check.target().scenario ? list_remedies(check) : std::vector<std::string>();
   for (const Alternative& each : check.alternatives) {
-    if (each.is_safer && (!best || each.estimate.count_damaged() < best->estimate.count_damaged()))
-      best = &each;
-    if (each.estimate.is_stopped) {
-      lines.push_back(fmt::format("The comparison with {} is incomplete: {}.", each.name,
-                                  each.estimate.unchecked));
-    } else if (!each.is_documented && !each.is_riskier && !each.estimate.runs.empty() &&
-               count_damage(each.estimate, OutcomeKind::data_loss) > 0 &&
-               count_damage(*check.estimate, OutcomeKind::data_loss) == 0) {
-      lines.push_back(
-          fmt::format("Do not switch to {}, which loses data in {}.", each.name,
-                      format_share_of_runs(count_damage(each.estimate, OutcomeKind::data_loss),
-                                           each.estimate.runs.size())));
-    } else if (!each.is_documented && !each.is_riskier && !each.estimate.runs.empty()) {
-      equal.push_back(each.name);
+    const std::uint64_t losses = count_damage(each.estimate, OutcomeKind::data_loss);
+    if (!each.is_documented && !each.is_riskier && !each.estimate.is_stopped && losses > 0 &&
+        count_damage(*check.estimate, OutcomeKind::data_loss) == 0) {
+      lines.push_back(fmt::format("Do not switch to {}, which loses data in {}.", each.name,
+                                  format_share_of_runs(losses, each.estimate.runs.size())));
     }
   }
-  const Finding* const told = check.answer.told();
-  if (best) lines.insert(lines.begin(), describe_safer_choice(check, *best));
-  if (!(best && best->is_documented)) {
-    if (check.comparison.shares_failure == false && told && told->property) {
-      lines.insert(lines.begin(),
-                   "Use the documented steps, with which the search finds no such run." +
-                       describe_differences(check));
-    } else if (!check.comparison.effect.empty()) {
-      lines.insert(lines.begin(), "Use the documented steps, in their order.");
-    }
+  if (const Alternative* const best = select_compared(check.alternatives); best && best->is_safer) {
+    lines.push_back(describe_safer_choice(check, *best));
+    if (best->is_documented) return join_answer_parts(lines);
   }
-  if (const std::string save = describe_missing_snapshot(check); !save.empty())
-    lines.insert(lines.begin(), save);
-  if (told && !told->workaround.empty()) lines.push_back(told->workaround);
-  if (told && told->faults > 0 && !told->occurs_without_fault && has_only_failovers(check.target()))
-    lines.emplace_back("Do not start a manual failover while slots move.");
-  if (!best && !equal.empty())
-    lines.push_back("No gain was measured with " + join_with_or(equal) + ".");
+  if (check.comparison.shares_failure == false && check.told && check.told_example()->searched) {
+    lines.push_back("Use the documented steps, with which the search finds no such run." +
+                    describe_differences(check));
+  } else if (!check.comparison.effect.empty()) {
+    lines.emplace_back("Use the documented steps, in their order.");
+  }
   return join_answer_parts(lines);
 }
 
 }  // namespace
 
 std::vector<LabelledLine> list_advice(const CheckResult& check) {
-  return {{"Compared", describe_documented_steps(check)},
-          {"Repair", describe_repair(check)},
-          {"Avoid", describe_avoidance(check)}};
+  return {{"Repair", describe_repair(check)}, {"Prevent", describe_prevention(check)}};
+}
+
+std::string describe_compared_runs(const CheckResult& check) {
+  std::vector<std::string> lines;
+  for (const Alternative& each : check.alternatives) {
+    if (each.estimate.is_stopped) {
+      lines.push_back(fmt::format("The comparison with {} is incomplete: {}.", each.name,
+                                  each.estimate.unchecked));
+    } else if (&each == select_compared(check.alternatives)) {
+      lines.push_back(fmt::format("\"{}\" has {} with {}, and no search.{}", each.title,
+                                  format_count(each.estimate.runs.size(), "run"), each.name,
+                                  each.is_riskier ? " Yours have less damage."
+                                  : each.is_safer ? ""
+                                                  : " Any difference may be chance."));
+    }
+  }
+  return join_answer_parts(lines);
 }
 
 std::string describe_alternative(const Alternative& alternative) {

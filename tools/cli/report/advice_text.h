@@ -7,9 +7,11 @@
 
 namespace slotlab::cli {
 
-// Returns the lines "Compared", "Repair" and "Avoid". One that does not apply has no text.
+// Returns the lines "Repair" and "Prevent". One that does not apply has no text.
 std::vector<LabelledLine> list_advice(const CheckResult& check);
 
+// Says what the further columns of the table are, or returns "".
+std::string describe_compared_runs(const CheckResult& check);
 std::string describe_alternative(const Alternative& alternative);  // with all its outcomes
 
 // Returns the commands of both recoveries after the first run, for --verbose.

@@ -13,12 +13,12 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
-#include "tools/check/answer/need_text.h"
-#include "tools/check/answer/search_result.h"
-#include "tools/check/answer/verdict_text.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/violation.h"
+#include "tools/check/explanation/need_text.h"
+#include "tools/check/question/verdict_text.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
@@ -35,7 +35,7 @@ std::string format_remaining_states(const sim::ExploreResult& result) {
                      format_count(*result.estimated_states_left, "state"));
 }
 
-std::string format_search_counts(const SearchResult& result) {
+std::string format_search_counts(const Coverage& result) {
   const sim::ExploreResult& search = result.search;
   std::vector<std::string> parts = {format_count(search.states, "state"),
                                     format_count(search.transitions, "transition"),
@@ -80,14 +80,21 @@ std::string format_target_settings(const CheckTarget& target) {
   return parts.empty() ? "" : wrap_list("Settings:   ", parts);
 }
 
-// Formats every event of the reported run, and the outcome and delays of a violation. Returns an
-// empty string if there is no such run. REQUIRES: explain_violations() has completed `result`.
-std::string format_run_section(const SearchResult& result) {
-  const std::string events = format_counterexample(result);
-  const auto reported = find_reported_property(result);
-  if (!reported || !result.violations[*reported]) return events;
-  const Finding& violation = *result.violations[*reported];
-  const sim::Severity severity = *result.search.properties[*reported].severity;
+// Returns the run of the search that --verbose has, or null.
+const Example* select_detailed_run(const CheckResult& check) {
+  if (check.question.property) return check.find_run(*check.question.property);
+  if (check.told && check.told_example()->searched) return check.told_example();
+  return check.asked_witness() ? check.asked_witness() : check.find_searched_failure();
+}
+
+// Formats every event of that run, and the outcome and delays of a violation.
+std::string format_run_section(const CheckResult& check) {
+  const Example* const example = select_detailed_run(check);
+  if (example == nullptr) return {};
+  const std::string events = format_counterexample(*example);
+  if (!example->searched->result.severity) return events;
+  const Finding& violation = example->finding;
+  const sim::Severity severity = *example->searched->result.severity;
   std::vector<std::string> needs;
   for (const Need& need : violation.needs.value_or(std::vector<Need>()))
     needs.push_back((need.since.empty() ? "" : "From when " + need.since + ": ") +
@@ -100,7 +107,7 @@ std::string format_run_section(const SearchResult& result) {
 }
 
 // Formats the size of the search, its bounds, the model's settings and the resources used.
-std::string format_search_section(const CheckTarget& target, const SearchResult& result) {
+std::string format_search_section(const CheckTarget& target, const Coverage& result) {
   return format_search_counts(result) + format_search_bounds(result.search) +
          format_target_settings(target) + format_search_cost(result.search);
 }
@@ -125,11 +132,9 @@ std::vector<std::string> list_modified_rules(
 
 // Says how many delays (deviations from the default schedule) the run of a property needs, and with
 // which order of config epochs and node IDs it starts.
-std::string format_run_origin(const SearchResult& result, std::size_t property) {
-  if (result.origins.empty()) return {};
-  const RunOrigin& origin = result.origins[property];
+std::string format_run_origin(const SearchedRun& origin) {
   std::string needs;
-  const bool is_violation = result.violations[property].has_value();
+  const bool is_violation = !is_goal(origin.result);
   if (is_violation && origin.delays > 0) {
     needs = fmt::format("{}{}. {}", origin.has_exact_delays ? "" : "at least ",
                         format_count(origin.delays, "delay"), explain_delay_bound(origin.delays));
@@ -139,35 +144,19 @@ std::string format_run_origin(const SearchResult& result, std::size_t property) 
   return format_answer_line("Found with", needs) + format_answer_line("Start", origin.order_text);
 }
 
-// Lists the results that the default report lacks. An outcome that several properties share is said
-// once.
-std::string list_other_results(const CheckTarget& target, const SearchResult& result) {
-  std::set<std::string> said;
-  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  if (shown && result.violations[*shown]) said.insert(result.violations[*shown]->headline);
+// Lists the violations that are too mild to be an ending. Beside a failure, they need no mention.
+std::string list_mild_violations(const CheckResult& check) {
   std::vector<std::string> lines;
-  const auto add = [&](const std::string& outcome, const std::string& detail) {
-    if (said.insert(outcome).second) lines.push_back(fmt::format("{} ({})", outcome, detail));
-  };
-  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    const sim::PropertyResult& property = result.search.properties[i];
-    if (const auto& violation = result.violations[i]; violation && has_default_checks(target))
-      add(violation->headline, property.name + ", " + severity_name(*property.severity));
-    if (!target.has_expectations || property.verdict == sim::Verdict::inconclusive) continue;
-    // The scenario expects a violation in another release, and this release does not have it.
-    if (is_expectation_waived(target, i, property.verdict))
-      add(property.name + " is not violated", "unlike in " + target.expected_dialect);
-  }
-  // Violations that are too mild to fail the check deserve no mention next to one that does.
-  for (const properties::Violation& mild : result.tolerated) {
-    if (result.verdict != sim::Verdict::violated && !mild.is_documented_damage())
-      add(format_headline(mild), severity_name(mild.severity));
+  for (const properties::Violation& mild : check.tolerated) {
+    if (!has_failure(check.endings) && !mild.is_documented_damage())
+      append_if_absent(lines,
+                       fmt::format("{} ({})", format_headline(mild), severity_name(mild.severity)));
   }
   return join_answer_parts(lines);
 }
 
 // Returns the limits on faults, such as "1 crash of B". That on elections is an assumption.
-std::vector<std::string> list_fault_bounds(const SearchResult& result) {
+std::vector<std::string> list_fault_bounds(const Coverage& result) {
   std::vector<std::string> faults;
   for (const sim::Bound& bound : result.search.bounds) {
     const bool limits_elections = bound.budget.name == scenario::kElectionBudgetName;
@@ -220,17 +209,19 @@ std::string format_banner(const std::string& word, const std::string& text) {
   return wrap_text(std::string(kIndent, ' '), padded).replace(0, plain.size() + 2, word + "  ");
 }
 
-std::string format_verdicts_and_run(const CheckTarget& target, const SearchResult& result) {
-  return join_answer_parts({format_verdict_table(target, result), format_severity_search(result),
-                            format_run_section(result)});
+std::string format_verdicts_and_run(const CheckResult& check) {
+  return join_answer_parts(
+      {format_verdict_table(check), format_severity_search(check), format_run_section(check)});
 }
 
-std::string format_search_details(const CheckTarget& target, const SearchResult& result) {
+std::string format_search_details(const CheckResult& check) {
+  const CheckTarget& target = check.target();
+  const Coverage& result = check.coverage;
   if (!target.scenario) return "\n" + format_search_section(target, result);
-  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
-  std::string text = format_answer_line("Others", list_other_results(target, result)) +
+  const Example* const shown = select_detailed_run(check);
+  std::string text = format_answer_line("Others", list_mild_violations(check)) +
                      format_answer_line("Method", describe_scope(result.scope)) +
-                     (shown ? format_run_origin(result, *shown) : "");
+                     (shown ? format_run_origin(*shown->searched) : "");
   std::vector<std::string> checked;
   if (result.bounded && !result.scope.all_states)
     checked = {describe_bounded_search(*result.bounded)};
@@ -245,12 +236,9 @@ std::string format_search_details(const CheckTarget& target, const SearchResult&
                        ? ""
                        : std::string("\n") + explain_delay_bound(*result.completed_delays())));
   text += format_answer_line("Assumes", join_assumptions(result.assumptions));
-  if (const auto& run = shown ? result.violations[*shown] : std::nullopt;
-      run && !run->chain.empty())
-    text += "\nThe run of the search:" + format_causes(run->list_causes()) +
-            format_run_table(run->table);
+  if (shown && shown != check.told_example()) text += format_story(shown->finding);
   return join_answer_parts(
-      {text, format_verdicts_and_run(target, result), format_search_section(target, result)});
+      {text, format_verdicts_and_run(check), format_search_section(target, result)});
 }
 
 std::string describe_modified_rules(const CheckTarget& target) {

@@ -7,24 +7,21 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/check/answer/check_answer.h"
-#include "tools/check/answer/search_result.h"
+#include "tools/check/question/check.h"
 
 namespace slotlab::cli {
 
 // Returns the verdict of each property, and every event of the reported run.
-std::string format_verdicts_and_run(const CheckTarget& target, const SearchResult& result);
+std::string format_verdicts_and_run(const CheckResult& check);
 
 // Returns what --verbose adds about the search: its assumptions, verdicts, events and bounds.
-std::string format_search_details(const CheckTarget& target, const SearchResult& result);
+std::string format_search_details(const CheckResult& check);
 
-std::string format_causes(const std::vector<std::string>& causes);  // a blank line and a list
 std::string format_answer_line(const char* label, const std::string& text);  // "" without a text
 // Joins the parts that are not empty with newlines.
 std::string join_answer_parts(std::vector<std::string> parts);
 // Joins only those that leave a part of this scenario unchecked.
 std::string join_unusual_assumptions(const std::vector<scenario::Assumption>& assumptions);
-std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
 
 // Returns the first lines of a report: the verdict `word`, such as green("PASS"), and then `text`.
 // Each line of `text` becomes a paragraph.

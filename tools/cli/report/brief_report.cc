@@ -2,98 +2,107 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
-#include "sim/base/ranges.h"
+#include "tools/check/answer/ending_text.h"
 #include "tools/check/counterexample/event_clause.h"
-#include "tools/check/counterexample/violation.h"
-#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/advice_text.h"
+#include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/layout.h"
-#include "tools/cli/report/verdicts.h"
+#include "tools/cli/report/ending_table.h"
 
 namespace slotlab::cli {
 
-std::string colour_answer(const CheckAnswer& brief, std::string_view text) {
-  if (brief.answer == Answer::fail) return red(text);
-  if (brief.told() || brief.status == AnalysisStatus::inconclusive) return yellow(text);
-  return brief.answer == Answer::pass ? green(text) : std::string(text);
+std::size_t find_worst_result(const CheckResults& results) {
+  const auto worst = std::ranges::min_element(
+      results, [](auto* one, auto* other) { return is_worse(*one, *other); });
+  return static_cast<std::size_t>(worst - results.begin());
 }
 
-Json add_brief_answer(const CheckAnswer& brief, Json question, CommandReport& report) {
-  if (const Finding* const told = brief.told()) {
-    report.findings.push_back({.property = told->violation.property,
-                               .severity = told->violation.severity,
-                               .outcome = describe_headline(brief),
-                               .details = question});
+std::string colour_answer(const CheckResult& result) {
+  const char* const word = answer_name(result.decision.answer);
+  if (result.decision.answer == Answer::fail) return red(word);
+  if (result.told || result.decision.status == AnalysisStatus::inconclusive) return yellow(word);
+  return result.decision.answer == Answer::pass ? green(word) : word;
+}
+
+Json add_brief_answer(const CheckResult& result, Json question, CommandReport& report) {
+  if (const Finding* const told = result.told_finding()) {
+    report.findings
+        .emplace_back(
+            finding_to_json({.violation = told->violation, .headline = describe_finding(*told)}))
+        .update(question);
   }
-  if (!brief.unchecked.empty()) append_if_absent(report.unchecked, brief.unchecked);
-  question["answer"] = answer_name(brief.answer);
-  question["status"] = result_status_name(brief.status);
-  question["outcome"] = describe_answer(brief);
-  question["delays"] = value_or_null(brief.count_delays());
-  question["masters"] = sizes_to_json(brief.scope);
+  if (const std::string gap = describe_inconclusive(result); !gap.empty())
+    append_if_absent(report.unchecked, gap);
+  question["answer"] = answer_name(result.decision.answer);
+  question["status"] = result_status_name(result.decision.status);
+  question["outcome"] = describe_answer(result);
+  question["endings"] = endings_to_json(result);
+  question["delays"] = value_or_null(count_delays(result));
+  question["masters"] = sizes_to_json(result.coverage.scope);
   return question;
 }
 
-void conclude_answers(std::span<const CheckAnswer> answers, const char* noun,
-                      const std::string& subject, CommandReport& report) {
-  CheckAnswer worst = answers[find_worst_answer(answers)];
-  // Without a failure, anything unchecked gives the default answer, which is INCONCLUSIVE.
-  if (worst.status != AnalysisStatus::failed && !report.unchecked.empty()) worst = CheckAnswer();
-  std::string scope = format_count(answers.size(), noun);
-  if (worst.answer == Answer::fail || is_documented(worst.answer)) {
-    const auto count = std::ranges::count(answers, worst.answer, &CheckAnswer::answer);
-    scope = fmt::format("{} of {}", count, scope);
-  }
+void conclude_answers(const CheckResults& results, const char* noun, const std::string& subject,
+                      CommandReport& report) {
+  static const CheckResult kInconclusive;
+  const CheckResult* worst = results[find_worst_result(results)];
+  if (worst->decision.status != AnalysisStatus::failed && !report.unchecked.empty())
+    worst = &kInconclusive;
+  const Answer answer = worst->decision.answer;
+  std::string scope = format_count(results.size(), noun);
+  if (answer == Answer::fail || is_documented(answer))
+    scope = fmt::format(
+        "{} of {}",
+        std::ranges::count(results, answer, [](auto* each) { return each->decision.answer; }),
+        scope);
   std::string text = fmt::format("In {} {}.", scope, subject);
-  if (worst.answer <= Answer::no_failure_found)
-    text =
-        fmt::format("On {}, in {} {}.", describe_sizes(worst.scope, worst.bound), scope, subject);
-  worst.scope = {};  // It has been said.
-  if (worst.answer == Answer::no_failure_found) text += " " + make_sentence(describe_answer(worst));
-  const auto unknown =
-      std::ranges::count(answers, AnalysisStatus::inconclusive, &CheckAnswer::status);
+  if (answer <= Answer::no_failure_found) text += " " + describe_answer(*worst);
+  const auto unknown = std::ranges::count(results, AnalysisStatus::inconclusive,
+                                          [](auto* each) { return each->decision.status; });
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
   for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
-  const std::string word = answer_name(worst.answer);
-  report.status = worst.status;
-  report.details["answer"] = word;
-  report.text = format_banner(colour_answer(worst, word), text);
+  report.status = worst->decision.status;
+  report.details["answer"] = answer_name(answer);
+  report.text = format_banner(colour_answer(*worst), text);
 }
 
-CommandReport make_dialects_report(std::span<const CaseReport> cases) {
-  CommandReport report{.format = "slotlab-dialects/2"};
-  std::vector<CheckAnswer> answers;
+CommandReport make_dialects_report(const std::vector<std::string>& dialects,
+                                   std::span<const CheckResult> results, bool is_quiet) {
+  CommandReport report{.format = "slotlab-dialects/3"};
   std::vector<TableRow> lines;
-  for (const CaseReport& each : cases) {
-    const CheckAnswer& brief = answers.emplace_back(each.brief);
-    report.details["dialects"].push_back(
-        add_brief_answer(brief, {{"dialect", each.dialect}}, report));
-    report.details["dialects"].back()["timed_runs"] =
-        each.result->details.value("timed_runs", Json());
-    report.details["dialects"].back()["alternatives"] =
-        each.result->details.value("alternatives", Json());
-    merge_assumptions(each.result->assumptions, report.assumptions);
-    std::string text = describe_answer(brief);
-    if (brief.answer == Answer::fail && brief.told() && !brief.names_outcome)
-      text = fmt::format("{}: {}", severity_name(brief.told()->violation.severity), text);
-    if (brief.answer == Answer::fail && brief.status == AnalysisStatus::passed)
-      text += ", as expected";
-    if (!brief.scope.kept_nodes.empty()) text += "; " + brief.scope.kept_nodes;
-    if (!each.frequency.empty()) text += "\n" + each.frequency;
-    lines.push_back({colour_answer(brief, answer_name(brief.answer)),
-                     each.dialect + format_stand_in(each.dialect), text});
+  std::vector<EndingColumn> columns;
+  for (const CheckResult& each : results) {
+    const std::string& dialect = dialects[lines.size()];
+    Json json = add_brief_answer(each, {{"dialect", dialect}}, report);
+    const Json whole = make_check_report(each, {.quiet = true}).details;
+    for (const char* key : {"timed_runs", "alternatives"}) json[key] = whole.value(key, Json());
+    report.details["dialects"].push_back(std::move(json));
+    merge_assumptions(each.coverage.assumptions, report.assumptions);
+    std::string text = make_sentence(describe_answer(each));
+    if (each.decision.answer == Answer::fail && each.decision.is_expected)
+      text += " This is as expected.";
+    if (const std::string& kept = each.coverage.scope.kept_nodes; !kept.empty())
+      text += " " + make_sentence(kept);
+    for (const Alternative& other : each.alternatives) {
+      if (!other.estimate.runs.empty()) text += "\nWith " + describe_alternative(other) + ".";
+    }
+    lines.push_back({colour_answer(each), dialect + format_stand_in(dialect), text});
+    columns.push_back({dialect, each.endings, &each});
   }
-  const std::size_t worst = find_worst_answer(answers);
+  const std::size_t worst =
+      find_worst_result(map_to_vector(results, [](auto& each) { return &each; }));
   const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);
   std::rotate(lines.begin(), worst_line, worst_line + 1);  // Moves that line to the top.
-  report.status = answers[worst].status;
-  report.text =
-      format_table(lines) + "\n" + format_answer_line("Expected", cases[worst].dropped_expect) +
-      format_answer_line("More",
-                         "For the cause, repeat this with --dialect " + cases[worst].dialect + ".");
+  report.status = results[worst].decision.status;
+  report.text = format_table(lines) +
+                (is_quiet || !results.front().target().scenario ? "" : format_endings(columns)) +
+                "\n" +
+                format_answer_line("Expected", results[worst].question.drops_expect
+                                                   ? describe_expected_result(results[worst])
+                                                   : "") +
+                format_answer_line(
+                    "More", "For the cause, repeat this with --dialect " + dialects[worst] + ".");
   return report;
 }
 

@@ -1,11 +1,12 @@
 #include "tools/cli/report/cell_text.h"
 
-#include "tools/check/answer/need_text.h"
+#include "tools/check/explanation/need_text.h"
 
 #include <fmt/format.h>
 
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/check/question/decision_text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -14,8 +15,8 @@ using crash_points::Cell, crash_points::CellOutcome, crash_points::CellOutcomeCo
 
 std::string describe_end_state(const Cell& cell, const CellOutcomeCount& end) {
   const std::string name = end_state_name(end.state);
-  if (end.runs == 0) return (can_show_rarity(cell) ? "rarely " : "possibly ") + name;
-  const std::uint64_t runs = cell.estimate.runs.size();
+  if (end.runs == 0) return (end.is_rare ? "rarely " : "possibly ") + name;
+  const std::uint64_t runs = cell.estimate().runs.size();
   if (end.state < CellOutcome::outage && end.state == cell.ends.front().state) return name;
   constexpr std::uint64_t kFewRuns = 5;
   if (runs < kMinRunsForPercentage || end.runs < kFewRuns)
@@ -33,9 +34,9 @@ std::string label_needs(const std::vector<Need>& needs) {
 
 // Names a failure that the ends of the cell do not reveal, or returns "".
 std::string describe_hidden_failure(const Cell& cell) {
-  const CheckAnswer& answer = cell.answer;
-  if (answer.answer != Answer::fail || !answer.find_failure()) return {};
-  if (!answer.names_outcome) return "violates " + answer.find_failure()->violation.detected_by();
+  if (cell.result.decision.answer != Answer::fail || !has_failure(cell.result.endings)) return {};
+  if (!cell.result.names_outcome())
+    return "violates " + cell.result.told_finding()->violation.detected_by();
   const bool looks_harmless = cell.ends.size() == 1 && cell.ends[0].state < CellOutcome::outage;
   return looks_harmless ? "can fail" : "";
 }
@@ -47,21 +48,17 @@ const char* end_state_name(CellOutcome state) {
   return kNames.at(static_cast<std::size_t>(state));
 }
 
-bool can_show_rarity(const Cell& cell) {
-  return cell.answer.is_measurable && cell.estimate.runs.size() >= kMinRunsForPercentage;
-}
-
 std::vector<CellLine> list_cell_lines(const Cell& cell) {
   std::vector<CellLine> lines;
   for (const CellOutcomeCount& end : cell.ends)
     lines.push_back({describe_end_state(cell, end), end, end.needs ? label_needs(*end.needs) : ""});
   if (const std::string failure = describe_hidden_failure(cell); !failure.empty())
     lines.push_back({failure});
-  const AnswerScope& scope = cell.answer.scope;
+  const AnswerScope& scope = cell.result.coverage.scope;
   if (scope.needs_more_masters()) lines.push_back({fmt::format("(on {} masters)", scope.masters)});
   if (scope.needs_refusal) lines.push_back({"(if MIGRATE fails)"});
   if (!cell.unchecked.empty()) lines.push_back({lines.empty() ? "unknown" : "not fully checked"});
-  if (lines.empty()) lines.push_back({to_lower(answer_name(cell.answer.answer))});
+  if (lines.empty()) lines.push_back({to_lower(answer_name(cell.result.decision.answer))});
   return lines;
 }
 

@@ -22,7 +22,4 @@ struct CellLine {
 std::vector<CellLine> list_cell_lines(const crash_points::Cell& cell);
 std::string label_cell(const crash_points::Cell& cell);  // "done; no owner 2 %"
 
-// Whether an end that no timed run of the cell has may be called rare.
-bool can_show_rarity(const crash_points::Cell& cell);
-
 }  // namespace slotlab::cli

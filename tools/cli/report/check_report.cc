@@ -2,281 +2,232 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
-#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "sim/trace/trace_keywords.h"
-#include "tools/check/answer/verdict_text.h"
+#include "tools/check/answer/ending_text.h"
 #include "tools/check/counterexample/event_clause.h"
-#include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/counterexample/violation.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/report/advice_text.h"
 #include "tools/cli/report/answer_text.h"
-#include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/job_report.h"
 #include "tools/cli/report/question_text.h"
+#include "tools/cli/report/shard_report.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
 
-std::size_t count_cases(const std::vector<CaseReport>& reports, ExitStatus status) {
-  return static_cast<std::size_t>(std::ranges::count(reports, status, &CaseReport::status));
-}
-
-std::string indent_details(const std::string& text) {
-  std::string indented;
-  for (const char c : text) {
-    if (c != '\n' && (indented.empty() || indented.back() == '\n')) indented += "    ";
-    indented += c;
+// Each violation of an ending is a finding, the told one first, and so is any other unexpected
+// verdict. The binaries add those of their random runs.
+std::vector<Json> list_findings(const CheckResult& check) {
+  std::vector<Json> findings;
+  for (std::size_t i = 0; i < check.endings.size(); ++i) {
+    const Ending& ending = check.endings[i];
+    if (ending.finding().source == Finding::Source::random_run) continue;
+    std::vector<Json> own;
+    for (const auto& [name, severity] : ending.violated) {
+      const bool is_told = name == ending.finding().violation.property;
+      if (!is_told && check.coverage.has_default_checks) continue;
+      const Example* const example = is_told ? nullptr : find_counterexample({&ending, 1}, name);
+      const bool is_expected = check.coverage.has_default_checks
+                                   ? check.decision.is_expected
+                                   : !contains(check.decision.unexpected, name);
+      Json& json = *own.insert(is_told ? own.begin() : own.end(),
+                               finding_to_json(example ? example->finding : ending.finding()));
+      json.update({{"property", name},
+                   {"severity", severity_name(severity)},
+                   {"ending", name_ending(check.endings, i)},
+                   {"failure", ending.is_failure},
+                   {"expected", ending.is_failure && is_expected}});
+      if (is_told) json["outcome"] = describe_damage(ending);
+      const Example* const asked = name == check.question.property ? check.find_run(name) : nullptr;
+      if (asked && check.coverage.has_default_checks)
+        json["outcome"] = asked->searched->result.explanation;
+      if (check.searched && check.target().is_textbook()) json["severity"] = nullptr;
+    }
+    findings.insert(i == check.told ? findings.begin() : findings.end(), own.begin(), own.end());
   }
-  return indented;
-}
-
-const char* case_label(const CaseReport& report) {
-  if (report.status == ExitStatus::success) return "ok";
-  if (report.status == ExitStatus::failure) return "FAIL";
-  return report.status == ExitStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
-}
-
-AnalysisStatus to_status(ExitStatus status) {
-  if (status == ExitStatus::success) return AnalysisStatus::passed;
-  return status == ExitStatus::inconclusive ? AnalysisStatus::inconclusive : AnalysisStatus::failed;
-}
-
-std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
-  std::string text;
-  for (const std::string& file : suite.omitted) {
-    text += fmt::format("NOT CHECKED   {} (large; pass its path to check it)\n", file);
+  for (const sim::PropertyResult& each : check.verdicts()) {
+    const bool is_unreached =
+        is_goal(each) && each.verdict == sim::Verdict::violated && check.target().scenario;
+    const bool is_unexpected = contains(check.decision.unexpected, each.name);
+    const bool has_ending = each.severity || find_counterexample(check.endings, each.name);
+    if (has_ending || !(is_unreached || is_unexpected)) continue;
+    findings.emplace_back(finding_to_json({.headline = describe_verdict(check, each)}))
+        .update({{"property", each.name},
+                 {"ending", nullptr},
+                 {"failure", true},
+                 {"expected", !is_unexpected}});
   }
-  text += fmt::format("\n{} passed, {} failed",
-                      format_count(count_cases(reports, ExitStatus::success), "case"),
-                      count_cases(reports, ExitStatus::failure));
-  const std::size_t inconclusive = count_cases(reports, ExitStatus::inconclusive);
-  const std::size_t invalid = count_cases(reports, ExitStatus::bad_input);
-  if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
-  if (invalid > 0) text += fmt::format(", {} bad input", invalid);
-  return text + "\n";
+  return findings;
 }
 
-// Adds the JUnit case, and the findings of a failure. An inconclusive or invalid case is unchecked.
-void add_case_result(const CaseReport& report, CommandReport& summary) {
-  summary.cases.push_back(report);
-  summary.cases.back().text = strip_colours(report.text);
-  if (report.status == ExitStatus::success) return;
-  if (report.status != ExitStatus::failure) {
-    summary.unchecked.push_back(report.file + ": " + report.summary);
-    return;
+std::vector<std::string> list_unchecked(const CheckResult& check) {
+  const std::string& omission = check.coverage.describe_unmodelled();
+  std::vector<std::string> reasons = {check.decision.gap};
+  if (check.coverage.server.empty()) reasons.push_back(omission);
+  // What the model omits leaves every property open.
+  for (const sim::PropertyResult& each : check.verdicts()) {
+    const bool is_open =
+        each.verdict == sim::Verdict::inconclusive || contains(check.decision.undecided, each.name);
+    const bool is_answered = each.explanation == kEndedAtFailure ||
+                             (check.coverage.has_default_checks && has_failure(check.endings));
+    if (is_open && !is_answered && omission.empty() && check.coverage.server.empty())
+      reasons.push_back(fmt::format("{} is {}: {}", each.name, verdict_name(each.verdict),
+                                    describe_verdict(check, each)));
   }
-  for (ReportedFinding finding : report.result->findings) {
-    finding.details["file"] = report.file;
-    finding.details["dialect"] = text_or_null(report.dialect);
-    summary.findings.push_back(std::move(finding));
-  }
+  reasons.push_back(check.coverage.unsearched);
+  if (check.question.drops_expect)
+    reasons.emplace_back("the file's 'expect', which the options have dropped");
+  std::erase(reasons, "");
+  return reasons;
 }
 
-// The JSON of the search, the saved run, and the notes for a suite.
-CaseReport make_search_report(const CheckResult& answer) {
-  const CheckTarget& target = answer.target();
-  const SearchResult& check = *answer.search;
-  CaseReport report;
-  if (const auto shown = find_reported_property_or_witness(check))
-    report.trace = make_trace(target, check, *shown);
-  report.statistics =
-      format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
-  report.result = summarize_check(target, check);
-  if (check.bounded &&
-      (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays)) {
-    const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
-    report.statistics += ", " + extent;
-    report.note = extent + "\n";
+// docs/reference/formats.md defines the keys.
+Json check_to_json(const CheckResult& check) {
+  const Finding* const told = check.told_finding();
+  const bool is_clear =
+      check.decision.status == AnalysisStatus::passed && !told && count_runs(check.endings) > 0;
+  const bool has_extent = told && told->source != Finding::Source::random_run &&
+                          told->outcome.kind() != OutcomeKind::done;
+  const bool has_scenario = check.searched && check.target().scenario;
+  const Expectation expectation = make_expectation(check.question);
+  Json json = check.searched ? make_json_header(check.target(), kCheckFormat) : Json::object();
+  json.update(
+      {{"answer", answer_name(check.decision.answer)},
+       {"headline", text_or_null(describe_headline(check))},
+       {"question",
+        has_scenario ? Json(describe_question(check.target(), check.coverage.scope)) : Json()},
+       {"endings", endings_to_json(check)},
+       {"told", told ? Json(name_ending(check.endings, *check.told)) : Json()},
+       {"outcome", has_extent ? Json(outcome_name(told->kind()))
+                   : is_clear
+                       ? Json(outcome_name(find_most_frequent(count_outcomes(check.endings))))
+                       : Json()},
+       {"extent", has_extent ? extent_to_json(told->outcome) : Json()},
+       {"as_expected",
+        expectation.is_stated || expectation.outcome ? Json(check.decision.is_expected) : Json()},
+       {"unsearched", text_or_null(check.coverage.unsearched)},
+       {"searched",
+        text_or_null(check.decision.answer != Answer::fail ? describe_scope(check.coverage.scope)
+                                                           : "")},
+       {"client_error", text_or_null(check.coverage.client_error)},
+       {"contradiction", nullptr},
+       {"recovery", recoveries_to_json(check.recoveries)},
+       {"afterwards", shards_to_json(check)},
+       {"jobs", jobs_to_json(check.jobs)}});
+  if (check.contradiction) {
+    json["contradiction"] = {{"within_assumptions", check.contradiction == run::Departure::none},
+                             {"text", describe_contradiction(check)}};
   }
-  if (check.bounded || find_reported_property(check))
-    report.note += strip_colours(format_verdicts(target, check));
-  return report;
-}
-
-// Sets the line that a suite has for a case that does not pass.
-void summarize_case(const CheckResult& check, CaseReport& report) {
-  const CheckAnswer& answer = check.answer;
-  const Finding* const failure = answer.find_failure();
-  report.summary = !answer.unmet.empty()   ? answer.unmet.front()
-                   : answer.doubts.empty() ? answer.unchecked
-                                           : answer.doubts.front();
-  if (answer.status != AnalysisStatus::failed || failure == nullptr) return;
-  // A violation that the scenario expects does not explain why it fails.
-  if (failure->property && check.target().has_expectations &&
-      !is_unexpected_verdict(check.target(), *check.search, *failure->property))
-    return;
-  report.severity = failure->violation.severity;
-  report.line = failure->line;
-  std::string text = make_sentence(describe_headline(make_answer(*failure)));
-  for (const StoryLine& line : failure->story) text += " " + line.text;
-  report.summary = fmt::format("{}{}: {}", answer.unmet.empty() ? "" : report.summary + "; ",
-                               severity_name(*report.severity), text);
-}
-
-// A timed run that fails comes before the findings of the search.
-void add_timed_run(const CheckResult& check, CaseReport& report) {
-  const Finding& told = *check.answer.told();
-  std::vector<ReportedFinding>& findings = report.result->findings;
-  if (told.is_failure) {
-    findings.insert(findings.begin(),
-                    {.property = told.violation.property,
-                     .severity = told.violation.severity,
-                     .outcome = describe_headline(check.answer),
-                     .cause = join_with_spaces(map_to_vector(told.story, &StoryLine::text)),
-                     .seed = told.seed});
+  if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);
+  for (const Alternative& each : check.alternatives) {
+    json["alternatives"].push_back(
+        {{"option", text_or_null(each.option)},
+         {"documented_steps", each.is_documented},
+         {"safer", each.is_safer},
+         {"riskier", each.is_riskier},
+         {"runs", each.estimate.runs.size()},
+         {"outcomes", estimate_to_json(each.estimate).value("outcomes", Json())}});
   }
-  // Only a run of the search can be replayed event by event, so it is the better one to save.
-  if (check.example && !check.example->events.empty() &&
-      (!report.trace || !check.counterexamples.contains(told.kind()))) {
-    report.trace = make_timed_trace(check.target(), *check.example, check.estimate->server,
-                                    check.question.search.fail_on);
-  }
+  if (check.searched) json.update(search_to_json(check));
+  return json;
 }
 
 std::string format_details(const CheckResult& check, const TextOptions& options) {
   std::string text = "\n";
   if (check.target().scenario)
     text += format_answer_line("Setting", describe_setting(check.target(), check.estimate.get()));
-  if (!check.answer.runs.empty()) text += format_estimate_details(check, options.show_command);
-  return text + format_jobs(check.jobs) + format_search_details(check.target(), *check.search);
+  if (count_runs(check.endings) > 0) text += format_estimate_details(check, options.show_command);
+  return text + format_jobs(check.jobs) + format_search_details(check);
 }
 
-std::string format_check(const CheckResult& check, const TextOptions& options,
-                         const CaseReport& report) {
-  const CheckTarget& target = check.target();
-  AnswerText answer =
-      word_check(check, check.server ? word_servers(check, options.check_command, options.verbose)
-                                     : ServerText());
+std::string format_check(const CheckResult& check, const TextOptions& options, bool has_trace) {
+  const ServerText servers =
+      check.server() ? word_servers(check, options.check_command, options.verbose) : ServerText();
+  std::string text = format_banners(list_banners(check, servers));
   if (options.quiet) {
     // The properties that a scenario names have verdicts of their own.
-    const bool has_table = !has_default_checks(target) && !check.server;
-    return format_banners(answer) +
-           (has_table ? "\n" + format_verdicts(target, *check.search) : "") +
-           (has_table && !check.question.drops_expect
-                ? ""
-                : format_answer_line("Expected", describe_expected_result(check)));
+    const bool has_verdicts = !check.coverage.has_default_checks && !check.server();
+    if (has_verdicts) text += "\n" + format_verdicts(check);
+    if (has_verdicts && !check.question.drops_expect) return text;
+    return text + format_answer_line("Expected", describe_expected_result(check));
   }
+  const auto add_paragraph = [&](const std::string& lines) {
+    text += lines.empty() ? "" : "\n" + lines;
+  };
+  if (check.target().scenario) text += format_endings(list_ending_columns(check));
+  add_paragraph(format_lines(list_table_notes(check)));
+  if (check.told) text += format_story(*check.told_finding());
+  if (check.told_witness()) text += format_story(check.told_witness()->finding);
+  if (const ShardTable shards = make_shard_table(check); !shards.rows.empty())
+    add_paragraph(wrap_text("", shards.heading) + format_table(shards.rows, /*indent=*/2));
+  std::string lines = format_lines(list_closing_lines(check, servers));
+  if (!options.trace.empty() && has_trace && check.target().scenario)
+    lines += fmt::format("Watch      slotlab show {} --open\n", quote_path(options.trace));
+  add_paragraph(lines);
   // A textbook model has no other summary of its properties, and no story.
-  if (!target.scenario) {
-    return format_answer_text(answer) + "\n" + format_verdicts_and_run(target, *check.search) +
-           (options.verbose ? format_details(check, options) : "");
-  }
-  std::string text = format_answer_text(answer);
-  if (!options.trace.empty() && report.trace && report.trace->driver != sim::kServerDriver &&
-      report.trace->driver != sim::kTimedRunDriver) {
-    text += fmt::format("Watch      slotlab show {} --open{}\n", quote_path(options.trace),
-                        check.tells_timed_run() ? "  # a run of the search that ends alike" : "");
-  }
+  if (!check.target().scenario) add_paragraph(format_verdicts_and_run(check));
   return options.verbose ? text + format_details(check, options) : text;
+}
+
+// Returns what a suite has for the case.
+TestReportCase make_suite_case(const CheckResult& check, const std::string& text) {
+  const Coverage& coverage = check.coverage;
+  TestReportCase test{.status = to_exit_status(check.decision.status), .text = text};
+  test.statistics = format_count(coverage.search.states, "state") + ", " +
+                    format_seconds(coverage.search.seconds);
+  if (coverage.bounded &&
+      (coverage.has_bounded_verdict() || coverage.search.stopped_by == sim::StopCause::delays)) {
+    const std::string extent = "bounded: " + describe_bounded_search(*coverage.bounded);
+    test.statistics += ", " + extent;
+    test.note = extent + "\n";
+  }
+  if (coverage.bounded || has_failure(check.endings))
+    test.note += strip_colours(format_verdicts(check));
+  if (check.decision.status == AnalysisStatus::passed) {
+    test.text = format_assumptions(coverage.assumptions);
+    if (check.question.drops_expect)
+      test.text += format_answer_line("Expected", describe_expected_result(check));
+    return test;
+  }
+  std::vector<std::string> reasons = list_unmet_expectations(check);
+  const bool has_unmet = !reasons.empty();
+  append_range(reasons, list_doubts(check));
+  test.summary = reasons.empty() ? describe_inconclusive(check) : reasons.front();
+  // A violation that the scenario expects does not explain why it fails.
+  const Ending* failure = find_last_if(check.endings, [](auto& each) { return each.is_failure; });
+  if (check.told && check.endings[*check.told].is_failure) failure = &check.endings[*check.told];
+  const Finding* const told = failure ? &failure->finding() : nullptr;
+  if (check.decision.status != AnalysisStatus::failed || !told ||
+      (!coverage.has_default_checks &&
+       !contains(check.decision.unexpected, told->violation.property)))
+    return test;
+  test.severity = told->violation.severity;
+  test.line = told->line;
+  test.summary = fmt::format("{}{}: {} {}", has_unmet ? test.summary + "; " : "",
+                             severity_name(*test.severity), make_sentence(describe_finding(*told)),
+                             join_causes(*told));
+  return test;
 }
 
 }  // namespace
 
-CaseReport make_case_report(const CheckResult& check, const TextOptions& options) {
-  CaseReport report = check.server ? make_server_report(check, options) : make_search_report(check);
-  const CheckAnswer& answer = check.answer;
-  if (check.tells_timed_run()) add_timed_run(check, report);
-  if (!answer.unchecked.empty() && report.result->status != AnalysisStatus::inconclusive)
-    append_if_absent(report.result->unchecked, answer.unchecked);
-  if (check.search) {
-    report.result->text.insert(0, format_check(check, options, report));
-    report.text = answer.status == AnalysisStatus::passed
-                      ? format_assumptions(check.search->assumptions)
-                      : report.result->text;
-    if (answer.status != AnalysisStatus::passed && (!check.server || check.tells_timed_run()))
-      summarize_case(check, report);
-    if (check.target().scenario) {
-      report.result->details["question"] = describe_question(check.target(), answer.scope);
-      if (find_expected_outcome(check.question))
-        report.result->details["as_expected"] = answer.is_expected;
-    }
-  }
-  if (check.question.drops_expect) {
-    report.result->unchecked.emplace_back("the file's 'expect', which the options have dropped");
-    report.dropped_expect = describe_expected_result(check);
-    if (answer.status == AnalysisStatus::passed)  // A suite prints only this text.
-      report.text += format_answer_line("Expected", report.dropped_expect);
-  }
-  report.brief = answer;
-  report.status = to_exit_status(answer.status);
-  report.result->status = answer.status;
-  report.result->details["answer"] = answer_name(answer.answer);
-  report.result->details["headline"] = answer.told() ? Json(describe_headline(answer)) : Json();
-  report.result->details.update(outcomes_to_json(check));
-  report.result->details["contradiction"] =
-      check.contradiction
-          ? Json{{"within_assumptions", check.contradiction == run::Departure::none},
-                 {"text", describe_contradiction(check)}}
-          : Json();
-  report.result->details["searched"] = text_or_null(
-      check.search && answer.answer != Answer::fail ? describe_scope(check.search->scope) : "");
-  report.result->details["client_error"] =
-      text_or_null(check.search ? check.search->client_error : "");
-  report.result->details["afterwards"] = shards_to_json(check);
-  report.result->details["jobs"] = jobs_to_json(check.jobs);
-  if (check.estimate) report.frequency = make_sentence(describe_outcomes(*check.estimate));
-  for (const Alternative& each : check.alternatives) {
-    if (!each.estimate.runs.empty())
-      report.frequency += "\nWith " + describe_alternative(each) + ".";
-  }
+CommandReport make_check_report(const CheckResult& check, const TextOptions& options) {
+  CommandReport report{kCheckFormat,          check.decision.status,      list_findings(check),
+                       list_unchecked(check), check.coverage.assumptions, check_to_json(check)};
+  const Example* const shown = check.told ? check.told_example() : check.asked_witness();
+  const bool is_asked = !check.question.property || !check.told ||
+                        check.endings[*check.told].violated.contains(*check.question.property);
+  if (shown && is_asked && !options.trace.empty()) report.trace = make_example_trace(check, *shown);
+  if (check.searched) report.text = format_check(check, options, report.trace.has_value());
+  report.cases = {check.searched ? make_suite_case(check, report.text)
+                                 : TestReportCase{.status = to_exit_status(report.status)}};
+  if (check.server()) add_server_report(check, options, report);
   return report;
-}
-
-CaseReport make_unchecked_case(ExitStatus status, const std::string& reason, std::uint32_t line) {
-  CaseReport report{{.status = status}};
-  report.summary = report.text = reason;
-  report.line = line;
-  return report;
-}
-
-std::string format_case_report(const CaseReport& report, std::size_t file_columns) {
-  const std::string status = fmt::format("{:<12}", case_label(report));
-  if (report.status == ExitStatus::bad_input) return red(status) + "  " + report.summary + "\n";
-  if (report.statistics.empty()) return "";  // Cases after an interrupt appear only in the totals.
-  return fmt::format("{}  {:<{}}  {:<10}  {}\n{}",
-                     report.status == ExitStatus::success ? green(status) : red(status),
-                     report.file, file_columns, report.dialect, report.statistics,
-                     indent_details(report.text));
-}
-
-ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
-  using enum ExitStatus;
-  if (count_cases(reports, bad_input) > 0) return bad_input;
-  if (count_cases(reports, failure) > 0) return failure;
-  return count_cases(reports, inconclusive) > 0 ? inconclusive : success;
-}
-
-CommandReport summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
-  CommandReport summary{.format = "slotlab-suite/3",
-                        .status = to_status(combine_case_statuses(reports)),
-                        .assumptions = {{"cases", "those of each case"}},
-                        .text = format_suite_totals(suite, reports)};
-  for (const CaseReport& report : reports) add_case_result(report, summary);
-  for (const std::string& file : suite.omitted) summary.unchecked.push_back(file + ": too large");
-  Json& json = summary.details;
-  json["as_expected"] = count_cases(reports, ExitStatus::success) == reports.size();
-  json["totals"] = {{"passed", count_cases(reports, ExitStatus::success)},
-                    {"failed", count_cases(reports, ExitStatus::failure)},
-                    {"inconclusive", count_cases(reports, ExitStatus::inconclusive)},
-                    {"bad_input", count_cases(reports, ExitStatus::bad_input)}};
-  json["cases"] = Json::array();
-  for (const CaseReport& report : reports) {
-    json["cases"].push_back(
-        {{"file", report.file},
-         {"dialect", text_or_null(report.dialect)},
-         {"status", case_label(report)},
-         {"error", report.status == ExitStatus::bad_input ? Json(report.summary) : Json()},
-         {"check", report.result ? report_to_json(*report.result) : Json()}});
-  }
-  return summary;
 }
 
 }  // namespace slotlab::cli

@@ -6,8 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "sim/trace/trace.h"
-#include "tools/check/answer/check_answer.h"
 #include "tools/check/question/check.h"
 #include "tools/check/target/suite.h"
 #include "tools/cli/report/answer_report.h"
@@ -15,17 +13,7 @@
 
 namespace slotlab::cli {
 
-// The formatted result of one case. The `text` of a pass has only its assumptions. The `note` has
-// the extent of a delay-bounded search, and expected violations.
-struct CaseReport : TestReportCase {
-  std::string statistics = {};               // State count and time; empty if no search ran.
-  std::optional<CommandReport> result = {};  // Unset if the case has no answer.
-  CheckAnswer brief = {};                    // For a list of dialects.
-  std::string frequency = {};                // Likewise: the outcomes of the timed runs.
-  std::string dropped_expect = {};           // Likewise: a clause, if the options have dropped it.
-  std::optional<sim::Trace> trace = {};      // Of the run that is shown.
-  std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
-};
+inline constexpr const char* kCheckFormat = "slotlab-check/7";
 
 struct TextOptions {
   bool verbose = false;    // Appends every verdict, event and bound.
@@ -35,19 +23,21 @@ struct TextOptions {
   std::string check_command = {}, show_command = {};
 };
 
+// The report of a case has one element in `cases`. For a pass, its `text` has only the assumptions,
+// and its `note` the extent of a delay-bounded search, and expected violations.
 // REQUIRES: the question has asked for the causes that the text has.
-CaseReport make_case_report(const CheckResult& check, const TextOptions& options);
-// Its part for a check with binaries, which is defined in ../commands/report. If there is a model,
-// its text is only what follows the answer. A script and a trace have none.
-CaseReport make_server_report(const CheckResult& check, const TextOptions& options);
+CommandReport make_check_report(const CheckResult& check, const TextOptions& options);
+// Adds what the binaries have shown. It is defined in ../commands/report. For a script or a trace,
+// that is the whole text.
+void add_server_report(const CheckResult& check, const TextOptions& options, CommandReport& report);
 // For a case that is invalid or was cancelled. `line` locates the `reason` in the file.
-CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,
-                               std::uint32_t line = 0);
+CommandReport make_unchecked_case(ExitStatus status, const std::string& reason,
+                                  std::uint32_t line = 0);
 
 // Cases are printed as they finish, so the caller supplies the width of the file column.
-std::string format_case_report(const CaseReport& report, std::size_t file_columns);
-ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports);
+std::string format_suite_case(const TestReportCase& test, std::size_t file_columns);
+ExitStatus combine_case_statuses(const std::vector<CommandReport>& reports);
 // The text lists the files that were skipped as too large, and counts the cases of each status.
-CommandReport summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
+CommandReport summarize_suite(const Suite& suite, const std::vector<CommandReport>& reports);
 
 }  // namespace slotlab::cli

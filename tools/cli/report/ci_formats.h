@@ -20,6 +20,7 @@ struct TestReportCase {
   std::uint32_t line = 0;    // Source line of the failure; 0 if unknown.
   std::string note = {};     // Qualifies a success, for example with its delay bound.
   std::optional<sim::Severity> severity = {};  // Of the violation that causes the failure.
+  std::string statistics = {};  // For a suite: the size of the check; empty if none has run.
 };
 
 // Omits timings so that the output is deterministic.

@@ -12,93 +12,19 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/check/answer/need_text.h"
 #include "tools/check/counterexample/event_clause.h"
-#include "tools/check/counterexample/violation.h"
+#include "tools/check/explanation/need_text.h"
+#include "tools/check/question/verdict_text.h"
 #include "tools/check/timed/estimate.h"
 #include "tools/cli/report/advice_text.h"
-#include "tools/cli/report/brief_report.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/layout.h"
-#include "tools/cli/report/verdicts.h"
-#include "tools/cluster/cause/chain.h"
 #include "tools/cluster/run/random_faults.h"
 
 namespace slotlab::cli {
 namespace {
 
 using timed::Estimate, timed::Measure, timed::OrdinaryRun;
-
-// Returns "up to 3 keys lost, 1 slot down" for the runs with an outcome.
-std::string describe_greatest_extent(const Estimate& estimate, OutcomeKind kind) {
-  std::vector<std::string> parts;
-  const auto add = [&](Measure measure, const char* noun, const char* state) {
-    if (const std::uint64_t count = estimate.max(measure, kind))
-      parts.push_back(format_count(count, noun) + state);
-  };
-  add(Measure::lost_slots, "slot", " lost with all keys");
-  add(Measure::lost_keys, "key", " lost");
-  add(Measure::lost_writes, "write", " lost");
-  add(Measure::down_slots, "slot", " down");
-  add(Measure::unowned_slots, "slot", " without an owner");
-  if (kind == OutcomeKind::outage) add(Measure::unreadable_keys, "key", " unreadable");
-  return "up to " + join(parts, ", ");
-}
-
-// Says what has left a run unfinished.
-std::string describe_remaining_work(const OrdinaryRun& run) {
-  if (!run.stop.empty()) return "the procedure stops " + run.stop;
-  if (run.outcome.has_open_slot) return "a slot stays open";
-  const auto& [unremoved, unjoined, unpromoted] = run.change.unmet;
-  if (!unremoved.empty()) return "the cluster still lists " + join_with_and(unremoved);
-  if (!unjoined.empty()) return "the cluster does not list " + join_with_and(unjoined);
-  if (!unpromoted.empty()) return "no failover promotes " + join_with_and(unpromoted);
-  return run.violation ? run.violation->detected_by() + " is violated" : "no step fails";
-}
-
-// REQUIRES: some run is unfinished.
-std::string describe_stops(const Estimate& estimate, const auto& is_unfinished) {
-  const std::uint64_t unfinished = estimate.count(is_unfinished);
-  std::map<std::string, std::uint64_t> stops;
-  for (const OrdinaryRun& run : estimate.runs) {
-    if (is_unfinished(run)) ++stops[describe_remaining_work(run)];
-  }
-  const auto [stop, count] =
-      *std::ranges::max_element(stops, {}, [](auto& each) { return each.second; });
-  return (count == unfinished ? "" : 2 * count > unfinished ? "in most, " : "in some, ") + stop;
-}
-
-std::string describe_outcome(const CheckResult& check, OutcomeKind kind) {
-  const Estimate& estimate = *check.estimate;
-  const CheckAnswer& verdict = check.answer;
-  const std::uint64_t runs = find_or_default(verdict.runs, kind);
-  const std::uint64_t failed = estimate.count([&](const OrdinaryRun& run) {
-    return run.outcome.kind() == kind && run.outcome.permanent == kind;
-  });
-  std::vector<std::string> parts;
-  if (runs > 0 && kind >= OutcomeKind::outage) {
-    parts = {describe_greatest_extent(estimate, kind)};
-    if (failed < runs && verdict.names_outcome)
-      parts.push_back(std::string("a documented risk") +
-                      (failed == 0 ? "" : " in " + format_number(runs - failed)));
-  } else if (runs > 0 && kind == OutcomeKind::unfinished) {
-    parts = {describe_stops(estimate, [&](auto& run) { return run.outcome.kind() == kind; })};
-    if (failed > 0) parts.insert(parts.begin(), format_number(failed) + " of them fail the check");
-  } else if (runs > 0 && !estimate.scenario.operators.empty()) {
-    parts = {"typically takes " + format_time({estimate.median(Measure::duration, kind)})};
-    const std::uint64_t stopped = estimate.count(
-        [&](const OrdinaryRun& run) { return run.outcome.kind() == kind && !run.stop.empty(); });
-    if (stopped > 0)
-      parts.push_back(
-          fmt::format("in {}, a step fails that is no longer needed", format_number(stopped)));
-  }
-  const std::uint64_t above = estimate.count(
-      [&](auto& run) { return run.outcome.permanent == kind && run.outcome.kind() > kind; });
-  if (above > 0 && kind != OutcomeKind::done)
-    parts.push_back("also in " + format_number(above) + " of the runs above");
-  if (check.counterexamples.contains(kind) && !verdict.failed_runs.contains(kind))
-    parts.emplace_back("the search has found it");
-  return join(parts, "; ");
-}
 
 std::string describe_slow_command(const Estimate& estimate) {
   std::string text = fmt::format("a command blocks its node, with all of its slots, for up to {}",
@@ -182,22 +108,11 @@ std::string describe_errors(const OrdinaryRun& run, bool has_recovery, const cha
   return down == 0 ? text : text + ", but other slots stay down until someone acts";
 }
 
-// The first paragraph of any other answer has this.
-std::string describe_dropped_writes(const CheckResult& check) {
-  if (check.answer.dropped_writes == 0 || check.answer.answer != Answer::fail) return {};
-  const std::string writes = format_count(check.answer.dropped_writes, "write");
-  if (check.answer.may_drop_unsaved)
-    return fmt::format(
-        "A restart or a failover drops up to {} that had not reached the disk or the replica.",
-        writes);
-  return fmt::format("A failover drops up to {} that had not reached the replica.", writes);
-}
-
 // A single case has only one of the dialects that its file lists.
 std::string describe_other_dialects(const CheckResult& check) {
   const CheckTarget& target = check.target();
   auto names = map_to_vector(target.whole().dialects, &Sourced<std::string>::value);
-  if (names.size() == 1 || check.server) return {};
+  if (names.size() == 1 || check.server()) return {};
   std::erase_if(names, [&](auto& name) { return protocol::is_same_dialect(name, target.dialect); });
   if (names.empty()) return {};
   return fmt::format("The file also lists {}. To check {}, use --dialect {}.", join_with_and(names),
@@ -289,7 +204,6 @@ std::string describe_node_timeout(const Estimate& estimate) {
 
 std::string describe_timed_runs(const CheckResult& check) {
   const Estimate& estimate = *check.estimate;
-  const CheckAnswer& verdict = check.answer;
   std::vector<std::string> notes;
   constexpr std::size_t kFewRuns = 20;
   if (!check.question.runs && !estimate.runs.empty() && estimate.runs.size() < kFewRuns)
@@ -298,10 +212,6 @@ std::string describe_timed_runs(const CheckResult& check) {
         format_percentage(timed::compute_interval(0, estimate.runs.size()).high, Rounding::up)));
   if (estimate.max(Measure::longest_command) > run::kSlowCommand.us)
     notes.push_back(describe_slow_command(estimate));
-  if (!verdict.names_outcome && !estimate.runs.empty())
-    notes.push_back(
-        fmt::format("in {} of them, a checked property stays violated",
-                    estimate.count([](auto& run) { return run.violation.has_value(); })));
   if (const auto counts = count_runs_by_faults(estimate); !counts.empty())
     notes.push_back(describe_fault_counts(counts));
   if (estimate.scenario.servers.require_full_coverage &&
@@ -310,7 +220,7 @@ std::string describe_timed_runs(const CheckResult& check) {
         "they miss the outages of cluster-require-full-coverage, since the file leaves slots "
         "unassigned");
   if (const std::string stop = estimate.describe_usual_stop();
-      !stop.empty() && stop != verdict.unchecked)
+      !stop.empty() && stop != check.decision.gap)
     notes.push_back(stop);
   const auto without_fault = std::ranges::count(estimate.other_runs, "", &OrdinaryRun::unchecked);
   if (without_fault > 0)
@@ -318,7 +228,7 @@ std::string describe_timed_runs(const CheckResult& check) {
                                 estimate.runs.empty() ? " of them" : " more"));
   if (const auto unknown = std::ssize(estimate.other_runs) - without_fault)
     notes.push_back(fmt::format("{} more have no outcome", unknown));
-  if (!estimate.unchecked.empty() && estimate.unchecked != verdict.unchecked)
+  if (!estimate.unchecked.empty() && estimate.unchecked != check.decision.gap)
     notes.push_back("incomplete: " + estimate.unchecked);
   return join_with_spaces(map_to_vector(notes, make_sentence));
 }
@@ -339,11 +249,9 @@ std::string describe_clients(const CheckResult& check) {
                             std::ranges::any_of(estimate.runs, &OrdinaryRun::has_awaited_fault);
   const OrdinaryRun *median = runs[runs.size() / 2], *worst = runs.back();
   // An outage has been told with its run, and so has that it lasts.
-  if (is_lasting(median) && check.answer.told()) return describe_dropped_writes(check);
+  if (is_lasting(median) && check.told) return {};
   std::string text =
-      (is_lasting(worst)                                       ? "in the other runs, typically "
-       : check.answer.told() && check.answer.told()->runs == 0 ? "in the timed runs, typically "
-                                                               : "typically, ") +
+      (is_lasting(worst) ? "in the runs without lasting damage, typically " : "typically, ") +
       describe_errors(*median, has_recovery, estimate.size.slots > 0 ? " to the moving slots" : "");
   if (!estimate.scenario.clients.sessions.empty())
     text.insert(0, "for a correct client, which is not that of the scenario: ");
@@ -353,67 +261,17 @@ std::string describe_clients(const CheckResult& check) {
       count_failed_commands(*worst) > 3 * count_failed_commands(*median) + kFewCommands)
     text += ". In the worst run, " + describe_errors(*worst, has_recovery, "");
   text[0] = static_cast<char>(text[0] - 'a' + 'A');
-  const std::string writes = describe_dropped_writes(check);
-  return text + "." + (writes.empty() ? "" : " " + writes);
+  return text + ".";
 }
 
 std::string describe_unchecked(const CheckResult& check) {
   std::vector<std::string> sentences;
-  if (!check.answer.unsearched.empty() && check.answer.status != AnalysisStatus::inconclusive)
-    sentences.push_back(make_sentence(check.answer.unsearched));
   if (const auto cause = check.comparison.cancelled_by) {
     sentences.push_back(fmt::format("The steps were not compared with the documented ones ({}).",
                                     format_stop_cause(*cause)));
   }
   if (check.target().scenario) sentences.push_back(describe_other_dialects(check));
   return join_answer_parts(sentences);
-}
-
-std::string describe_clear_runs(const Estimate& estimate) {
-  const std::uint64_t total = estimate.runs.size();
-  if (total == 0) return {};
-  const std::uint64_t unfinished =
-      find_or_default(estimate.count_outcomes(), OutcomeKind::unfinished);
-  const std::uint64_t count = unfinished == total ? total : total - unfinished;
-  const std::string runs = format_share_of_runs(count, total) +
-                           (estimate.server.empty() ? "" : " on " + estimate.server);
-  if (estimate.scenario.operators.empty() && unfinished == 0)
-    return "all keys are served in the end of " + runs;
-  if (unfinished == total) return "the work stays unfinished in " + runs;
-  const std::uint64_t stopped = estimate.count([](const OrdinaryRun& run) {
-    return run.outcome.kind() == OutcomeKind::done && !run.stop.empty();
-  });
-  std::string text = "the work gets done in " + runs;
-  if (unfinished > 0) return text + ", and stays unfinished in " + format_number(unfinished);
-  if (stopped == 0) return text;
-  return fmt::format("{}, although in {} a step fails that is no longer needed", text,
-                     stopped == total ? "each" : format_number(stopped));
-}
-
-LabelledLine describe_remaining_runs(const Estimate& estimate, const CheckAnswer& answer) {
-  const auto is_unfinished = [](const OrdinaryRun& run) {
-    return run.outcome.kind() == OutcomeKind::unfinished && run.failure == OutcomeKind::done;
-  };
-  const std::uint64_t unfinished = estimate.count(is_unfinished),
-                      done = find_or_default(answer.runs, OutcomeKind::done);
-  const std::string stops = unfinished == 0 ? "" : describe_stops(estimate, is_unfinished);
-  if (!answer.told() && answer.status != AnalysisStatus::inconclusive && answer.names_outcome)
-    return {"Unfinished", stops.empty() ? "" : make_sentence("all keys are served; " + stops)};
-  if (!answer.told() || !answer.names_outcome)
-    return {"Outcomes", estimate.runs.empty() ? "" : make_sentence(describe_outcomes(estimate))};
-  std::vector<std::string> sentences;
-  if (done > 1 && done == estimate.runs.size() && estimate.other_runs.empty()) {
-    sentences.push_back(fmt::format("All {} end well.", format_count(done, "timed run")));
-  } else if (done > 0) {
-    sentences.push_back(
-        fmt::format("{} {} well.", format_count(done, "run"), done == 1 ? "ends" : "end"));
-  }
-  if (unfinished > 0) {
-    sentences.push_back(make_sentence(fmt::format(
-        "in {}, all keys are served, but the work is unfinished; {}",
-        done > 0 ? format_number(unfinished) : format_count(unfinished, "run"), stops)));
-  }
-  return {"Otherwise", join_with_spaces(sentences)};
 }
 
 std::string describe_size(const timed::OperationSize& size) {
@@ -469,35 +327,11 @@ std::string describe_outcomes(const Estimate& estimate) {
   return join_with_and(parts) + " of " + format_count(estimate.runs.size(), "run");
 }
 
-std::vector<TableRow> list_outcome_rows(const CheckResult& check) {
-  if (check.answer.runs.empty()) return {};
-  const std::string total = format_count(check.answer.count_runs(), "run");
-  std::vector<TableRow> rows;
-  for (const OutcomeKind kind : properties::kOutcomesWorstFirst) {
-    const std::uint64_t runs = find_or_default(check.answer.runs, kind);
-    const std::string remark = describe_outcome(check, kind);
-    if (runs == 0 && remark.empty() && kind != OutcomeKind::data_loss) continue;
-    const std::string count = (runs == 0 ? "none in " : format_number(runs) + " of ") + total;
-    rows.push_back({outcome_name(kind), remark.empty() ? count : count + "; " + remark});
-  }
-  return rows;
-}
-
 std::string format_estimate_details(const CheckResult& check, const std::string& show_command) {
   const Estimate& estimate = *check.estimate;
-  std::string text =
-      format_table(list_outcome_rows(check), /*indent=*/11).replace(0, 8, "Outcomes") +
-      format_extent(estimate);
-  if (const auto& run = check.example; run && run->violation && check.tells_timed_run()) {
-    text += fmt::format("Example    {} --seed {}\n", show_command, run->seed);
-  } else if (run && run->violation) {
-    text += format_answer_line(
-        "Example", fmt::format("in the run with --seed {}{}, {}. {}", run->seed,
-                               run->faults.empty() ? "" : " (" + join(run->faults, "; ") + ")",
-                               describe_end(run->outcome, *run->violation),
-                               join_with_spaces(describe_chain(run->chain))));
-    text += fmt::format("{:11}{} --seed {}\n", "", show_command, run->seed);
-  }
+  std::string text = format_extent(estimate);
+  if (const Example* const told = check.told_example(); told && told->timed)
+    text += fmt::format("Example    {} --seed {}\n", show_command, told->timed->seed);
   return text + format_recovery_commands(check.recoveries) +
          format_answer_line("Window", describe_fault_window(estimate)) +
          format_answer_line("Timing", describe_conditions(estimate));
@@ -545,7 +379,10 @@ Json estimate_to_json(const Estimate& estimate) {
   for (const auto& [faults, count] : count_runs_by_faults(estimate))
     json["fault_counts"].push_back(
         {{"faults", faults}, {"runs", count.runs}, {"failed", count.failed}});
-  const OrdinaryRun& worst = *estimate.find_worst();
+  const OrdinaryRun& worst =
+      *std::ranges::max_element(estimate.runs, {}, [](const OrdinaryRun& run) {
+        return std::tuple(run.failure, run.outcome.rank(), run.get(Measure::longest_wait));
+      });
   json["worst_run"] = {{"seed", worst.seed}, {"outcome", outcome_name(worst.outcome.kind())}};
   for (std::size_t i = 0; i < kMeasureTexts.size(); ++i) {
     json["extent"][kMeasureTexts[i].json_name] = {
@@ -554,34 +391,6 @@ Json estimate_to_json(const Estimate& estimate) {
         {"runs", estimate.count([&](auto& run) { return run.extent[i] > 0; })}};
     json["worst_run"][kMeasureTexts[i].json_name] = to_json(worst.extent[i]);
   }
-  return json;
-}
-
-Json outcomes_to_json(const CheckResult& check) {
-  const CheckAnswer& answer = check.answer;
-  const Finding* const told = answer.told();
-  const bool has_extent = told && told->source != Finding::Source::random_run &&
-                          told->outcome.kind() != OutcomeKind::done;
-  const bool is_clear = answer.status == AnalysisStatus::passed && !told && !answer.runs.empty();
-  Json json = {
-      {"outcome", has_extent || is_clear ? Json(outcome_name(answer.kind())) : Json()},
-      {"extent", has_extent ? extent_to_json(told->outcome) : Json()},
-      {"examples", map_to_vector(answer.findings, finding_to_json)},
-      {"counterexamples", Json::object()},
-      {"unowned_slot", check.unowned_slot ? extent_to_json(check.unowned_slot->outcome) : Json()},
-      {"unsearched", text_or_null(answer.unsearched)}};
-  for (const auto& [kind, found] : check.counterexamples)
-    json["counterexamples"][outcome_name(kind)] = extent_to_json(found.outcome);
-  if (check.estimate) json["timed_runs"] = estimate_to_json(*check.estimate);
-  json["recovery"] = recoveries_to_json(check.recoveries);
-  for (const Alternative& each : check.alternatives)
-    json["alternatives"].push_back(
-        {{"option", text_or_null(each.option)},
-         {"documented_steps", each.is_documented},
-         {"safer", each.is_safer},
-         {"riskier", each.is_riskier},
-         {"runs", each.estimate.runs.size()},
-         {"outcomes", estimate_to_json(each.estimate).value("outcomes", Json())}});
   return json;
 }
 

@@ -45,18 +45,9 @@ std::string describe_job_scope(const JobResult& result) {
   return join(parts, ", ");
 }
 
-// Returns the severity of the worst violation that a search has found.
-std::optional<sim::Severity> find_worst_severity(const JobResult& result) {
-  std::optional<sim::Severity> worst;
-  for (const PropertyFinding& each : result.search.properties) {
-    for (const FoundRun& run : each.runs) worst = std::max(worst, run.result.severity);
-  }
-  return worst;
-}
-
 bool is_complete(const JobResult& result) {
   if (result.estimate) return result.estimate->unchecked.empty();
-  if (result.server) return result.server->answer.status != AnalysisStatus::inconclusive;
+  if (result.server) return !result.server->has_doubt || !result.server->examples.empty();
   return result.search.is_complete;
 }
 
@@ -97,7 +88,7 @@ Json job_to_json(const JobResult& result) {
   json["work"] = record.work;
   json[job.engine == Engine::walks ? "runs" : "states"] =
       job.engine == Engine::walks ? record.walks : record.counts.states;
-  json["severity"] = severity_or_null(find_worst_severity(result));
+  json["severity"] = severity_or_null(record.find_worst_severity());
   json["seconds"] = std::round(record.counts.seconds * 1e3) / 1e3;
   return json;
 }

@@ -4,7 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/check/answer/search_result.h"
+#include "tools/check/context.h"
+#include "tools/check/counterexample/timeline.h"
+#include "tools/check/target/target.h"
 
 namespace slotlab::cli {
 

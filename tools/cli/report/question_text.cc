@@ -9,8 +9,8 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/verdict_text.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/question/verdict_text.h"
 #include "tools/check/target/variation.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cluster/run/random_faults.h"
@@ -162,6 +162,13 @@ bool is_atomic(scenario::Scenario scenario, const scenario::OperatorSpec& op) {
   return scenario::starts_atomic_migration(scenario);
 }
 
+bool is_cancelled(const scenario::OperatorSpec& op) {
+  return std::ranges::any_of(op.steps, [](const oper::PlanStep& step) {
+    return step.send &&
+           to_upper(step.send->command_text.value).find(" CANCEL") != std::string::npos;
+  });
+}
+
 // Returns "slot 7 moves from A to B", or "" if there is no operator.
 std::string describe_procedure(const CheckTarget& target) {
   constexpr std::size_t kMaxOperators = 3;
@@ -177,7 +184,7 @@ std::string describe_procedure(const CheckTarget& target) {
     } else if (clause.empty()) {
       clause = describe_other_steps(whole, op);
     } else if (is_atomic(whole, op)) {
-      clause += " atomically";
+      clause += is_cancelled(op) ? " atomically until that is cancelled" : " atomically";
     } else if (documented && !has_same_steps(op.steps, documented->operators[0].steps)) {
       clause += order.empty() ? " with the scenario's steps" : " " + order;
     }
@@ -201,13 +208,15 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
   if (scope.needs_refusal)
     faults += (faults.empty() ? "" : " and ") + std::string("the destination refuses MIGRATE");
   const std::string procedure = describe_procedure(target);
-  std::string text = "if " + faults + (procedure.empty() ? "" : " while " + procedure);
+  std::string text = faults + (procedure.empty() ? "" : " while " + procedure);
   if (faults.empty())
-    text = procedure.empty() ? "if the cluster runs without a fault"
-                             : "if " + procedure + ", without a fault";
+    text = procedure.empty() ? "the cluster runs without a fault" : procedure + ", without a fault";
   std::vector<std::string> details = {name_server(target)};
   if (const std::uint64_t keys = count_all_keys(whole))
     details.push_back(format_count(keys, "key"));
+  const bool has_crash = contains(whole.faults, sim::FaultKind::crash, &scenario::FaultSpec::kind);
+  if (has_crash && whole.master_names().size() == whole.nodes.size())
+    details.emplace_back("no replicas");
   constexpr const char* kRestarts[] = {"restart from a snapshot", "append-only file",
                                        "no persistence"};
   if (scenario::can_restart_node(whole))

@@ -8,7 +8,7 @@
 
 namespace slotlab::cli {
 
-// Returns the start of a sentence, such as "if B crashes while slot 7 moves from A to B (Redis 8,
+// Returns a clause such as "B crashes while slot 7 moves from A to B (Redis 8,
 // 3 keys)". `scope` has what the answer adds to the question. REQUIRES: `target` is a scenario.
 std::string describe_question(const CheckTarget& target, const AnswerScope& scope = {});
 

@@ -6,7 +6,7 @@
 
 #include "models/properties/violation_text.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/search_result.h"
+#include "tools/check/answer/decision.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/saved/trace_file.h"
 #include "tools/cli/mpi_context.h"
@@ -121,37 +121,42 @@ std::string format_early_stop(std::optional<sim::StopCause> cause) {
 }
 
 void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
-                     const TestReportCase& common) {
+                     const std::vector<std::string>& texts, const TestReportCase& common) {
   for (const std::string& check : checks) {
     TestReportCase& test_case = report.cases.emplace_back(common);
     test_case.file = check;  // JUnit shows this as the name of the case.
     if (report.status == AnalysisStatus::inconclusive) test_case.status = ExitStatus::inconclusive;
     if (report.status != AnalysisStatus::failed) continue;
-    for (const ReportedFinding& finding : report.findings) {
-      if (finding.property != check) continue;
-      if (test_case.text.empty()) test_case.summary = finding.outcome;
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+      if (report.findings[i].at("property") != check) continue;
+      if (test_case.text.empty()) test_case.summary = report.findings[i].at("outcome");
       test_case.status = ExitStatus::failure;
-      test_case.text += finding.text;
+      test_case.text += texts[i];
     }
   }
+}
+
+std::string join_causes(const Finding& finding) {
+  return join_with_spaces(finding.chain.empty() ? map_to_vector(finding.story, &StoryLine::text)
+                                                : finding.list_causes());
+}
+
+Json finding_to_json(const Finding& finding, const std::string& reproduce) {
+  return {{"property", finding.violation.property},
+          {"severity",
+           finding.has_violation() ? Json(severity_name(finding.violation.severity)) : Json()},
+          {"outcome", text_or_null(finding.headline)},
+          {"cause", text_or_null(join_causes(finding))},
+          {"seed", value_or_null(finding.seed)},
+          {"reproduce", text_or_null(reproduce)}};
 }
 
 Json report_to_json(const CommandReport& report) {
   Json json = {{"format", report.format},
                {"status", result_status_name(report.status)},
-               {"findings", Json::array()},
+               {"findings", report.findings},
                {"unchecked", report.unchecked},
                {"assumptions", assumptions_to_json(report.assumptions)}};
-  for (const ReportedFinding& finding : report.findings) {
-    Json entry = {{"property", finding.property},
-                  {"severity", severity_or_null(finding.severity)},
-                  {"outcome", text_or_null(finding.outcome)},
-                  {"cause", text_or_null(finding.cause)},
-                  {"seed", value_or_null(finding.seed)},
-                  {"reproduce", text_or_null(finding.commands.reproduce)}};
-    entry.update(finding.details);
-    json["findings"].push_back(std::move(entry));
-  }
   json.update(report.details);
   return json;
 }

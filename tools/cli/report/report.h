@@ -8,9 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "models/properties/violation.h"
 #include "models/scenario/assumptions.h"
 #include "sim/trace/trace.h"
 #include "tools/cli/report/ci_formats.h"
+#include "tools/cluster/cause/finding.h"
 
 namespace slotlab::cli {
 
@@ -20,26 +22,21 @@ struct FindingCommands {
   std::string replay = {};     // Shows the saved trace.
 };
 
-struct ReportedFinding {
-  std::string property = {};
-  std::optional<sim::Severity> severity = {};  // Set only for a violating run of a cluster.
-  std::string outcome = {};                    // The damage that remains.
-  std::string cause = {};                      // Empty if it is unknown.
-  std::optional<std::uint64_t> seed = {};
-  FindingCommands commands = {};
-  Json details = Json::object();  // Further keys of the finding's JSON object.
-  std::string text = {};          // The part of CommandReport::text about this finding.
-};
+// Returns the keys that the entries of `findings` have in all commands. `reproduce` is a command.
+Json finding_to_json(const Finding& finding, const std::string& reproduce = {});
+std::string join_causes(const Finding& finding);  // its chain of reasons, or else its story
 
 struct CommandReport {
   const char* format = "";  // The name and version of the JSON object.
   AnalysisStatus status = AnalysisStatus::inconclusive;
-  std::vector<ReportedFinding> findings = {};
+  std::vector<Json> findings = {};
   std::vector<std::string> unchecked = {};  // Reasons for an inconclusive status come first.
   std::vector<scenario::Assumption> assumptions = {};
   Json details = Json::object();  // Further keys of the JSON object.
   std::string text = {};
-  std::vector<TestReportCase> cases = {};  // For JUnit and SARIF.
+  std::vector<TestReportCase> cases = {};        // For JUnit and SARIF.
+  std::optional<sim::Trace> trace = {};          // Of the run that a check tells.
+  std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
 struct ReportOptions {
@@ -90,9 +87,9 @@ std::string describe_unchecked_keys(const std::set<std::string>& phrases);
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 
 // Adds a JUnit case for each property in `checks`, which fails if a finding names the property.
-// Each case starts as a copy of `common`.
+// Each case starts as a copy of `common`. `texts` has the report of each finding.
 void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
-                     const TestReportCase& common);
+                     const std::vector<std::string>& texts, const TestReportCase& common);
 
 // Like require_writable(), for the logs of these nodes. An empty `trace` means that none is saved.
 void require_writable_logs(const std::string& trace, const std::vector<std::string>& names);

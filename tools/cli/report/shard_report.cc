@@ -14,14 +14,12 @@ namespace {
 using timed::ClusterChange, timed::OrdinaryRun, timed::ShardState;
 
 const OrdinaryRun* select_tabulated_run(const CheckResult& check) {
-  if (!check.estimate || check.estimate->runs.empty()) return nullptr;
-  const OutcomeKind usual = find_most_frequent(check.estimate->count_outcomes());
-  const OrdinaryRun* const run =
-      check.tells_timed_run() ? &*check.timed_run
-                              : find_first_if(check.estimate->runs, [&](const OrdinaryRun& each) {
-                                  return each.outcome.kind() == usual;
-                                });
-  return run && !run->change.shards.empty() ? run : nullptr;
+  const Ending* ending = check.told ? &check.endings[*check.told] : nullptr;
+  if (!check.endings.empty() && (!ending || ending->runs == 0))
+    ending = &*std::ranges::max_element(check.endings, {}, &Ending::runs);
+  if (!ending || ending->runs == 0) return nullptr;
+  const OrdinaryRun& run = *ending->find_example(&Example::timed)->timed;
+  return run.change.shards.empty() ? nullptr : &run;
 }
 
 std::string format_change(const std::string& before, const std::string& after) {
@@ -73,10 +71,11 @@ ShardTable make_shard_table(const CheckResult& check) {
   if (run == nullptr) return {};
   const bool has_stopped = !run->stop.empty() && run->outcome.kind() != OutcomeKind::done;
   ShardTable table{
-      fmt::format("In {} (--seed {}), the shards end as follows.{}{}{}",
-                  check.tells_timed_run() ? "that run" : "a typical run", run->seed,
-                  has_stopped ? " The operation has NOT FINISHED." : "",
-                  describe_unplanned_nodes(run->change), describe_keys_of(*check.estimate)),
+      fmt::format(
+          "In {} (--seed {}), the shards end as follows.{}{}{}",
+          check.told && check.told_finding()->seed == run->seed ? "that run" : "a typical run",
+          run->seed, has_stopped ? " The operation has NOT FINISHED." : "",
+          describe_unplanned_nodes(run->change), describe_keys_of(*check.estimate)),
       {{"Nodes, master first", "Slots", "Keys", "Most keys"}}};
   for (const auto& [name, before, after, most_keys] : run->change.shards) {
     table.rows.push_back({format_change(format_shard_nodes(before), format_shard_nodes(after)),

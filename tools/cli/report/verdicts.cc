@@ -1,4 +1,4 @@
-// A SearchResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
+// A CheckResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
 #include "tools/cli/report/verdicts.h"
 
 #include <fmt/ranges.h>
@@ -10,9 +10,10 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/need_text.h"
-#include "tools/check/answer/verdict_text.h"
+#include "tools/check/answer/searched_run.h"
+#include "tools/check/question/verdict_text.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/report.h"
 
@@ -44,26 +45,12 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   return verdict == sim::Verdict::violated ? red(text) : yellow(text);
 }
 
-// Converts the result of a check to a CommandReport. docs/reference/formats.md defines the JSON
-// keys.
-
 const char* search_stage_name(sim::SearchStage stage) {
   if (stage == sim::SearchStage::exhaustive) return "exhaustive";
   return stage == sim::SearchStage::level ? "level" : "walk";
 }
 
-Json needs_to_json(const std::optional<std::vector<Need>>& needs) {
-  if (!needs) return {};
-  return map_to_vector(*needs, [](const Need& need) {
-    return Json{{"kind", need_kind_name(need.kind)}, {"subject", need_subject_name(need.subject)},
-                {"from", text_or_null(need.from)},   {"to", need.to},
-                {"since", text_or_null(need.since)}, {"until", text_or_null(need.until)},
-                {"least_us", need.least.us},         {"enough_us", need.enough.us},
-                {"text", describe_need(need)}};
-  });
-}
-
-Json bounded_search_to_json(const SearchResult& result) {
+Json bounded_search_to_json(const Coverage& result) {
   if (!result.bounded) return Json();
   return {{"requested_delays", value_or_null(result.max_delays)},
           {"completed_delays", value_or_null(result.completed_delays())},
@@ -71,119 +58,83 @@ Json bounded_search_to_json(const SearchResult& result) {
           {"walks", result.bounded->walks}};
 }
 
-Json property_result_to_json(const CheckTarget& target, const SearchResult& result,
-                             std::size_t index) {
-  const sim::PropertyResult& property = result.search.properties[index];
-  Json json;
-  json["name"] = property.name;
-  json["modality"] = sim::modality_name(property.modality);
-  json["verdict"] = verdict_name(property.verdict);
-  json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
-  const bool expects_severity = target.has_expectations && target.expected_severity[index];
-  json["expected_severity"] = expects_severity ? Json(describe_expectation(target, index)) : Json();
-  // Only a finished exhaustive search counts the states that decide the verdict.
-  const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
-                          property.verdict != sim::Verdict::bounded &&
-                          property.found_by == sim::SearchStage::exhaustive;
-  json["states"] = is_counted ? Json(property.states) : Json();
-  json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
-  json["depth"] = value_or_null(property.depth);
-  json["explanation"] = property.explanation;
-  const std::optional<Finding>& violation = result.violations[index];
-  const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
-  json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
-  json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
-  json["outcome"] = violation ? Json(violation->reason) : Json();
-  json["cause"] = violation ? text_or_null(join_with_spaces(violation->list_causes())) : Json();
-  json["headline"] = violation ? Json(violation->headline) : Json();
-  json["extent"] = violation ? extent_to_json(violation->outcome) : Json();
-  json["chain"] = violation ? Json::array() : Json();
-  for (std::size_t i = 0; violation && i < violation->chain.size(); ++i) {
-    const auto& [event, row, node, kind, text, epoch_nodes] = violation->chain[i];
-    json["chain"].push_back(
-        {{"event", event}, {"row", row}, {"node", node}, {"reason", kind}, {"text", text}});
-  }
-  json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
-  json["finding"] = violation ? value_or_null(violation->entry) : Json();  // in docs/findings.md
-  json["needs"] = violation ? needs_to_json(violation->needs) : Json();
-  // An origin has the fewest delays that a run needs, and its order of config epochs and node IDs.
-  const bool has_origin = property.run && !result.origins.empty();
-  json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
-  json["order"] = has_origin ? text_or_null(result.origins[index].order_text) : Json();
-  const auto& timeline = result.timelines[index];
-  json["trace"] = timeline ? Json(format_event_labels(*timeline)) : Json();
-  json["cycle_start"] = timeline ? value_or_null(timeline->cycle_start) : Json();
-  return json;
-}
-
 double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) / 1e6; }
-
-// Adds a finding if the property is violated, or if it holds although a violation is expected.
-void add_property_finding(const CheckTarget& target, const SearchResult& result, std::size_t index,
-                          CommandReport& report) {
-  const sim::PropertyResult& property = result.search.properties[index];
-  // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
-  const bool is_violated =
-      property.verdict == sim::Verdict::violated && (!target.is_textbook() || !is_goal(property));
-  if (!is_violated && !result.unexpected[index]) return;
-  const std::optional<Finding>& violation = result.violations[index];
-  report.findings.push_back(
-      {.property = property.name,
-       .severity = property.severity,
-       .outcome = violation ? violation->headline : describe_verdict(target, result, index),
-       .cause = violation ? join_with_spaces(violation->list_causes()) : "",
-       .details = {{"expected", meets_expectation(target, result, index)}}});
-}
-
-// Lists the property as unchecked if it has no verdict, or if the search ended before it could
-// confirm the expected one, such as a violation that needs more delays.
-void add_if_undecided(const CheckTarget& target, const SearchResult& result, std::size_t index,
-                      CommandReport& report) {
-  const sim::PropertyResult& property = result.search.properties[index];
-  const bool is_unconfirmed =
-      result.status == AnalysisStatus::inconclusive && !meets_expectation(target, result, index);
-  if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
-  // What the model omits leaves every property without a run open. summarize_check() lists it once.
-  if (!result.describe_unmodelled().empty() && !property.run) return;
-  report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
-                                         verdict_name(property.verdict),
-                                         describe_verdict(target, result, index)));
-}
 
 }  // namespace
 
-std::string format_verdict_table(const CheckTarget& target, const SearchResult& result) {
-  std::vector<TableRow> rows;
-  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    const sim::PropertyResult& property = result.search.properties[i];
-    const char* const label = verdict_label(property.modality, property.verdict);
-    rows.push_back({property.name, colour_by_verdict(property.verdict, label),
-                    describe_verdict(target, result, i)});
-  }
-  return format_table(rows);
+std::string format_verdict_table(const CheckResult& check) {
+  return format_table(map_to_vector(check.verdicts(), [&](const sim::PropertyResult& each) {
+    return TableRow{each.name,
+                    colour_by_verdict(each.verdict, verdict_label(each.modality, each.verdict)),
+                    describe_verdict(check, each)};
+  }));
 }
 
-std::string format_severity_search(const SearchResult& result) {
+std::string format_severity_search(const CheckResult& check) {
   std::vector<std::string> names;
-  for (const sim::PropertyResult& property : result.search.properties) {
-    if (property.severity && property.severity != sim::Severity::permanent) {
+  for (const sim::PropertyResult& property : check.verdicts()) {
+    if (property.severity && property.severity != sim::Severity::permanent)
       names.push_back(property.name);
-    }
   }
   if (names.empty()) return "";
   return format_labelled_paragraph(
-      "Severity:", fmt::format("{}: {}", fmt::join(names, ", "), describe_severity_search(result)));
+      "Severity:",
+      fmt::format("{}: {}", fmt::join(names, ", "), describe_severity_search(check.coverage)));
 }
 
-std::string format_verdicts(const CheckTarget& target, const SearchResult& result) {
-  std::string text = format_verdict_table(target, result);
-  // Say what the model ignores, unless the table does so in the row of a property without a run.
-  const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
-  if (!result.ignored_input.empty() && std::ranges::all_of(result.search.properties, has_run)) {
-    text += "\n" + wrap_text("INCONCLUSIVE: ", result.ignored_input);
-  }
-  if (result.assumptions.empty()) return text;
-  return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
+std::string format_verdicts(const CheckResult& check) {
+  const std::string text = format_verdict_table(check);
+  if (check.coverage.assumptions.empty()) return text;
+  return text + "\n" + format_severity_search(check) +
+         format_assumptions(check.coverage.assumptions);
+}
+
+Json verdict_to_json(const CheckResult& check, const sim::PropertyResult& property) {
+  const Expectation expectation = make_expectation(check.question);
+  const ExpectedVerdict expected = find_or_default(expectation.properties, property.name);
+  const Example* const example = check.find_run(property.name);
+  // Only a finished exhaustive search counts the states that decide the verdict.
+  const bool is_counted =
+      property.found_by == sim::SearchStage::exhaustive &&
+      (property.verdict == sim::Verdict::holds ||
+       (property.verdict == sim::Verdict::violated && (property.run || is_goal(property))));
+  const bool may_be_worse = property.severity && property.severity != sim::Severity::permanent;
+  Json json = {
+      {"name", property.name},
+      {"modality", sim::modality_name(property.modality)},
+      {"verdict", verdict_name(property.verdict)},
+      {"expected", expectation.is_stated ? Json(verdict_name(expected.verdict)) : Json()},
+      {"expected_severity", severity_or_null(expected.severity)},
+      {"states", is_counted ? Json(property.states) : Json()},
+      {"found_by", property.run ? Json(search_stage_name(property.found_by)) : Json()},
+      {"depth", value_or_null(property.depth)},
+      {"explanation", property.explanation},
+      {"severity", severity_or_null(property.severity)},
+      {"severity_search", may_be_worse ? Json(describe_severity_search(check.coverage)) : Json()}};
+  for (const char* key : {"outcome", "cause", "headline", "extent", "chain", "mechanism", "finding",
+                          "needs", "min_delays", "order", "trace", "cycle_start"})
+    json[key] = nullptr;
+  if (example == nullptr) return json;
+  const Timeline timeline = make_example_timeline(*example);
+  json.update({{"order", text_or_null(example->searched->order_text)},
+               {"trace", format_event_labels(timeline)},
+               {"cycle_start", value_or_null(timeline.cycle_start)}});
+  if (!example->searched->result.severity) return json;
+  const Finding& finding = example->finding;
+  const auto link_to_json = [](const Finding::Link& link) {
+    return Json{
+        {"event", link.event}, {"node", link.node}, {"reason", link.kind}, {"text", link.text}};
+  };
+  json.update({{"outcome", finding.reason},
+               {"cause", text_or_null(join_with_spaces(finding.list_causes()))},
+               {"headline", finding.headline},
+               {"extent", extent_to_json(finding.outcome)},
+               {"chain", map_to_vector(finding.chain, link_to_json)},
+               {"mechanism", text_or_null(finding.mechanism)},
+               {"finding", value_or_null(finding.entry)},  // in docs/findings.md
+               {"needs", needs_to_json(finding.needs)},
+               {"min_delays", example->searched->delays}});
+  return json;
 }
 
 Json run_verdict_to_json(const RunVerdict& verdict) {
@@ -206,62 +157,31 @@ std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
   return format_table(rows);
 }
 
-Json extent_to_json(const Outcome& outcome) {
-  using properties::SlotKeys;
-  return {{"outcome", outcome_name(outcome.kind())},
-          {"slots_without_owner", count_slots(outcome.unowned_slots)},
-          {"slots_down", count_slots(outcome.list_down_slots())},
-          {"slots_lost", count_slots(outcome.lost_slots)},
-          {"keys_lost", outcome.count(&SlotKeys::lost)},
-          {"keys_unreadable", outcome.count_unreadable_keys()},
-          {"writes_lost", outcome.count(&SlotKeys::lost_writes)}};
-}
-
-Json finding_to_json(const Finding& finding) {
-  constexpr std::array kSources = {"search", "timed-run", "random-run"};
-  const auto line_to_json = [](const StoryLine& line) {
-    return Json{{"at_us", line.time ? Json(line.time->us) : Json()}, {"text", line.text}};
-  };
-  const bool has_extent = finding.source != Finding::Source::random_run;
-  return {{"source", kSources.at(static_cast<std::size_t>(finding.source))},
-          {"server", text_or_null(finding.server)},
-          {"property", text_or_null(finding.violation.property)},
-          {"failure", finding.is_failure},
-          {"outcome", outcome_name(finding.worst_kind())},
-          {"damage", finding.headline},
-          {"extent", has_extent ? extent_to_json(finding.outcome) : Json()},
-          {"runs", finding.runs},
-          {"seed", value_or_null(finding.seed)},
-          {"needs", needs_to_json(finding.needs)},
-          {"story", map_to_vector(finding.story, line_to_json)}};
-}
-
 Json sizes_to_json(const AnswerScope& scope) {
   std::vector sizes = {scope.masters, scope.other_masters};
   std::erase(sizes, 0u);
   return sizes;
 }
 
-CommandReport summarize_check(const CheckTarget& target, const SearchResult& result) {
+Json search_to_json(const CheckResult& check) {
+  const CheckTarget& target = check.target();
+  const Coverage& result = check.coverage;
   const sim::ExploreResult& search = result.search;
-  CommandReport report = make_target_report(target, kCheckFormat, result.status);
-  report.assumptions = result.assumptions;
-  const std::string& omission = result.describe_unmodelled();
-  if (!omission.empty()) report.unchecked.push_back(omission);
-  Json& json = report.details;
-  json["answer"] = answer_name(result.answer);
-  json["verdict"] = verdict_name(result.verdict);
+  Json json;
+  sim::Verdict worst =
+      target.is_whole() && !result.has_unproved_ends ? sim::Verdict::holds : sim::Verdict::bounded;
+  for (const sim::Verdict each :
+       {sim::Verdict::bounded, sim::Verdict::inconclusive, sim::Verdict::violated}) {
+    for (const sim::PropertyResult& property : list_verdicts(check.endings, result)) {
+      if (property.verdict == each && !(target.is_textbook() && is_goal(property))) worst = each;
+    }
+  }
+  json["verdict"] = verdict_name(worst);
   json["procedure_stop"] =  // where an operator can get stuck
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
-  json["as_expected"] =
-      target.has_expectations ? Json(result.status == AnalysisStatus::passed) : Json();
-  json["properties"] = Json::array();
-  for (std::size_t i = 0; i < search.properties.size(); ++i) {
-    add_property_finding(target, result, i, report);
-    add_if_undecided(target, result, i, report);
-    json["properties"].push_back(property_result_to_json(target, result, i));
-  }
-  json["tolerated"] = map_to_vector(result.tolerated, tolerated_to_json);
+  json["properties"] =
+      map_to_vector(check.verdicts(), std::bind_front(verdict_to_json, std::cref(check)));
+  json["tolerated"] = map_to_vector(check.tolerated, tolerated_to_json);
   json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
   json["transitions"] = search.transitions;
@@ -287,8 +207,11 @@ CommandReport summarize_check(const CheckTarget& target, const SearchResult& res
   json["statistics"] = Json::object();
   for (const auto& each : search.statistics) json["statistics"][each.name] = each.value;
   json["collision_probability"] = search.collision_probability;
-  const auto reported = find_reported_property(result);
-  json["trace"] = reported ? Json(format_event_labels(*result.timelines[*reported])) : Json();
+  const Example* const reported =
+      check.question.property || check.question.goal
+          ? check.find_run(check.question.property.value_or(search.properties.front().name))
+          : check.find_searched_failure();
+  json["trace"] = reported ? Json(format_event_labels(make_example_timeline(*reported))) : Json();
   json["seconds"] = round_to_microseconds(search.seconds);
   json["cpu_seconds"] = round_to_microseconds(search.cpu_seconds);
   json["peak_memory_bytes"] = search.peak_memory_bytes;
@@ -296,7 +219,7 @@ CommandReport summarize_check(const CheckTarget& target, const SearchResult& res
   json["states_bytes"] = search.states_bytes;
   json["tables_bytes"] = search.tables_bytes;
   json["sent_bytes"] = search.sent_bytes;
-  return report;
+  return json;
 }
 
 }  // namespace slotlab::cli

@@ -11,6 +11,7 @@
 #include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
+#include "tools/cluster/model/simulated_cluster.h"
 #include "tools/learn/session/narration.h"
 
 namespace slotlab::cli {
@@ -19,6 +20,16 @@ namespace {
 constexpr std::size_t kMaxPageKeys = 50;  // per node
 constexpr std::size_t kMaxProbedKeys = 2;
 constexpr std::uint32_t kProbeConnection = 1;  // a console uses 0, and may have sent ASKING on it
+
+// The nodes of a session or of a timed run.
+struct PageNodes {
+  const properties::ActorRoles& roles;
+  const sim::World& world;
+  sim::ActorId client;  // that sends the probes
+
+  const node::Node& get_node(sim::ActorId id) const { return cluster::get_node(world, id); }
+  bool is_up(sim::ActorId id) const { return world.system().is_up(world.environment(), id); }
+};
 
 Json node_name_to_json(const properties::ActorRoles& roles, protocol::NodeId id) {
   return id == protocol::kNoNode ? Json() : Json(roles.directory[id].name);
@@ -43,16 +54,16 @@ Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotM
   return json;
 }
 
-Json node_card_to_json(const steps::EventExecutor& executor, sim::ActorId id,
+Json node_card_to_json(const PageNodes& nodes, sim::ActorId id,
                        std::optional<protocol::Slot> slot) {
-  const properties::ActorRoles& roles = *executor.model().roles;
-  const node::Node& actor = executor.get_node(id);
+  const properties::ActorRoles& roles = nodes.roles;
+  const node::Node& actor = nodes.get_node(id);
   const node::NodeState& state = actor.state();
   const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
   Json json;
-  json["name"] = executor.world().system().name(id);
+  json["name"] = nodes.world.system().name(id);
   json["id"] = roles.directory[state.config.me].id;
-  json["status"] = cluster::format_status(executor.world().environment().status[index(id)]);
+  json["status"] = cluster::format_status(nodes.world.environment().status[index(id)]);
   json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
   json["epoch"] = mine.config_epoch;
   const auto slot_class = slot ? roles.slots.find_class(*slot) : std::nullopt;
@@ -112,19 +123,18 @@ Json reply_to_page_json(const protocol::Reply& reply, const protocol::Directory&
 }
 
 // Returns nullopt if the node is down or does not reply at once.
-std::optional<protocol::Reply> send_probe(const steps::EventExecutor& executor, sim::ActorId id,
+std::optional<protocol::Reply> send_probe(const PageNodes& nodes, sim::ActorId id,
                                           const std::string& key, bool is_asking) {
-  const steps::Model& model = executor.model();
   std::optional<protocol::Reply> reply;
-  if (!model.system->is_up(executor.world().environment(), id)) return reply;
-  node::Node copy = executor.get_node(id);
+  if (!nodes.is_up(id)) return reply;
+  node::Node copy = nodes.get_node(id);
   protocol::Command command;
   command.connection = kProbeConnection;
   command.args = {"ASKING"};
   sim::Effects ignored(/*record_notes=*/false), effects(/*record_notes=*/false);
-  if (is_asking) copy.receive(model.consoles.front(), /*stream=*/0, command, ignored);
+  if (is_asking) copy.receive(nodes.client, /*stream=*/0, command, ignored);
   command.args = {"GET", key};
-  copy.receive(model.consoles.front(), /*stream=*/0, command, effects);
+  copy.receive(nodes.client, /*stream=*/0, command, effects);
   for (const sim::Output& output : effects.outputs) {
     const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
     if (answer != nullptr) reply = answer->reply;
@@ -133,35 +143,37 @@ std::optional<protocol::Reply> send_probe(const steps::EventExecutor& executor, 
 }
 
 // Sends GET to the node `first`, and follows redirections as a cluster client does.
-Json probe_to_json(const steps::EventExecutor& executor, sim::ActorId first,
-                   const std::string& key) {
+Json probe_to_json(const PageNodes& nodes, sim::ActorId first, const std::string& key) {
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
   std::set<std::pair<sim::ActorId, bool>> visited;  // each node, and whether ASKING was sent
-  const protocol::Directory& directory = executor.model().roles->directory;
+  const protocol::Directory& directory = nodes.roles.directory;
   bool is_asking = false;
   for (sim::ActorId id = first; id != sim::kNoActor;) {
     if (!visited.emplace(id, is_asking).second) {
       json["loops"] = true;
       break;
     }
-    const std::optional<protocol::Reply> reply = send_probe(executor, id, key, is_asking);
+    const std::optional<protocol::Reply> reply = send_probe(nodes, id, key, is_asking);
     const Json shown = reply ? reply_to_page_json(*reply, directory) : Json{{"text", "no reply"}};
-    json["hops"].push_back({{"node", executor.model().system->name(id)}, {"reply", shown}});
+    json["hops"].push_back({{"node", nodes.world.system().name(id)}, {"reply", shown}});
     if (!reply || !reply->is_error()) break;
     const auto redirection = protocol::parse_redirection(reply->text);
     if (!redirection) break;
     is_asking = redirection->is_ask;
     const auto node_name = protocol::replace_addresses(redirection->address, directory.identities);
-    id = executor.find_actor(node_name);
+    const sim::ActorId* const next = find_first_if(nodes.roles.nodes, [&](sim::ActorId each) {
+      return nodes.world.system().name(each) == node_name;
+    });
+    id = next ? *next : sim::kNoActor;
   }
   return json;
 }
 
 // Returns what a client gets for the first keys of `slot`. The client first asks the slot's initial
 // owner, or another running node if that owner is down.
-Json probes_to_json(const steps::EventExecutor& executor, protocol::Slot slot,
+Json probes_to_json(const PageNodes& nodes, protocol::Slot slot,
                     const std::set<std::string>& expected) {
-  const properties::ActorRoles& roles = *executor.model().roles;
+  const properties::ActorRoles& roles = nodes.roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
   Json json = Json::array();
   if (!slot_class) return json;
@@ -169,31 +181,28 @@ Json probes_to_json(const steps::EventExecutor& executor, protocol::Slot slot,
   if (const protocol::NodeId owner = roles.initial_owner[*slot_class]; owner != protocol::kNoNode) {
     entries.insert(entries.begin(), roles.directory[owner].actor);
   }
-  const sim::ActorId* first = find_first_if(entries, [&](sim::ActorId id) {
-    return executor.world().system().is_up(executor.world().environment(), id);
-  });
+  const sim::ActorId* first =
+      find_first_if(entries, [&](sim::ActorId id) { return nodes.is_up(id); });
   std::set<std::string> keys;  // includes those that are lost
   for (const std::string& key : expected) {
     if (roles.slots.find_class(protocol::key_slot(key)) == slot_class) keys.insert(key);
   }
   for (const sim::ActorId id : roles.nodes) {
-    for (const auto& [key, value] : executor.get_node(id).state().keys[*slot_class])
-      keys.insert(key);
+    for (const auto& [key, value] : nodes.get_node(id).state().keys[*slot_class]) keys.insert(key);
   }
   for (const std::string& key : keys) {
     if (first == nullptr || json.size() == kMaxProbedKeys) break;
-    json.push_back(probe_to_json(executor, *first, key));
+    json.push_back(probe_to_json(nodes, *first, key));
   }
   return json;
 }
 
 // Returns their "count", and the first "names".
-Json lost_keys_to_json(const steps::EventExecutor& executor,
-                       const std::set<std::string>& expected) {
-  const properties::ActorRoles& roles = *executor.model().roles;
+Json lost_keys_to_json(const PageNodes& nodes, const std::set<std::string>& expected) {
+  const properties::ActorRoles& roles = nodes.roles;
   std::vector<std::string> lost = filter_to_vector(expected, [&](const std::string& key) {
     const auto slot = roles.slots.find_class(protocol::key_slot(key));
-    return slot && !properties::key_exists(roles, executor.world(), *slot, key);
+    return slot && !properties::key_exists(roles, nodes.world, *slot, key);
   });
   const std::size_t count = lost.size();
   lost.resize(std::min(count, kMaxProbedKeys));
@@ -202,28 +211,36 @@ Json lost_keys_to_json(const steps::EventExecutor& executor,
 
 }  // namespace
 
-Json cluster_to_json(steps::EventExecutor& executor, std::optional<protocol::Slot> slot,
-                     const std::set<std::string>& keys) {
-  const sim::System& system = executor.world().system();
-  const std::vector<sim::ActorId>& nodes = executor.model().roles->nodes;
+Json nodes_to_json(const properties::ActorRoles& roles, const sim::World& world,
+                   sim::ActorId client, sim::Duration now, std::optional<protocol::Slot> slot,
+                   const std::set<std::string>& keys) {
+  const PageNodes nodes{roles, world, client};
+  const sim::System& system = world.system();
   Json json;
-  json["ms"] = executor.now().us / 1000;
+  json["ms"] = now.us / 1000;
   json["slot"] = value_or_null(slot);
-  json["probes"] = slot ? probes_to_json(executor, *slot, keys) : Json::array();
-  json["lost_keys"] = lost_keys_to_json(executor, keys);
+  json["probes"] = slot ? probes_to_json(nodes, *slot, keys) : Json::array();
+  json["lost_keys"] = lost_keys_to_json(nodes, keys);
   for (const char* key : {"nodes", "messages", "partitions", "held", "violations"}) {
     json[key] = Json::array();
   }
-  for (const sim::ActorId id : nodes) {
-    json["nodes"].push_back(node_card_to_json(executor, id, slot));
-    for (const sim::ActorId peer : nodes) {
-      const Json pair = Json::array({system.name(id), system.name(peer)});
-      if (!system.is_open(executor.world().environment(), id, peer)) {
-        json["partitions"].push_back(pair);
-      }
-      if (executor.held().contains({id, peer})) json["held"].push_back(pair);  // the user's `hold`
+  for (const sim::ActorId id : roles.nodes) {
+    json["nodes"].push_back(node_card_to_json(nodes, id, slot));
+    for (const sim::ActorId peer : roles.nodes) {
+      if (!system.is_open(world.environment(), id, peer))
+        json["partitions"].push_back(Json::array({system.name(id), system.name(peer)}));
     }
   }
+  return json;
+}
+
+Json cluster_to_json(steps::EventExecutor& executor, std::optional<protocol::Slot> slot,
+                     const std::set<std::string>& keys) {
+  const sim::System& system = executor.world().system();
+  Json json = nodes_to_json(*executor.model().roles, executor.world(),
+                            executor.model().consoles.front(), {executor.now().us}, slot, keys);
+  for (const auto& [from, to] : executor.held())  // the user's `hold`
+    json["held"].push_back(Json::array({system.name(from), system.name(to)}));
   for (const steps::PendingMessage& pending : executor.list_messages()) {
     const sim::LinkSpec& link = system.spec().links[pending.link];
     const node::Node& receiver = executor.get_node(link.to);

@@ -10,8 +10,12 @@
 
 namespace slotlab::cli {
 
-// Returns the clock, each node's local view and keys, the messages, the partitions, and what a
-// client gets for a key in `slot`. `keys` are those that should exist; any that does not is lost.
+// Returns the clock, each node's local view and keys, the partitions, and what `client` gets for a
+// key in `slot`. `keys` are those that should exist; any that does not is lost.
+Json nodes_to_json(const properties::ActorRoles& roles, const sim::World& world,
+                   sim::ActorId client, sim::Duration now, std::optional<protocol::Slot> slot,
+                   const std::set<std::string>& keys);
+// Adds the messages and the violations of a session.
 Json cluster_to_json(steps::EventExecutor& executor, std::optional<protocol::Slot> slot,
                      const std::set<std::string>& keys);
 

@@ -6,7 +6,7 @@ set(styles base task stage crashes dialogs plot map)
 # removed, so top-level names must be unique across files.
 set(scripts dom engine state slots replies narration  # the state, and functions of it
             actions old_links links procedure         # actions, which change it
-            sequence routes buttons log console dialogs stage crashes feedback plot map task
+            sequence routes buttons log console dialogs stage crashes feedback plot map answer task
             controls main)
 
 file(READ "${LEARN}/page/page.html" page)

@@ -9,10 +9,13 @@
 #include "sim/base/text.h"
 #include "sim/parallel/budget.h"
 #include "sim/trace/event_text.h"
+#include "tools/check/answer/ending_text.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/crash_points/crash_analysis.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/check/saved/trace_file.h"
 #include "tools/cli/report/cell_text.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/web/cluster_json.h"
 #include "tools/learn/session/level.h"
 #include "tools/learn/session/procedure.h"
@@ -135,21 +138,31 @@ Json answer_crashes(const Json& request) {
   options.max_delays = kind == crash_points::CrashPointKind::restart ? 0 : 1;
   options.adds_clients = false;  // A level's MIGRATE names its keys, and would leave a new one.
   CheckTarget target = make_varied_target(grid.scenario, make_point_variation(grid.points[cell]));
-  const CheckResult result =
-      answer_question(crash_points::make_cell_question(std::move(target), options, kCellRuns));
-  const std::optional<std::size_t> violated = find_reported_property(*result.search);
-  const sim::Trace trace =
-      violated ? make_trace(result.target(), *result.search, *violated) : sim::Trace{};
-  const CheckAnswer& brief = result.answer;
-  // The map has room for one line of a cell, which is the last and worst.
+  Question question = crash_points::make_cell_question(std::move(target), options, kCellRuns);
+  question.wants.joined_runs = true;  // The learner gets a run of the search.
+  const CheckResult result = answer_question(std::move(question));
+  // The map has room for one line of a cell: the worst damage of ordinary runs, or else the last.
+  const std::vector<CellLine> lines = list_cell_lines(crash_points::make_cell(result));
+  const CellLine* const usual = find_last_if(lines, [](const CellLine& each) {
+    return each.end && each.end->runs > 0 && each.end->state >= crash_points::CellOutcome::outage;
+  });
+  const CellLine& line = usual ? *usual : lines.back();
+  const Example* failure = result.find_searched_failure();
+  const bool says_unowned = line.end && line.end->state == crash_points::CellOutcome::no_owner;
+  for (const Ending& ending : result.endings) {
+    for (const Example& each : ending.examples) {
+      if (says_unowned && each.searched && has_unowned_slot(each.finding.outcome)) failure = &each;
+    }
+  }
+  const sim::Trace trace = failure ? *make_example_trace(result, *failure) : sim::Trace{};
   return {{"kind", crash_kind_name(kind)},
           {"last", !is_on_map(cell + 1)},
-          {"answer", answer_name(brief.answer)},
-          {"label", list_cell_lines(crash_points::make_cell(result)).back().text},
-          {"meaning", brief.told()                             ? describe_headline(brief)
-                      : brief.status == AnalysisStatus::passed ? "no outage or data loss was found"
-                                                               : describe_answer(brief)},
-          {"delays", value_or_null(brief.count_delays())},
+          {"answer", answer_name(result.decision.answer)},
+          {"label", line.text},
+          {"meaning", result.told || result.decision.status != AnalysisStatus::passed
+                          ? describe_answer(result)
+                          : "no outage or data loss was found"},
+          {"delays", value_or_null(count_delays(result))},
           {"scenario", trace.scenario_text},
           {"lines", learn::list_trace_lines(trace)}};
 }
@@ -421,6 +434,14 @@ std::string PageApi::handle(const std::string& request) {
   return response.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
+Json story_to_page_json(const std::vector<StoryLine>& story) {
+  return map_to_vector(story, [](const StoryLine& line) {
+    return Json{{"event", std::min<std::uint64_t>(line.moment, UINT32_MAX)},
+                {"time", format_story_time(line)},
+                {"text", line.text}};
+  });
+}
+
 Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRun& run) {
   Json json;
   json["lines"] = learn::list_trace_lines(run.trace);
@@ -429,10 +450,9 @@ Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRu
   json["causes"] = Json::array();
   const std::optional<Finding> summary = show::summarize_selected_run(target, run);
   if (!summary) return json;
-  json["violation"] = describe_headline(make_answer(*summary));
+  json["violation"] = describe_finding(*summary);
   if (!summary->names_outcome) json["severity"] = severity_name(summary->violation.severity);
-  for (const Finding::Link& link : summary->chain)
-    json["causes"].push_back({{"event", link.event}, {"text", link.text}});
+  json["causes"] = story_to_page_json(summary->story);
   json["lines"] = learn::list_trace_lines(show::extend_trace(target, run.trace));
   return json;
 }

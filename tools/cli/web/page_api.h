@@ -54,6 +54,8 @@ class PageApi {
   std::unique_ptr<Attempt> attempt_;  // the cached session
 };
 
+// Each line has the number of the `event` that it selects.
+Json story_to_page_json(const std::vector<StoryLine>& story);
 // Returns the response of the operation `search` for a run.
 Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRun& run);
 

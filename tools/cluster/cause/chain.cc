@@ -941,9 +941,22 @@ std::vector<Chain::Sentence> explain_missing_failovers(const ReasonLog& history,
   return search.make_chain().sentences;
 }
 
-std::vector<Chain::Sentence> explain_promotions(const ReasonLog& history, const Chain& chain) {
-  std::vector<Chain::Sentence> sentences;
-  for (const Chain::Sentence& each : chain.sentences) {
+std::vector<Chain::Sentence> add_failovers(const ReasonLog& history, const Chain& chain) {
+  std::vector<Chain::Sentence> sentences = chain.sentences;
+  std::set<std::string> promoted;
+  for (const RecordedReason& each : history) {
+    const auto is_alike = [&](const RecordedReason& other) {
+      return other.effect == Effect::promote && other.node == each.node;
+    };
+    const bool is_told_promotion =
+        each.effect == Effect::promote &&
+        (promoted.insert(each.node).second || &each == find_last_if(history, is_alike));
+    const bool is_handover = each.effect == Effect::take_slot && each.trigger == Trigger::atomic;
+    if ((is_told_promotion || is_handover) &&
+        !contains(sentences, each.event, &Chain::Sentence::event))
+      sentences.push_back({each.event, {each}});
+  }
+  for (const Chain::Sentence& each : std::vector(sentences)) {
     const protocol::Reason* const promotion =
         find_by(each.reasons, &protocol::Reason::effect, Effect::promote);
     if (promotion == nullptr || promotion->trigger != Trigger::election) continue;
@@ -958,7 +971,7 @@ std::vector<Chain::Sentence> explain_promotions(const ReasonLog& history, const 
     const RecordedReason* const mark = find_last_if(history, [&](const RecordedReason& reason) {
       return own && &reason <= own && is_about_master(reason) && reason.trigger != Trigger::gossip;
     });
-    if (mark && !contains(chain.sentences, mark->event, &Chain::Sentence::event))
+    if (mark && !contains(sentences, mark->event, &Chain::Sentence::event))
       sentences.push_back({mark->event, {*mark}});
   }
   return sentences;

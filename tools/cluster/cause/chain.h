@@ -28,7 +28,6 @@ struct Chain {
     Weight weight = Weight::detail;
   };
   std::vector<Sentence> sentences = {};  // in the order of time; at most kMaxSentences
-  std::vector<Sentence> context = {};    // see explain_promotions(); only a story has these
   // name_reason() of the reasons that the damage needs, even if they get no sentence, and how they
   // are related, such as "same-source". If this is empty, no reason is known, and the sentences are
   // only the last changes.
@@ -51,8 +50,10 @@ std::vector<Chain::Sentence> explain_slot_damage(const ReasonLog& history,
 std::vector<Chain::Sentence> explain_missing_failovers(const ReasonLog& history,
                                                        protocol::Slot slot);
 
-// Returns why each master that the chain replaces by an election has been marked as failed.
-std::vector<Chain::Sentence> explain_promotions(const ReasonLog& history, const Chain& chain);
+// Returns the sentences of `chain`, the end of each atomic migration, each replica's first and last
+// promotion, and why each master that an election replaces has been marked as failed. `history` is
+// that of a whole run.
+std::vector<Chain::Sentence> add_failovers(const ReasonLog& history, const Chain& chain);
 
 // Returns the replicas that, according to the chain, are not elected for lack of a majority.
 std::vector<std::string> list_minority_replicas(const Chain& chain);
@@ -71,7 +72,7 @@ std::string name_chain(const Chain& chain);
 // Returns the number of the finding of docs/findings.md that has this chain, if that page marks the
 // finding "yes" or "possible" for the release of `dialect`.
 std::optional<int> identify_finding(const Chain& chain, const std::string& dialect);
-// Returns its workaround, and where that is documented, as a sentence.
-std::string describe_workaround(int finding);
+// Returns its workaround, and where that is documented, as a sentence, or "" without a finding.
+std::string describe_workaround(std::optional<int> finding);
 
 }  // namespace slotlab::cause

@@ -93,7 +93,8 @@ std::string name_chain(const Chain& chain) {
   return join({kinds.begin(), kinds.end()}, ", ");
 }
 
-std::string describe_workaround(int finding) {
+std::string describe_workaround(std::optional<int> finding) {
+  if (!finding) return {};
   static const std::vector<std::pair<std::set<int>, const char*>> kWorkarounds = {
       {{1, 5, 14}, "Do not run fix; follow docs/howto/interrupted-reshard.md"},
       {{2, 3}, "Upgrade every node before you move slots"},
@@ -103,9 +104,10 @@ std::string describe_workaround(int finding) {
       {{9, 19}, "Set cluster-allow-replica-migration no"},
       {{10}, "Wait for four node timeouts before you promote the same node again"},
       {{17}, "After a failover, migrate only when every node lists the old master as a replica"}};
-  const auto* row = find_first_if(kWorkarounds, [&](auto& r) { return r.first.contains(finding); });
+  const auto* row =
+      find_first_if(kWorkarounds, [&](auto& r) { return r.first.contains(*finding); });
   SIM_ASSERT(row != nullptr);
-  return fmt::format("{} (finding {} of docs/findings.md).", row->second, finding);
+  return fmt::format("{} (finding {} of docs/findings.md).", row->second, *finding);
 }
 
 std::optional<int> identify_finding(const Chain& chain, const std::string& dialect) {

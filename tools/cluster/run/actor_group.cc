@@ -44,6 +44,36 @@ void allow_own_removals(const ActorGroup::Member& member, cluster::Values& value
   }
 }
 
+// Returns a handler that notes what becomes of an operator's command, and then calls `on_reply`.
+cluster::ReplyHandler follow_command(RunContext& context, const ActorGroup::Member& member,
+                                     const std::string& node, const protocol::Args& args,
+                                     cluster::ReplyHandler on_reply) {
+  const auto* const op = dynamic_cast<const oper::Operator*>(member.actor.get());
+  if (op == nullptr || !context.request.ordinary) return on_reply;
+  const auto now = [&context] {
+    return OperatorCommand::Moment{context.elapsed().us, context.elapsed()};
+  };
+  const std::size_t number = context.operator_commands.size();
+  if (context.request.records) {
+    context.operator_commands.push_back(
+        {member.name, node, op->config().tool ? "" : op->plan().at(op->phase()).base_label(),
+         map_to_vector(split_whitespace(context.summarize(join_with_spaces(args))),
+                       [](std::string_view word) { return std::string(word); }),
+         now()});
+  }
+  return [&context, now, number, had_fault = context.last_fault().has_value(),
+          on_reply = std::move(on_reply)](const auto& reply) {
+    context.has_failed_command |= !reply || reply->is_error();
+    context.has_interrupted_command |= !had_fault && context.last_fault().has_value();
+    if (context.request.records) {
+      OperatorCommand& command = context.operator_commands[number];
+      std::tie(command.ended, command.has_reply) = std::pair(now(), reply.has_value());
+      if (reply && reply->is_error()) command.error = context.summarize(reply->text);
+    }
+    on_reply(reply);
+  };
+}
+
 }  // namespace
 
 ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
@@ -187,6 +217,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   std::uint32_t& connection = member.connections[command.connection];
   if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
   const bool is_client = id == context_.compiled.roles->clients && handlers_.on_client_reply;
+  on_reply = follow_command(context_, member, name, command.args, std::move(on_reply));
   auto on_result = [this, &member, name, on_reply = std::move(on_reply),
                     sent_at = context_.cluster.now(), number = command.connection,
                     sent = describe_poll(member, /*has_reply=*/true),

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "models/operator/binding.h"
+#include "tools/cluster/cause/operator_command.h"
 #include "tools/cluster/monitor/checks.h"
 #include "tools/cluster/monitor/monitor.h"
 #include "tools/cluster/run/member_requests.h"
@@ -148,6 +149,9 @@ class RunContext {
   cluster::Monitor monitor;
   oper::Binding binding;  // the current ID and address of each node name
   MemberRequests member_requests;
+  std::vector<OperatorCommand> operator_commands;  // only if request.records
+  bool has_failed_command = false;       // of an operator: it has got an error, or no reply
+  bool has_interrupted_command = false;  // The first fault came while an operator awaited a reply.
 
  protected:
   // These do nothing without a recorder.

@@ -25,19 +25,11 @@ struct DebugTarget;
 
 namespace slotlab::run {
 
-struct Cause {
-  std::string introduction = {};  // says what the sentences are, unless they explain the violation
-  std::vector<std::string> sentences = {};  // the chain of reasons, or else the last changes
-  std::string mechanism = {};               // cause::name_chain(); empty if no reason is known
-  std::string entry = {};       // "docs/findings.md, finding 2"; empty if it is undocumented
-  std::string workaround = {};  // of that entry
-
-  bool is_documented() const { return !entry.empty(); }
-  auto members() { return std::tie(introduction, sentences, mechanism, entry, workaround); }
-};
-
 struct RunViolation : properties::Violation {
-  Cause cause = {};
+  // These are as in a Finding.
+  std::vector<std::string> causes = {};  // the chain of reasons, or else the last changes
+  std::string mechanism = {};
+  std::optional<int> entry = {};
   std::vector<std::string> other_checks = {};  // other checks violated with the same severity
   std::uint64_t key_count = 0;  // how many keys have such a violation, or 0 if that is not counted
 
@@ -50,7 +42,8 @@ struct RunViolation : properties::Violation {
            has_same_defect(*this, other);
   }
   auto members() {
-    return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, key_count));
+    return std::tuple_cat(Violation::members(),
+                          std::tie(causes, mechanism, entry, other_checks, key_count));
   }
 };
 

@@ -1,12 +1,13 @@
 // Converts between the session and the fragment of the URL, which has these parameters:
 //   level=NAME, finding=NAME or scenario=YAML; none of them for the embedded run
-//   cell=N, which selects the embedded run in a page with a map
+//   cell=N, which selects the embedded answer in a page with a map
+//   ending=NAME, which selects a run of the embedded answer
 //   dialect=NAME
 //   do=LINES, the run with one action per line, and at=N for the position after N of them
 //   version and defaults: the Slotlab that has made the link, and the defaults in force
-// Without `do`, `at` and `version`, they are a place. A page from `slotlab show` embeds a run of
-// the checker, `catalog.run`, with the response of the engine (the simulator), so it can show it
-// without one. A position in that run needs no `do`.
+// Without `do`, `at` and `version`, they are a place. A page from `slotlab show` embeds runs of
+// the checker, `catalog.runs`, with the response of the engine (the simulator), so it can show them
+// without one. A position in such a run needs no `do`.
 
 import { giveFeedback } from "./actions.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
@@ -20,23 +21,29 @@ const findFinding = (name) => catalog.findings.find((each) => each.name === `fin
 const resolveCell = (cell) => String([cell, catalog.map.example, ...catalog.map.cells.keys()]
   .find((each) => catalog.map.cells[each]?.answer));
 // Returns the `name`, the `run` and the response `opened` of the embedded run.
-const loadEmbedded = (cell) => (cell ? JSON.parse(catalog.map.cells[cell].answer) : catalog);
+function loadEmbedded({ cell, ending: requested }) {
+  const page = cell ? JSON.parse(catalog.map.cells[cell].answer) : catalog;
+  const ending = requested ?? page.ending;
+  if (!Object.hasOwn(page.runs, ending)) throw { text: `there is no ending '${ending}'` };
+  const { run, ...rest } = page.runs[ending];
+  return { ...rest, run: { ...run, ending, answer: page.answer, title: page.answer?.title } };
+}
 
 // Returns the requested place, or else the embedded run or the first unsolved level.
 function resolvePlace(requested) {
-  const { finding, scenario, level, cell, ...options } = requested;
-  const embedded = catalog.map ? { cell: resolveCell(cell) } : {};
+  const { finding, scenario, level, cell, ending, ...options } = requested;
+  const embedded = { ...(catalog.map && { cell: resolveCell(cell) }), ...(ending && { ending }) };
   if (!hasEngine) return embedded;
   if (finding && !findFinding(finding)) throw { text: `there is no finding '${finding}'` };
   if (level && findLevel(level) < 0) throw { text: `there is no level '${level}'` };
   if (finding || scenario || level) return requested;
-  if (catalog.run || catalog.map) return { ...embedded, ...options };
+  if (catalog.runs || catalog.map) return { ...embedded, ...options };
   const unsolved = catalog.levels.find((_, i) => i > 0 && !listSolved().includes(i));
   return { level: (unsolved ?? catalog.levels[0]).name, ...options };
 }
 
 // Returns what the engine needs to open a place: the text of its level or scenario.
-function makeSource({ finding, scenario, level, cell, dialect, defaults }) {
+function makeSource({ finding, scenario, level, cell, ending, dialect, defaults }) {
   const options = { dialect, defaults };
   if (finding) {
     const { name, text } = findFinding(finding);
@@ -44,7 +51,7 @@ function makeSource({ finding, scenario, level, cell, dialect, defaults }) {
   }
   if (scenario) return { name: "scenario", scenario, ...options };
   if (level) return { level: catalog.levels[findLevel(level)].text, ...options };
-  const { name, opened: { info } } = loadEmbedded(cell);
+  const { name, opened: { info } } = loadEmbedded({ cell, ending });
   const stored = { scenario: info.scenario, defaults: info.defaults };
   return { name, ...stored, dialect: dialect || info.dialect };
 }
@@ -76,8 +83,9 @@ async function fetchSession(place, typedLines, hasPosition) {
   if (place.finding && isOfChecker) return reopenFinding(place, typedLines);
   const isEmbeddedRun = !place.level && !place.finding && !place.scenario && !place.dialect;
   if (!isEmbeddedRun) return executeLines(source, typedLines, null);
-  const { run, opened } = loadEmbedded(place.cell);
-  if (hasEngine && typedLines.length > 0) return executeLines(source, typedLines, run);
+  const { run, opened } = loadEmbedded(place);
+  const isContinued = hasEngine && typedLines.length > 0 && !run.is_recorded;
+  if (isContinued) return executeLines(source, typedLines, run);
   return { source, run, response: opened };
 }
 
@@ -129,7 +137,7 @@ export function makeLink() {
   }
   if (place.finding && lines.length === 0) return { ...place, ...describeScenario(), at: 0 };
   if (place.finding || place.scenario) return { ...place, ...describeScenario(), ...input };
-  const isOwnScenario = app.info.scenario === loadEmbedded(place.cell).opened.info.scenario;
+  const isOwnScenario = app.info.scenario === loadEmbedded(place).opened.info.scenario;
   if (!isOwnScenario || (run && place.dialect)) return { ...describeScenario(), ...input };
   if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
   return { ...place, ...input };
@@ -139,6 +147,7 @@ export function makeLink() {
 // `slotlab learn`, and has the whole run. So does a link to a run of the checker in a level.
 export function makeSharedLink() {
   const isFile = location.protocol === "file:";
+  if (app.run?.is_recorded) return location.href; // Only this file has that run.
   const needsRun = app.level ? app.source.scenario : isFile && !app.place.finding;
   const link = needsRun ? describeWholeRun() : makeLink();
   const base = isFile || catalog.served ? catalog.url : location.href;

@@ -78,7 +78,8 @@ export function drawLog(frameCount = ALL_FRAMES) {
   const note = (text) => el("div", { class: "earlier" }, `# ${text}`);
   setChildren(byId("log"),
     earlier.length > 0 && [note("Already sent:"), earlier],
-    hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
+    hasEngine && !app.run?.is_recorded && earlier.length === 0 &&
+      note("Type below and press Enter. Up repeats a command."),
     !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
     entries.map((each) => drawEntry(each, each === app.current ? frameCount : ALL_FRAMES)));
   scrollLogToEnd();

@@ -4,7 +4,7 @@ import { scheduleReachabilityCheck } from "./actions.js";
 import { drawSelectedNode, resetConsole } from "./console.js";
 import { animateEntry, drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
-import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
+import { byId, el, loadStored, setChildren, store } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
 import { makeLink, makeSharedLink, openLink, openPlace } from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
@@ -14,7 +14,7 @@ import { drawReport } from "./plot.js";
 import { layOutStage } from "./stage.js";
 import { app, findLevel, getOwnEntry, listLines, listSolved, saveProgress, shows,
   subscribe } from "./state.js";
-import { drawTask } from "./task.js";
+import { drawTask, fitTask } from "./task.js";
 
 function drawProgress() {
   const solved = listSolved(); // Level 0 is the sandbox, which does not count.
@@ -30,6 +30,8 @@ function drawPage({ isArriving } = {}) {
   if (!app.current) return drawTask();
   if (app.level) saveProgress();
   const classes = document.body.classList;
+  classes.toggle("replay-only", !hasEngine || Boolean(app.run?.is_recorded));
+  byId("open-sequence").hidden = Boolean(app.run?.is_recorded);
   classes.toggle("no-time", !shows("time"));
   classes.toggle("spacious", !app.root.cluster.nodes.some((node) => node.master));
   classes.toggle("has-procedure", Boolean(app.level?.procedure));
@@ -106,7 +108,7 @@ byId("theme").onclick = () => {
 
 document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
-addEventListener("resize", () => shrinkToFit(byId("task-body")));
+addEventListener("resize", fitTask);
 addEventListener("resize", drawReport);
 addEventListener("hashchange", () => openLink(location.href));
 if (catalog.map) drawMap();

@@ -72,12 +72,12 @@ function drawCommands({ bins }, spans, top) {
 
 const selectMarks = (plot, ...kinds) => plot.marks.filter(({ kind }) => kinds.includes(kind));
 
-// The damage is marked at its last cause, or else at the end. Each label has a row of its own.
+// The damage is marked at the last fault or failover. Each label has a row of its own.
 function drawPlot(plot, width) {
   const spans = listTimeSpans(plot, width);
   const x = (time) => findSpan(spans, time).x(time);
   const marks = selectMarks(plot, "fault", "failover");
-  const time = selectMarks(plot, "cause").at(-1)?.time ?? marks.at(-1)?.time ?? spans.at(-1).to;
+  const time = marks.at(-1)?.time ?? spans.at(-1).to;
   const lasting = plot.is_down ? ", down until someone acts" : "";
   if (plot.damage) marks.push({ time, kind: "damage", text: plot.outcome + lasting });
   marks.sort((a, b) => a.time - b.time);
@@ -114,9 +114,6 @@ function drawLegend({ moved, slots, bins, writes_lost: lost }) {
     lost > 0 && item("lost-write", lost, "acknowledged writes lost"));
 }
 
-export const drawTerms = (pairs) => pairs.length > 0 &&
-  el("dl", {}, pairs.map(([term, text]) => text && [el("dt", {}, term), el("dd", {}, text)]));
-
 export function drawReport() {
   const plot = app.run?.plot;
   const report = byId("report");
@@ -127,6 +124,5 @@ export function drawReport() {
     el("h2", {}, `One of the ${formatCount(plot.runs)} timed runs: ${plot.outcome} `,
       el("small", { class: "soft" }, `(seed ${plot.seed}${scale})`)),
     plot.damage && el("p", {}, `In the end, ${plot.damage}.`),
-    drawLegend(plot), drawPlot(plot, Math.max(MIN_PLOT_WIDTH, report.clientWidth - 32)),
-    drawTerms(selectMarks(plot, "cause").map((m) => [formatMicroseconds(m.time), m.text]))));
+    drawLegend(plot), drawPlot(plot, Math.max(MIN_PLOT_WIDTH, report.clientWidth - 32))));
 }

@@ -105,6 +105,7 @@ export function startSession(source, response) {
   let lines = [];
   for (const result of results) {
     lines.push(result.line);
+    for (const frame of result.frames) frame.cluster ??= result.cluster; // as in a timed run
     if (!result.cluster && result !== results.at(-1)) continue; // an undo of it would show nothing
     last = addEntry(last, result, lines);
     lines = [];

@@ -3,16 +3,16 @@
 // In a level with a `procedure`, the learner edits a list of steps instead of typing commands.
 
 import { goTo, leaveReplay, replayFromStart, requestHint, runLine } from "./actions.js";
+import { drawCheckResult } from "./answer.js";
 import { fillConsole } from "./console.js";
-import { button, byId, capitalize, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit,
-  toSentence } from "./dom.js";
+import { button, byId, capitalize, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit }
+  from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
 import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
 import { returnToMap } from "./map.js";
 import { checkProcedure, requestProcedureHint } from "./procedure.js";
-import { drawTerms } from "./plot.js";
-import { app, findLast, findLevel, isSolved, listLines, listPath } from "./state.js";
+import { app, findLast, findLevel, isSolved } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
@@ -92,62 +92,6 @@ const makeCrashReplayPanel = ({ title, kind, text }) => ({
     button("replay", "Replay", replayFromStart)],
 });
 
-// A cause leads to its event, whose number is that of a line of the run.
-function drawCause({ event, text }, i) {
-  const findEntry = () => listPath(findLast()).findLast((each) => listLines(each).length <= event);
-  const isCurrent = listLines().length === event;
-  return el("li", { class: isCurrent ? "current" : "" },
-    el("button", { "data-key": `cause ${i}`, onclick: () => goTo(findEntry) },
-      el("span", { class: "mark" }, i + 1), el("span", {}, text)));
-}
-
-// The first paragraph answers the question, and any others are warnings.
-function drawBanner([word, text], { has_warning: hasWarning, severity }) {
-  const isClear = /^(PASS|NO FAILURE|FOUND)/.test(word) && !hasWarning;
-  const isBad = word === "FAIL" && ["", "permanent"].includes(severity);
-  return el("div", { class: `result ${isBad ? "bad" : isClear ? "good" : "warn"}` },
-    `${word}: ${text}`.split("\n").map((paragraph) => el("p", {}, paragraph)));
-}
-
-const drawRows = (id, label, rows) => rows.length > 0 && el("table", { id, "aria-label": label },
-  rows.map((row) => el("tr", {}, row.map((cell) => el("td", {}, cell)))));
-
-// Says which run the page plays, if the answer is not about it.
-function describeShownRun({ violation, origin, needs = [] }) {
-  const run = violation ? `a run of the search. ${toSentence(violation)}` : origin;
-  return [toSentence(run), ...new Set(needs.map(({ text }) => text))].join(" ");
-}
-
-// `answer` has the text of the terminal's report; see AnswerText in cli/report/answer_text.h. It
-// can be about a timed run or a binary, whose story leads to no events of the page.
-function drawAnswer(answer, run, causes) {
-  const story = drawRows("story", "Events", answer.story);
-  return [answer.banners.map((banner) => drawBanner(banner, answer)),
-    answer.needs && drawTerms([["Needs", answer.needs]]),
-    answer.is_of_run ? causes
-      : story && [el("h3", {}, answer.story_heading.replace(/:$/, "")), story],
-    answer.shards_heading && el("p", {}, answer.shards_heading),
-    drawRows("shards-afterwards", "Shards", answer.shards),
-    drawTerms(answer.lines),
-    !answer.is_of_run && [el("h3", {}, "Shown here"), el("p", {}, describeShownRun(run)), causes],
-    answer.outcomes.length > 0 && el("h3", {}, "Outcomes"),
-    drawRows("outcomes", "Outcomes", answer.outcomes),
-    el("details", {}, el("summary", {}, "Setting and method"),
-      drawTerms([["Setting", answer.setting], ["Method", answer.method]]))];
-}
-
-// Only `check` gives an `answer`. Without a violation, `origin` says which run is shown instead.
-function drawCheckResult(run) {
-  const { answer, violation, severity, origin, assumptions } = run;
-  const causes = run.causes.length > 0 &&
-    el("ol", { id: "causes", "aria-label": "Causes" }, run.causes.map(drawCause));
-  const drawResult = () => (violation
-    ? drawBanner(["FAIL", violation + (severity && ` (${severity})`)], run)
-    : [el("h3", {}, "Result"), el("p", {}, toSentence(origin))]);
-  return [answer ? drawAnswer(answer, run, causes) : [drawResult(), causes],
-    assumptions && el("details", {}, el("summary", {}, "Assumptions"), assumptions)];
-}
-
 // Offers the command that one of the scenario's operators or clients would send next.
 const drawNextCommand = ([text, line], i) => el("li", { class: "current" },
   el("button", { "data-key": `command ${i}`, onclick: () => runLine(line) },
@@ -192,5 +136,11 @@ export function drawTask() {
     drawnActions = signature;
     drawFeedback();
   });
-  shrinkToFit(byId("task-body"));
+  fitTask();
+}
+
+// A report is too long for that, and scrolls.
+export function fitTask() {
+  byId("task-body").style.zoom = 1;
+  if (!app.run?.answer) shrinkToFit(byId("task-body"));
 }

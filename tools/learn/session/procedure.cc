@@ -14,7 +14,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/check_answer.h"
+#include "tools/check/answer/ending_text.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/explanation/run_summary.h"
 #include "tools/check/search/engines.h"
@@ -105,7 +105,7 @@ ProcedureResult add_outcome(ProcedureResult result, scenario::Scenario scenario,
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const std::optional<Finding> summary = summarize_run(target, i, {.actions = run.actions});
     if (!summary || summary->outcome.kind() < OutcomeKind::outage) continue;
-    result.reason = describe_headline(make_answer(*summary));
+    result.reason = describe_finding(*summary);
     result.causes = summary->list_causes();
     break;
   }

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "models/scenario/write.h"
+#include "sim/base/text.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/servers/run/server_context.h"
 
@@ -71,13 +72,13 @@ Signature make_signature(const CampaignOptions& options, const RunViolation& vio
   const bool is_only_counted = !options.is_failure(violation.property, violation.severity);
   if (is_only_counted) return {violation.property, violation.severity, defect, {}};
   std::set<std::string> kinds;
-  if (defect.empty() && violation.cause.mechanism.empty()) {
+  if (defect.empty() && violation.mechanism.empty()) {
     for (const std::string& kind : outcome.operations)
       kinds.insert(kMessageDelays.contains(kind) ? "message-delay" : kind);
     // The operations omit a file's operators and clients, so its title stands for them.
     if (options.is_from_file()) kinds.insert("scenario '" + options.scenario->title + "'");
   }
-  std::vector<std::string> parts = {defect, violation.cause.mechanism};
+  std::vector<std::string> parts = {defect, violation.mechanism};
   if (options.is_from_file() && !violation.other_checks.empty())
     parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
   std::erase(parts, "");
@@ -135,20 +136,23 @@ sim::Trace make_server_trace(const scenario::Scenario& scenario, std::uint64_t s
   trace.driver = sim::kServerDriver;
   trace.seed = seed;
   trace.property = violation.property;
-  trace.settings = {{"server", server_description},
-                    {"severity", sim::severity_name(violation.severity)},
-                    {"outcome", properties::format_with_excuse(violation)},
-                    {"cause", format_cause(violation.cause)}};
+  trace.settings = {
+      {"server", server_description},
+      {"severity", sim::severity_name(violation.severity)},
+      {"outcome", properties::format_with_excuse(violation)},
+      {"cause", join_with_spaces(violation.causes) +
+                    (violation.entry
+                         ? fmt::format(" (Known: docs/findings.md, finding {}.)", *violation.entry)
+                         : "")}};
   trace.events = std::move(events);
   trace.scenario_text = scenario::to_yaml(scenario);
   return trace;
 }
 
-void add_cause(const Cause& cause, Finding& finding) {
-  finding.mechanism = cause.mechanism;
-  finding.workaround = cause.workaround;
-  if (!cause.introduction.empty()) finding.story = {{{}, cause.introduction}};
-  for (const std::string& sentence : cause.sentences) finding.story.push_back({{}, sentence});
+void add_cause(const RunViolation& violation, Finding& finding) {
+  finding.mechanism = violation.mechanism;
+  finding.entry = violation.entry;
+  for (const std::string& sentence : violation.causes) finding.story.push_back({{}, sentence});
 }
 
 void FailureGroups::add_failure(const FailingRun& failure) {
@@ -181,7 +185,7 @@ void FailureGroups::add_shrunk_runs(const std::vector<ShrunkRun>& runs) {
   append_range(candidates, runs);
   std::ranges::stable_sort(candidates, {}, [](const ShrunkRun& each) {
     const RunViolation& violation = each.original.violation;
-    return std::tuple(!violation.is_server_failure(), violation.cause.is_documented(),
+    return std::tuple(!violation.is_server_failure(), violation.entry.has_value(),
                       each.signature.check, each.signature.operations.size());
   });
   for (ShrunkRun& each : candidates) {

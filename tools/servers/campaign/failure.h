@@ -36,8 +36,8 @@ ShrunkFailure record_finding(const CampaignOptions& options, const ShrunkRun& sh
 sim::Trace make_server_trace(const scenario::Scenario& scenario, std::uint64_t seed,
                              const std::string& server_description,
                              std::vector<sim::TraceEvent> events, const RunViolation& violation);
-// Sets the story of `finding`, its mechanism and its workaround.
-void add_cause(const Cause& cause, Finding& finding);
+// Sets the story of `finding`, its mechanism and its entry.
+void add_cause(const RunViolation& violation, Finding& finding);
 
 // Reduces the many failures of a campaign to a few shrunk runs. Failures with the same signature
 // form a group. A shrunk run explains each group with the same violation and cause, and at least

@@ -145,7 +145,7 @@ Finding describe_run(const RunOutcome& outcome, std::uint64_t seed) {
   finding.reason = format_with_excuse(violation);
   finding.headline =
       finding.headline.empty() ? finding.reason : describe_end(finding.outcome, violation);
-  add_cause(violation.cause, finding);
+  add_cause(violation, finding);
   return finding;
 }
 

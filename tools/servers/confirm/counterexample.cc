@@ -61,24 +61,23 @@ bool differs_in_known_nodes(const scenario::Scenario& scenario,
 Counterexample prepare_counterexample(const CheckTarget& target, std::optional<std::size_t> index,
                                       const sim::Run& run) {
   Counterexample result{target.system, run.actions, run.actions.size()};
-  if (!index || is_goal(target.properties[*index])) return result;
+  if (!index || (index != kNoProperty && is_goal(target.properties[*index]))) return result;
   Classifier classifier(target);
-  const std::optional<Classification> classified = classifier.evaluate(*index, run);
-  if (!classified) return result;
-  result.violation = classified->violation;
-  if (classified->severity != sim::Severity::permanent) return result;
-  const bool can_recover = !is_irreversible(classified->violation);
+  const Classification classified = classifier.evaluate(*index, run);
+  result.violation = classified.violation;
+  if (classified.severity != sim::Severity::permanent) return result;
+  const bool can_recover = !is_irreversible(classified.violation);
   result.system = classifier.continuation().system();
-  result.actions = classified->actions;
-  const std::size_t until_damage = std::max(run.actions.size(), classified->shown_at);
+  result.actions = classified.actions;
+  const std::size_t until_damage = std::max(run.actions.size(), classified.shown_at);
   const std::size_t wanted = until_damage + (can_recover ? kMaxContinuedEvents : 0);
   if (result.actions.size() > wanted) result.actions.resize(wanted);
   result.required_events = std::min(until_damage, result.actions.size());
   if (!can_recover) return result;
   // The damage may be that of another property than the violated one.
   const properties::PropertyInfo* row =
-      properties::find_property(classified->violation.detected_by());
-  if (row == nullptr) row = properties::find_property_info(target.properties[*index]);
+      properties::find_property(classified.violation.detected_by());
+  if (row == nullptr) row = properties::find_property_info(target.properties.at(*index));
   result.lasting_property = row->name;
   classifier.continuation().visit(
       [&](const auto& last) { result.faults = list_lasting_faults(target, last); });

@@ -10,7 +10,9 @@
 #include "sim/base/printable.h"
 #include "tools/check/explanation/run_summary.h"
 #include "tools/check/question/check.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/check/question/plan.h"
+#include "tools/check/question/timed_trace.h"
 #include "tools/check/saved/trace_file.h"
 #include "tools/check/target/initial_orders.h"
 #include "tools/servers/campaign/coverage.h"
@@ -142,12 +144,13 @@ class TimedExperiment final : public run::Experiment {
                         execute(damaged, seed));
     const timed::OrdinaryRun control = execute(other, seed);
     run::DamageExample example{
-        .finding = make_timed_finding(run, /*is_failure=*/true),
-        .other_end = control.violation ? make_timed_finding(control, true).headline
+        .finding = make_timed_finding(run),
+        .other_end = control.violation ? make_timed_finding(control).headline
                                        : "everything is served, and nothing is lost",
         .scenario = scenario::to_yaml(target_.whole()),
         .trace = make_timed_trace(target_, run, damaged.at("").description(), fail_on_)};
-    example.finding.story = run.story;
+    example.finding.is_failure = true;
+    example.finding.story = run.told.story;
     return example;
   }
 
@@ -239,18 +242,16 @@ void add_counterexamples(const Question& question, const CheckTarget& target,
                                              .timed_runs = TimedRuns::none,
                                              .wants = {.causes = true, .expected_causes = true}},
                                             context);
-  const SearchResult& search = *check.search;
-  if (search.answer == Answer::inconclusive && search.describe_unmodelled().empty())
-    append_if_absent(found.doubts, "the model gives no answer: " + describe_inconclusive(search));
-  for (std::size_t i = 0; i < search.violations.size(); ++i) {
-    if (!search.violations[i]) continue;
-    const CheckTarget& own = find_run_target(check.target(), search, i);
+  if (check.decision.answer == Answer::inconclusive && check.coverage.describe_unmodelled().empty())
+    append_if_absent(found.doubts, "the model gives no answer: " + describe_inconclusive(check));
+  for (const Example* const example : check.list_searched_failures()) {
+    const SearchedRun& run = *example->searched;
     Counterexample counterexample =
-        prepare_counterexample(own, i, *search.search.properties[i].run);
+        prepare_counterexample(*run.target, run.property, *run.result.run);
     const sim::Severity fail_on =
-        run::select_fail_on(*own.scenario, own.properties[i].name, question.search.fail_on);
+        run::select_fail_on(*run.target->scenario, run.result.name, question.search.fail_on);
     if (counterexample.violation && counterexample.violation->severity >= fail_on)
-      found.entries.push_back({own, std::move(counterexample), *search.violations[i], servers});
+      found.entries.push_back({*run.target, std::move(counterexample), example->finding, servers});
   }
 }
 

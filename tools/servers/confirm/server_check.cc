@@ -11,7 +11,6 @@
 #include "sim/base/quantities.h"
 #include "sim/shrink.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/check/answer/check_answer.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/saved/trace_file.h"
 #include "tools/servers/campaign/failure.h"
@@ -78,8 +77,7 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
   const Counterexample counterexample = prepare_counterexample(target, index, run);
   Confirmation result =
       confirm_damage(counterexample, replay_counterexample(target, counterexample, options));
-  result.index = index;
-  if (index) result.property = target.properties[*index].name;
+  if (index) result.property = name_property(target, *index);
   result.outcome = counterexample.violation;
   result.is_failure =
       result.outcome && result.verdict == ReplayVerdict::confirmed &&
@@ -87,25 +85,25 @@ Confirmation confirm_run(const CheckTarget& target, std::optional<std::size_t> i
   return result;
 }
 
-// Replays the run that a report would show, and then the other counterexamples.
-std::vector<Confirmation> confirm_runs(const CheckTarget& target, const SearchResult& model,
-                                       replay::ReplayOptions options, const SearchOptions& search) {
-  std::vector<std::size_t> indices;
-  if (const auto reported = find_reported_property(model)) indices.push_back(*reported);
-  if (options.stop_at && indices.empty())
+// Replays the run that a report would show, and the counterexamples of other named properties.
+std::vector<Confirmation> confirm_runs(const CheckResult& model, replay::ReplayOptions options,
+                                       const SearchOptions& search) {
+  const bool asks_for_run = model.question.goal || model.question.property;
+  std::vector<const Example*> examples = model.list_searched_failures();
+  if (asks_for_run && model.asked_witness())
+    examples.insert(examples.begin(), model.asked_witness());
+  if (options.stop_at && examples.empty())
     throw InputError(
         fmt::format("cannot stop at event {}: there is no counterexample", *options.stop_at));
-  for (std::size_t i = 0; i < model.violations.size(); ++i) {
-    if (model.violations[i]) append_if_absent(indices, i);
-  }
-  return map_to_vector(indices, [&](std::size_t i) {
-    // The search varies the initial epochs and node IDs. The replay needs those of this run.
-    Confirmation result{.index = i, .property = target.properties[i].name};
+  return map_to_vector(examples, [&](const Example* example) {
+    const SearchedRun& run = *example->searched;
+    Confirmation result;
     const auto stop = sim::run_within(search.budget, [&] {
-      result = confirm_run(find_run_target(target, model, i), i, *model.search.properties[i].run,
-                           options, search.fail_on);
+      result = confirm_run(*run.target, run.property, *run.result.run, options, search.fail_on);
     });
     if (stop) result.replay.reason = format_stop_cause(*stop);
+    result.property = run.result.name;
+    result.example = example;
     options.stop_at.reset();
     return result;
   });
@@ -125,24 +123,23 @@ std::string describe_obstacle_to_model(const scenario::Scenario& scenario) {
   return has_unknown ? "it names a binary without a 'dialect'" : "";
 }
 
-ServerEvidence confirm_search(const CheckTarget& target, const SearchResult& model,
+ServerEvidence confirm_search(const CheckTarget& target, const CheckResult& model,
                               const ServerCheckOptions& options, const AnalysisContext& context) {
   context.on_progress("replaying on " + options.campaign.binaries.at("").description());
-  ServerEvidence result{confirm_runs(target, model, options.replay, options.search)};
+  ServerEvidence result{confirm_runs(model, options.replay, options.search)};
 
   CampaignOptions campaign = options.campaign;
   // Unlike the search, these runs have all nodes.
   campaign.scenario = reduce_for_random_runs(target.whole());
   if (options.replay.stop_at) campaign.breakpoint.reset();
   // Only the random runs can judge what the model lacks.
-  campaign.checks_goals = !model.describe_unmodelled().empty();
-  const bool is_answered = has_default_checks(target) && model.answer == Answer::fail;
-  for (std::size_t i = 0; i < model.search.properties.size() && !campaign.checks_goals; ++i) {
-    const sim::PropertyResult& property = model.search.properties[i];
-    if (property.verdict == sim::Verdict::inconclusive && !is_answered)
-      result.is_model_undecided = true;
-    if (is_goal(property) && is_unexpected_verdict(target, model, i))
-      result.has_unexpected_goal = true;
+  campaign.checks_goals = !model.coverage.describe_unmodelled().empty();
+  const bool is_answered = has_default_checks(target) && has_failure(model.endings);
+  for (const sim::PropertyResult& property : list_verdicts(model.endings, model.coverage)) {
+    if (campaign.checks_goals) break;
+    result.is_model_undecided |= property.verdict == sim::Verdict::inconclusive && !is_answered;
+    result.has_unexpected_goal |=
+        is_goal(property) && contains(model.decision.unexpected, property.name);
   }
   const Confirmation* const failure = result.find_failure();
   const bool is_worst = failure && failure->outcome->severity == sim::Severity::permanent;
@@ -179,7 +176,12 @@ ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options
   const sim::BudgetScope scope(options.search.budget);
   const sim::Run run = resolve_trace_actions(*target.space, trace, path);
   std::optional<std::size_t> index;  // the property that the trace declares, or else any
-  if (!trace.property.empty()) index = find_violated_property(*target.space, run, trace, path);
+  if (!trace.property.empty()) index = find_trace_property(*target.space, trace);
+  if (index && index != kNoProperty && !sim::extract_counterexample(*target.space, run, *index)) {
+    throw InputError(fmt::format(
+        "{}: the trace does not violate its declared property '{}'; expected a counterexample",
+        path, trace.property));
+  }
   for (std::size_t i = 0; !index && i < target.properties.size(); ++i) {
     if (sim::extract_counterexample(*target.space, run, i)) index = i;
   }
@@ -188,8 +190,7 @@ ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options
 
 // Returns the replay that is the answer, or null. That is a failure, unless a random run is worse.
 // Without a failure or a doubt, it is a confirmed run that the user expects or has asked for.
-const Confirmation* select_shown_replay(const ServerEvidence& result,
-                                        const std::optional<SearchResult>& model,
+const Confirmation* select_shown_replay(const ServerEvidence& result, const CheckResult* model,
                                         bool prefers_run) {
   const Confirmation* const failure = result.find_failure();
   if (result.runs && !result.runs->findings.empty()) {
@@ -198,10 +199,10 @@ const Confirmation* select_shown_replay(const ServerEvidence& result,
         failure && std::pair(failure->outcome->severity, !prefers_run) > std::pair(severity, false);
     return is_worse ? failure : nullptr;
   }
-  if (failure || result.replays.empty() || result.status() != AnalysisStatus::passed)
+  if (failure || result.replays.empty() || result.has_doubt() || result.has_unexpected_goal)
     return failure;
   const Confirmation& first = result.replays.front();
-  const bool is_wanted = !model || model->status == AnalysisStatus::passed;
+  const bool is_wanted = !model || model->decision.status == AnalysisStatus::passed;
   return is_wanted && first.verdict == ReplayVerdict::confirmed ? &first : nullptr;
 }
 
@@ -225,62 +226,56 @@ Finding make_random_finding(const run::ShrunkFailure& failure, const std::string
   constexpr std::size_t kMaxEvents = 10;
   Finding finding = make_random_finding(failure.violation, failure.occurrences, server,
                                         scenario::has_default_checks(failure.scenario));
-  const run::Cause& cause = failure.violation.cause;
   finding.violation.report_as(failure.signature.check);
   finding.headline = format_with_excuse(failure);
-  add_cause(cause, finding);
+  add_cause(failure.violation, finding);
   const std::vector<sim::TraceEvent>& events = failure.trace.events;
   for (std::size_t i = events.size() - std::min(events.size(), kMaxEvents);
-       i < events.size() && cause.mechanism.empty(); ++i) {
+       i < events.size() && finding.mechanism.empty(); ++i) {
     finding.story.push_back(
         {sim::Duration{events[i].at.value_or(sim::Instant{}).us}, printable(events[i].text())});
   }
   return finding;
 }
 
-// `search` is the result on `target`, if there is one.
-CheckAnswer judge_servers(const ServerEvidence& found, const std::optional<CheckTarget>& target,
-                          std::optional<SearchResult> search) {
-  CheckAnswer answer{.answer = found.shows_runs ? Answer::no_failure_found : Answer::pass};
-  if (search && found.shown_replay)
-    search->selected_property = found.replays[*found.shown_replay].index;
-  if (search) {
-    const CheckAnswer model = make_answer(*target, *search);
-    if (!found.shows_runs) answer = model;
-    std::tie(answer.scope, answer.names_outcome) = std::tie(model.scope, model.names_outcome);
-    answer.is_expected = model.is_expected && found.shown_replay;
-    for (const sim::Property& each : target->properties) {
-      if (found.shows_runs && !is_goal(each)) answer.kept_properties.push_back(each.name);
+// A run of the model that was not replayed stands only beside a failure that is confirmed.
+std::vector<Example> list_unrefuted_examples(const ServerEvidence& found,
+                                             const CheckResult& model) {
+  std::vector<Example> examples;
+  for (const Ending& ending : model.endings) {
+    for (const Example& each : ending.examples) {
+      const Confirmation* const replay = find_by(found.replays, &Confirmation::example, &each);
+      Example example = each;
+      const bool is_confirmed = replay && replay->verdict == ReplayVerdict::confirmed &&
+                                (replay->is_failure || found.shown_replay);
+      const bool stands = !replay && !found.shows_runs &&
+                          (found.find_failure() || (!ending.is_failure && !found.has_doubt()));
+      if (is_confirmed) example.finding.server = describe_binaries(found.binaries);
+      if (is_confirmed || stands) examples.push_back(std::move(example));
     }
   }
-  answer.status = found.status();
-  answer.unchecked.clear();
-  answer.doubts.clear();
-  if (answer.status == AnalysisStatus::inconclusive) answer.answer = Answer::inconclusive;
-  if (answer.status == AnalysisStatus::failed) answer.answer = Answer::fail;
+  return examples;
+}
+
+// `model` may be null.
+std::vector<Example> list_server_examples(const ServerEvidence& found, const CheckResult* model) {
+  std::vector<Example> examples;
+  if (model) examples = list_unrefuted_examples(found, *model);
+  if (const Confirmation* const failure = found.find_failure(); failure && !model)
+    examples = {
+        {{.violation = *failure->outcome, .headline = format_with_excuse(*failure->outcome)}}};
+  if (!found.runs) return examples;
   const std::string server = describe_binaries(found.binaries);
-  if (found.shows_runs) answer.server = server;
-  if (found.shown_replay && answer.told()) {
-    answer.findings.front().server = server;
-    answer.unmet.clear();
-  } else if (!is_documented(answer.answer)) {
-    answer.findings.clear();  // The binary has not confirmed them.
-    if (answer.answer == Answer::fail && answer.status == AnalysisStatus::passed)
-      answer.answer = Answer::no_failure_found;
-  }
-  if (!found.runs) return answer;
   for (const run::ShrunkFailure& each : found.runs->findings)
-    answer.findings.push_back(make_random_finding(each, server));
-  if (!found.shows_runs || answer.status == AnalysisStatus::failed) return answer;
+    examples.push_back({make_random_finding(each, server)});
   const auto damage = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
   for (const auto& [signature, violation] : found.runs->tolerated_outcomes) {
-    if (violation != damage || answer.told()) continue;
-    answer.answer = make_documented_answer(violation.outcome());
-    answer.findings = {make_random_finding(violation, found.runs->tolerated.at(signature), server,
-                                           answer.names_outcome)};
-    answer.findings.front().is_failure = false;
+    if (violation != damage || !found.shows_runs || !examples.empty()) continue;
+    examples = {{make_random_finding(violation, found.runs->tolerated.at(signature), server,
+                                     model && model->names_outcome())}};
+    examples.front().finding.is_failure = false;
   }
-  return answer;
+  return examples;
 }
 
 class ServerObserver final : public timed::ReasonObserver {
@@ -327,7 +322,7 @@ class SimulatedServers final : public Servers {
     return is_trace_file(path) || !describe_obstacle_to_model(scenario::load_file(path)).empty();
   }
 
-  ServerResult confirm(const Question& question, const std::optional<SearchResult>& search,
+  ServerResult confirm(const Question& question, const CheckResult* search,
                        const AnalysisContext& context) const override {
     const ServerCheckOptions options = make_options(question);
     ServerEvidence found;
@@ -347,8 +342,11 @@ class SimulatedServers final : public Servers {
     } else if (found.runs) {
       found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
     }
-    return {judge_servers(found, question.target, search),
-            std::make_shared<const ServerEvidence>(found), found.shows_runs,
+    return {list_server_examples(found, search),
+            std::make_shared<const ServerEvidence>(found),
+            describe_binaries(found.binaries),
+            found.shows_runs,
+            found.has_doubt(),
             found.shows_runs &&
                 contains(found.replays, ReplayVerdict::diverged, &Confirmation::verdict)};
   }
@@ -418,14 +416,10 @@ bool ServerEvidence::leaves_doubt(const Confirmation& replay) const {
          (replay.verdict != ReplayVerdict::diverged || !runs);
 }
 
-AnalysisStatus ServerEvidence::status() const {
-  const AnalysisStatus of_runs = runs ? runs->status : AnalysisStatus::passed;
-  if (find_failure() || of_runs == AnalysisStatus::failed || has_unexpected_goal)
-    return AnalysisStatus::failed;
+bool ServerEvidence::has_doubt() const {
   const auto is_doubtful = [&](const Confirmation& each) { return leaves_doubt(each); };
-  return is_model_undecided || std::ranges::any_of(replays, is_doubtful)
-             ? AnalysisStatus::inconclusive
-             : of_runs;
+  return is_model_undecided || std::ranges::any_of(replays, is_doubtful) ||
+         (runs && runs->status != AnalysisStatus::passed);
 }
 
 std::unique_ptr<Servers> make_servers(run::CampaignOptions binaries) {

@@ -22,12 +22,12 @@ enum class ReplayVerdict : std::uint8_t {
 // What a binary does with one run of the model.
 struct Confirmation {
   ReplayVerdict verdict = ReplayVerdict::inconclusive;
-  std::optional<std::size_t> index = {};  // of the property; unset for a trace that violates none
-  std::string property = {};
+  std::string property = {};                          // empty for a trace that violates none
   std::optional<properties::Violation> outcome = {};  // in the model; unset for a witness
   replay::ReplayResult replay = {};
   std::optional<sim::Duration> free_time = {};  // for which the servers then ran by themselves
   bool is_failure = false;                      // confirmed, and severe enough
+  const Example* example = nullptr;             // in the answer of the model; null for a trace
 };
 
 struct ServerEvidence {
@@ -46,7 +46,7 @@ struct ServerEvidence {
   const Confirmation* find_failure() const;
   // Whether `replay` leaves it open if the binary has the damage.
   bool leaves_doubt(const Confirmation& replay) const;
-  AnalysisStatus status() const;
+  bool has_doubt() const;  // of any replay, of the model or of the random runs
 };
 
 inline constexpr std::uint64_t kDefaultRandomRuns = 50;

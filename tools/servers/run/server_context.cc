@@ -48,26 +48,24 @@ std::pair<cause::Chain, std::string> find_server_chain(ServerContext& context,
   return {chain, chain.kinds.empty() && !chain.sentences.empty() ? "The last changes: " : ""};
 }
 
-Cause find_server_cause(ServerContext& context, const properties::Violation& violation) {
-  const auto [chain, introduction] = find_server_chain(context, violation);
-  Cause found{printable(introduction), describe_chain(chain), name_chain(chain)};
-  const std::string& dialect =
-      context.servers.binary(context.recorder.nodes().front().name).dialect;
-  if (const auto finding = identify_finding(chain, dialect)) {
-    found.entry = fmt::format("docs/findings.md, finding {}", *finding);
-    found.workaround = cause::describe_workaround(*finding);
-  }
+void add_server_cause(ServerContext& context, RunViolation& violation) {
+  auto [chain, introduction] = find_server_chain(context, violation);
+  violation.causes = describe_chain(chain);
+  violation.mechanism = name_chain(chain);
+  violation.entry = identify_finding(
+      chain, context.servers.binary(context.recorder.nodes().front().name).dialect);
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
   for (const RecordedReason& change : context.recorder.changes()) {
     if (change.effect == Effect::edit_config) edited.insert(change.node);
   }
   if (!edited.empty()) {
-    found.introduction.insert(
+    introduction.insert(
         0, fmt::format("The script has edited nodes.conf on {}. ", fmt::join(edited, ", ")));
   }
-  for (std::string& each : found.sentences)
-    each = printable(context.binding.replace_ids_with_names(each));
-  return found;
+  if (violation.causes.empty() && !introduction.empty()) violation.causes.emplace_back();
+  for (std::string& each : violation.causes)
+    each =
+        printable(std::exchange(introduction, "") + context.binding.replace_ids_with_names(each));
 }
 
 }  // namespace
@@ -152,7 +150,7 @@ void ServerContext::trace(sim::EventId id, const std::string& label) {
 RunViolation explain_violation(ServerContext& context, RunViolation violation) {
   ReasonRecorder& recorder = context.recorder;
   if (!violation.key.empty()) recorder.record_other_databases(violation.key);
-  violation.cause = find_server_cause(context, violation);
+  add_server_cause(context, violation);
   if (violation.kind != RunViolation::Kind::lost_element) return violation;
   const std::string& element = violation.values[0];  // a workload's write, which no event shows
   if (const auto write = recorder.find_write(violation)) {
@@ -161,11 +159,6 @@ RunViolation explain_violation(ServerContext& context, RunViolation violation) {
                               element, write->node, sim::to_text(write->time)));
   }
   return violation;
-}
-
-std::string format_cause(const Cause& cause) {
-  const std::string text = cause.introduction + join_with_spaces(cause.sentences);
-  return cause.entry.empty() ? text : fmt::format("{} (Known: {}.)", text, cause.entry);
 }
 
 }  // namespace slotlab::run

@@ -48,7 +48,4 @@ class ServerContext final : public RunContext {
 // this also adds an event to the trace.
 RunViolation explain_violation(ServerContext& context, RunViolation violation);
 
-// Returns the text of a cause for a report, with its entry in the documentation. May be empty.
-std::string format_cause(const Cause& cause);
-
 }  // namespace slotlab::run

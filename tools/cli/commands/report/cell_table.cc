@@ -13,9 +13,9 @@
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
-#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
@@ -29,7 +29,7 @@ std::string colour_cell_line(const CellLine& line) {
 }
 
 bool has_rare_end(const Cell& cell) {
-  return can_show_rarity(cell) && contains(cell.ends, 0u, &CellOutcomeCount::runs);
+  return contains(cell.ends, true, &CellOutcomeCount::is_rare);
 }
 
 // Returns the lines of a table. A row takes as many as its longest cell. If bit i of `wide_columns`
@@ -72,11 +72,16 @@ std::string format_cell_table(const CellTable& table, std::span<const Cell> cell
   return format_table(best);
 }
 
-CheckAnswer select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
-  const std::vector<CheckAnswer> answers = map_to_vector(cells, &Cell::answer);
-  const CheckAnswer& worst = answers[find_worst_answer(answers)];
-  const bool is_complete = worst.status == AnalysisStatus::passed && layout.unchecked.empty();
-  return worst.status == AnalysisStatus::failed || is_complete ? worst : CheckAnswer();
+std::size_t find_worst_cell(std::span<const Cell> cells) {
+  return find_worst_result(map_to_vector(cells, [](const Cell& each) { return &each.result; }));
+}
+
+const CheckResult& select_table_verdict(const CellLayout& layout, std::span<const Cell> cells) {
+  static const CheckResult kInconclusive;
+  const CheckResult& worst = cells[find_worst_cell(cells)].result;
+  const bool is_complete =
+      worst.decision.status == AnalysisStatus::passed && layout.unchecked.empty();
+  return worst.decision.status == AnalysisStatus::failed || is_complete ? worst : kInconclusive;
 }
 
 // Without a verdict, the reason for that comes first.
@@ -96,7 +101,7 @@ std::string describe_table_verdict(const CellLayout& layout, std::span<const Cel
                                 join(reasons, "; ")));
   }
   const bool has_verdict =
-      select_table_verdict(layout, cells).status != AnalysisStatus::inconclusive;
+      select_table_verdict(layout, cells).decision.status != AnalysisStatus::inconclusive;
   lines.insert(has_verdict ? lines.begin() : lines.end(), layout.headline);
   std::erase(lines, "");
   return join(lines, "\n");
@@ -119,7 +124,7 @@ Json cell_table_to_json(const CellTable& table) {
 // Returns the outcomes of the timed runs, from the best to the worst. Each run counts once.
 Json cell_outcomes_to_json(const Cell& cell) {
   Json outcomes = Json::array();
-  for (const auto& [kind, runs] : cell.estimate.count_outcomes())
+  for (const auto& [kind, runs] : cell.estimate().count_outcomes())
     outcomes.push_back({{"end", outcome_name(kind)}, {"runs", runs}});
   return outcomes;
 }
@@ -129,7 +134,7 @@ Json cell_outcomes_to_json(const Cell& cell) {
 std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, CellOutcome state) {
   std::map<double, std::vector<std::size_t>> by_share;
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    const double runs = std::max(1.0, static_cast<double>(cells[i].estimate.runs.size()));
+    const double runs = std::max(1.0, static_cast<double>(cells[i].estimate().runs.size()));
     if (const CellOutcomeCount* const end = find_by(cells[i].ends, &CellOutcomeCount::state, state))
       by_share[static_cast<double>(end->runs) / runs].push_back(i);
   }
@@ -137,11 +142,11 @@ std::vector<std::size_t> list_most_likely(std::span<const Cell> cells, CellOutco
 }
 
 std::size_t select_example_cell(std::span<const Cell> cells) {
-  const std::size_t worst = find_worst_answer(map_to_vector(cells, &Cell::answer));
+  const std::size_t worst = find_worst_cell(cells);
   for (const CellOutcome state :
        {CellOutcome::data_loss, CellOutcome::no_owner, CellOutcome::outage}) {
     for (const std::size_t i : list_most_likely(cells, state)) {
-      if (cells[i].answer.answer == cells[worst].answer.answer) return i;
+      if (cells[i].result.decision.answer == cells[worst].result.decision.answer) return i;
     }
   }
   return worst;
@@ -150,24 +155,24 @@ std::size_t select_example_cell(std::span<const Cell> cells) {
 CommandReport add_cell_tables(CommandReport report, const CellLayout& layout,
                               std::span<const Cell> cells) {
   SIM_ASSERT(layout.captions.size() == cells.size());
-  const CheckAnswer verdict = select_table_verdict(layout, cells);
-  report.status = verdict.status;
+  const CheckResult& verdict = select_table_verdict(layout, cells);
+  report.status = verdict.decision.status;
   report.unchecked = layout.unchecked;
-  report.details["answer"] = answer_name(verdict.answer);
+  report.details["answer"] = answer_name(verdict.decision.answer);
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const Cell& cell = cells[i];
-    Json json = add_brief_answer(cell.answer, layout.captions[i].question, report);
+    Json json = add_brief_answer(cell.result, layout.captions[i].question, report);
     json["label"] = label_cell(cell);
     json["lines"] = map_to_vector(list_cell_lines(cell), cell_line_to_json);
     json["command"] = text_or_null(join_with_spaces(layout.captions[i].command));
-    json["extent"] = cell.answer.told() ? extent_to_json(cell.answer.told()->outcome) : Json();
-    json["timed_runs"] = cell.estimate.runs.empty() ? Json() : estimate_to_json(cell.estimate);
+    json["extent"] =
+        cell.result.told ? extent_to_json(cell.result.told_finding()->outcome) : Json();
+    json["timed_runs"] = cell.estimate().runs.empty() ? Json() : estimate_to_json(cell.estimate());
     report.details["cells"].push_back(std::move(json));
     if (!cell.unchecked.empty()) append_if_absent(report.unchecked, cell.unchecked);
-    merge_assumptions(cell.assumptions, report.assumptions);
+    merge_assumptions(cell.result.coverage.assumptions, report.assumptions);
   }
-  report.text = format_banner(colour_answer(verdict, answer_name(verdict.answer)),
-                              describe_table_verdict(layout, cells));
+  report.text = format_banner(colour_answer(verdict), describe_table_verdict(layout, cells));
   for (const CellTable& table : layout.tables)
     report.text += "\n" + format_cell_table(table, cells);
   if (!layout.nodes.empty()) report.text += "\n" + format_answer_line("Nodes", layout.nodes);
@@ -183,16 +188,15 @@ CommandReport add_cell_tables(CommandReport report, const CellLayout& layout,
 std::string format_cell_answers(const CellLayout& layout, std::span<const Cell> cells) {
   std::string text;
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    const CheckAnswer& answer = cells[i].answer;
-    text += fmt::format("{}: {}\n", layout.captions[i].fault,
-                        colour_answer(answer, answer_name(answer.answer)));
+    const CheckResult& answer = cells[i].result;
+    text += fmt::format("{}: {}\n", layout.captions[i].fault, colour_answer(answer));
     text += wrap_text("  ", make_sentence(describe_answer(answer)));
   }
   return text;
 }
 
 Json cell_map_to_json(const CellLayout& layout, std::span<const Cell> cells) {
-  Json map = {{"word", answer_name(select_table_verdict(layout, cells).answer)},
+  Json map = {{"word", answer_name(select_table_verdict(layout, cells).decision.answer)},
               {"text", describe_table_verdict(layout, cells)},
               {"tables", map_to_vector(layout.tables, cell_table_to_json)},
               {"note", layout.note + "\n" + layout.nodes},

@@ -493,7 +493,7 @@ CommandReport make_compare_report(const Comparison& result, const CompareInvocat
     coverage.summary = describe_comparison_answer(result).second;
   }
   for (const Change& change : result.changes) {
-    // A change has other keys than a ReportedFinding, so this replaces the common list.
+    // A change has other keys than a finding, so this replaces the common list.
     report.details["findings"].push_back(change_to_json(change, invocation));
     TestReportCase& test_case = report.cases.emplace_back();
     test_case.file = change.kind;

@@ -10,8 +10,10 @@
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/check/answer/claim.h"
-#include "tools/check/answer/need_text.h"
+#include "tools/check/answer/ending_text.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/explanation/need_text.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/report/estimate_report.h"
@@ -72,7 +74,7 @@ std::string format_example_command(const CellLayout& layout, std::span<const Cel
 // table.
 std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments& check,
                                std::uint32_t last_delays) {
-  const auto is_short = [&](const Cell& cell) { return cell.estimate.runs.size() < check.runs; };
+  const auto is_short = [&](const Cell& cell) { return cell.estimate().runs.size() < check.runs; };
   std::string text = "Each cell has ";
   if (check.runs > 0) {
     text += (std::ranges::any_of(cells, is_short) ? "up to " : "") +
@@ -88,9 +90,10 @@ std::string describe_cell_work(std::span<const Cell> cells, const CheckArguments
 // Says what the searches leave out, in sentences.
 std::string describe_search_limits(std::span<const Cell> cells, const CheckArguments& check) {
   std::vector<std::string> parts;
-  if (const std::string& kept = cells.front().answer.scope.kept_slots; !kept.empty())
+  if (const std::string& kept = cells.front().result.coverage.scope.kept_slots; !kept.empty())
     parts.push_back("keeps " + kept);
-  if (std::ranges::any_of(cells, [](auto& cell) { return !cell.answer.scope.kept_nodes.empty(); }))
+  if (std::ranges::any_of(
+          cells, [](auto& cell) { return !cell.result.coverage.scope.kept_nodes.empty(); }))
     parts.emplace_back("may omit uninvolved nodes");
   return (parts.empty() ? "" : "A search " + join(parts, ", and ") + ". ") +
          (check.is_bound_of_file || check.delays > kUsualDelays ? "With more delays"
@@ -100,12 +103,12 @@ std::string describe_search_limits(std::span<const Cell> cells, const CheckArgum
 
 // Returns a clause if asynchronous replication loses writes, which changes no outcome.
 std::vector<std::string> list_dropped_writes(std::span<const Cell> cells) {
-  CheckAnswer most;
-  for (const Cell& cell : cells) {
-    most.dropped_writes = std::max(most.dropped_writes, cell.answer.dropped_writes);
-    most.may_drop_unsaved |= cell.answer.may_drop_unsaved;
-  }
-  return list_unjudged_damage(most);
+  const Cell& most = *std::ranges::max_element(cells, {}, [](const Cell& cell) {
+    return cell.estimate().max(timed::Measure::unreplicated_writes);
+  });
+  std::vector<std::string> clauses = {describe_dropped_writes(most.estimate())};
+  std::erase(clauses, "");
+  return clauses;
 }
 
 // The table of steps.
@@ -184,21 +187,30 @@ std::vector<CellTable> make_grid_tables(const CrashGrid& grid) {
 // Returns "data loss is most likely if A fails over between 3 and 4", or "" if no cell has the end.
 std::string describe_most_likely(const CrashGrid& grid, std::span<const Cell> cells,
                                  CellOutcome state, const char* subject) {
-  const std::vector<std::size_t> found = list_most_likely(cells, state);
+  std::vector<std::size_t> found = list_most_likely(cells, state);
   if (found.empty()) return {};
+  // Of equally likely cells, one whose loss is a failure says most.
+  std::ranges::stable_partition(found, [&](std::size_t i) {
+    return state != CellOutcome::data_loss ||
+           contains(cells[i].result.endings, OutcomeKind::data_loss, &Ending::failure);
+  });
   const Cell& cell = cells[found[0]];
   const std::uint64_t runs = find_by(cell.ends, &CellOutcomeCount::state, state)->runs;
-  const char* chance = 2 * runs > cell.estimate.runs.size() ? "likely" : "possible";
+  const char* chance = 2 * runs > cell.estimate().runs.size() ? "likely" : "possible";
   if (runs > 0 && found.size() == 1) chance = "most likely";
   return fmt::format("{} is {} if {}", subject, chance, name_fault(grid.points[found[0]]));
 }
 
 bool fails_with_damage(const Cell& cell) {
-  const CheckAnswer& answer = cell.answer;
-  return answer.answer == Answer::fail && answer.names_outcome &&
-         std::ranges::any_of(answer.findings, [](const Finding& each) {
-           return each.is_failure && each.kind() >= OutcomeKind::outage;
+  return cell.result.names_outcome() &&
+         std::ranges::any_of(cell.result.endings, [](const Ending& each) {
+           return each.failure >= OutcomeKind::outage;
          });
+}
+
+bool fails_without_fault(const Cell& cell) {
+  const Example* const failure = cell.result.find_searched_failure();
+  return failure && count_faults(*failure->searched->result.run) == 0;
 }
 
 std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> cells) {
@@ -210,23 +222,24 @@ std::string describe_grid_result(const CrashGrid& grid, std::span<const Cell> ce
     clauses.push_back(describe_most_likely(grid, cells, CellOutcome::outage, "an outage"));
   // The verdict needs a reason, even if that is none of these.
   const std::size_t example = select_example_cell(cells);
-  const CheckAnswer& answer = cells[example].answer;
-  if (answer.answer == Answer::fail && answer.told() &&
+  const CheckResult& answer = cells[example].result;
+  if (answer.decision.answer == Answer::fail && answer.told &&
       std::ranges::none_of(cells, fails_with_damage)) {
     clauses.insert(clauses.begin(), fmt::format("if {}: {}", name_fault(grid.points[example]),
-                                                describe_headline(answer)));
+                                                describe_finding(*answer.told_finding())));
   }
-  if (std::ranges::any_of(cells, &Cell::fails_without_fault))
+  if (std::ranges::any_of(cells, fails_without_fault))
     clauses.insert(clauses.begin(), "the procedure can fail even without a fault");
   std::erase(clauses, "");
-  if (clauses.empty() && answer.status != AnalysisStatus::passed) return {};
+  if (clauses.empty() && answer.decision.status != AnalysisStatus::passed) return {};
   if (clauses.empty()) {
     clauses = {fmt::format(
-        "on {}, no run that was tried {}", describe_sizes(answer.scope, answer.bound),
-        answer.names_outcome ? "ends in an outage or data loss" : "violates a checked property")};
+        "on {}, no run that was tried {}",
+        describe_sizes(answer.coverage.scope, count_delays(answer)),
+        answer.names_outcome() ? "ends in an outage or data loss" : "violates a checked property")};
   }
   clauses.back() += " (" + format_dialect(grid.scenario.dialects.front().value) + ")";
-  if (answer.answer != Answer::fail) append_range(clauses, list_dropped_writes(cells));
+  if (answer.decision.answer != Answer::fail) append_range(clauses, list_dropped_writes(cells));
   return join_with_spaces(map_to_vector(clauses, make_sentence));
 }
 
@@ -256,9 +269,9 @@ std::string format_step_times(const CrashGrid& grid, const timed::Estimate& esti
 std::string format_cell_timing(std::span<const Cell> cells) {
   std::string longest;
   for (const Cell& cell : cells) {
-    if (cell.estimate.runs.empty()) continue;
+    if (cell.estimate().runs.empty()) continue;
     const std::string text =
-        describe_size(cell.estimate.size) + "; " + describe_conditions(cell.estimate);
+        describe_size(cell.estimate().size) + "; " + describe_conditions(cell.estimate());
     if (text.size() > longest.size()) longest = text;
   }
   return format_labelled_paragraph("Timing:", longest);
@@ -275,7 +288,7 @@ std::string describe_methods_result(std::span<const Cell> cells) {
   std::vector<std::string> failing;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const crash_points::Method& method = kMethods[i / kFaultsPerMethod];
-    if (cells[i].answer.answer == Answer::fail && !method.is_proposal())
+    if (cells[i].result.decision.answer == Answer::fail && !method.is_proposal())
       append_if_absent(failing, name_method(method));
   }
   const auto released = std::ranges::count(kMethods, false, &crash_points::Method::is_proposal);
@@ -336,7 +349,7 @@ CommandReport make_grid_report(const CheckTarget& target, const CrashGrid& grid,
       report.status != AnalysisStatus::failed)  // As in check, a failure stands without them.
     report.text += format_answer_line("Assumes", join_unusual_assumptions(report.assumptions));
   if (!verbose) return report;
-  report.text += "\n" + format_step_times(grid, cells.front().estimate) + "\n" +
+  report.text += "\n" + format_step_times(grid, cells.front().estimate()) + "\n" +
                  format_cell_answers(layout, cells) + "\n" +
                  format_labelled_paragraph("Setting:", describe_setting(target)) +
                  format_assumptions(report.assumptions) + format_cell_timing(cells);

@@ -166,37 +166,24 @@ std::string format_damage_scope(const DamageComparison& result) {
          fmt::format("Unknown:    {} more, which --json lists\n", doubts.size() - kMaxListedDoubts);
 }
 
-std::vector<ReportedFinding> report_damage_findings(const std::vector<DamageFinding>& findings,
-                                                    bool is_worse,
-                                                    const DamageInvocation& invocation) {
+std::vector<Json> damage_findings_to_json(const std::vector<DamageFinding>& findings, bool is_worse,
+                                          const DamageInvocation& invocation) {
   return map_to_vector(findings, [&](const DamageFinding& each) {
     const Finding& finding = each.example.finding;
-    const bool has_violation = !finding.violation.property.empty();
-    ReportedFinding reported{
-        .property = has_violation ? finding.violation.property : each.rates.kind.name,
-        .severity = has_violation ? std::optional(finding.violation.severity) : std::nullopt,
-        .outcome = describe_damage_finding(each, is_worse),
-        .cause = join_with_spaces(map_to_vector(finding.story, &StoryLine::text)),
-        .seed = finding.seed,
-        .details = damage_rates_to_json(each.rates),
-        .text = format_damage_finding(each, is_worse, invocation)};
-    if (const std::string command = format_repeat_command(each, is_worse, invocation);
-        !command.empty())
-      reported.commands = {command};
-    reported.details["scenario"] = text_or_null(each.example.scenario);
-    reported.details["steps"] = each.example.steps;
-    reported.details["similar"] = map_to_vector(each.similar, damage_rates_to_json);
-    return reported;
+    Json json = finding_to_json(finding, format_repeat_command(each, is_worse, invocation));
+    if (!finding.has_violation()) json["property"] = each.rates.kind.name;
+    json["outcome"] = describe_damage_finding(each, is_worse);
+    json.update(damage_rates_to_json(each.rates));
+    json.update({{"scenario", text_or_null(each.example.scenario)},
+                 {"steps", each.example.steps},
+                 {"similar", map_to_vector(each.similar, damage_rates_to_json)}});
+    return json;
   });
 }
 
 Json damage_to_json(const DamageComparison& result, const DamageInvocation& invocation) {
-  const auto to_json = [&](const std::vector<DamageFinding>& findings, bool is_worse) {
-    return report_to_json({.findings = report_damage_findings(findings, is_worse, invocation)})
-        .at("findings");
-  };
-  Json json = {{"worse", to_json(result.worse, true)},
-               {"better", to_json(result.better, false)},
+  Json json = {{"worse", damage_findings_to_json(result.worse, true, invocation)},
+               {"better", damage_findings_to_json(result.better, false, invocation)},
                {"accepted", result.accepted},
                {"undecided", map_to_vector(result.undecided, damage_rates_to_json)},
                {"shared", Json::object()},
@@ -256,7 +243,7 @@ CommandReport make_damage_report(const DamageComparison& result,
   }
   return {.format = "slotlab-against/1",
           .status = result.status(),
-          .findings = report_damage_findings(result.worse, /*is_worse=*/true, invocation),
+          .findings = damage_findings_to_json(result.worse, /*is_worse=*/true, invocation),
           .unchecked = doubts,
           .assumptions = {{"sampled", "sampled runs (not exhaustive)"}},
           .details = {{"answer", word},

@@ -28,9 +28,8 @@ std::string format_damage_findings(const run::DamageComparison& result,
 // Returns labelled paragraphs about the runs, the chance of a false alarm, and what is left open.
 std::string format_damage_scope(const run::DamageComparison& result);
 
-std::vector<ReportedFinding> report_damage_findings(const std::vector<run::DamageFinding>& findings,
-                                                    bool is_worse,
-                                                    const DamageInvocation& invocation);
+std::vector<Json> damage_findings_to_json(const std::vector<run::DamageFinding>& findings,
+                                          bool is_worse, const DamageInvocation& invocation);
 Json damage_to_json(const run::DamageComparison& result, const DamageInvocation& invocation);
 // Returns a JUnit case for each finding, and one for the rest of the comparison.
 std::vector<TestReportCase> list_damage_cases(const run::DamageComparison& result,

@@ -30,7 +30,7 @@ std::string format_order_constraints(const crash_points::OrderAnalysis& analysis
 std::string format_order_groups(const crash_points::OrderAnalysis& analysis) {
   std::map<std::string, std::vector<std::string>> groups;  // The orders, by their answer.
   for (const crash_points::OrderResult& order : analysis.orders) {
-    std::string answer = wrap_text(fmt::format("{}: ", answer_name(order.check.answer)),
+    std::string answer = wrap_text(fmt::format("{}: ", answer_name(order.check.decision.answer)),
                                    describe_answer(order.check));
     if (order.omits_fault)
       answer += "  A fault cannot occur, because its two steps are reversed.\n";
@@ -62,7 +62,7 @@ CommandReport make_order_report(const CheckTarget& target,
     const Json question = {{"steps", order.steps}, {"omits_fault", order.omits_fault}};
     report.details["orders"].push_back(add_brief_answer(order.check, question, report));
   }
-  const auto answers = map_to_vector(analysis.orders, &crash_points::OrderResult::check);
+  const auto answers = map_to_vector(analysis.orders, [](const auto& each) { return &each.check; });
   conclude_answers(answers, "order", "of the steps (" + format_dialect(target.dialect) + ")",
                    report);
   report.text += "\n" + format_order_constraints(analysis) + format_order_groups(analysis);

@@ -22,11 +22,20 @@
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/cluster/cause/chain.h"
 #include "tools/cluster/run/run_request.h"
+#include "tools/servers/campaign/failure.h"
 #include "tools/servers/run/server_context.h"
 
 namespace slotlab::cli {
 namespace {
+
+std::string format_causes(const std::vector<std::string>& causes) {
+  std::string text = causes.empty() ? "" : "\n";
+  for (std::size_t i = 0; i < causes.size(); ++i)
+    text += wrap_text(fmt::format("  {}. ", i + 1), causes[i]);
+  return text;
+}
 
 constexpr std::size_t kMaxReportedServerEvents = 10;
 
@@ -63,13 +72,11 @@ std::string format_server_finding(const run::ShrunkFailure& finding, const std::
                              server)
                : fmt::format("{}: {} ({})", outcome_name(finding.violation.outcome()),
                              format_with_excuse(finding), server);
-  const run::Cause& cause = finding.violation.cause;
   std::string text =
-      format_banner(red("FAIL"), make_sentence(headline) + " " + cause.introduction) +
-      format_causes(cause.sentences);
+      format_banner(red("FAIL"), make_sentence(headline)) + format_causes(finding.violation.causes);
   text += "\n" + format_trigger(finding) + "\n" + lines;
   text += format_answer_line("Violates", finding.signature.check);
-  text += format_answer_line("Avoid", cause.workaround);
+  text += format_answer_line("Prevent", cause::describe_workaround(finding.violation.entry));
   std::string found = format_occurrences(finding.occurrences);
   if (finding.operations_after < finding.operations_before) {
     found += fmt::format("; shrunk from {} to {}", finding.operations_before,
@@ -85,22 +92,18 @@ Json occurrences_to_json(const run::Signature& signature, const run::Occurrences
           {"runs", occurrences.runs},    {"seed", occurrences.seed}};
 }
 
-ReportedFinding report_server_finding(const run::ShrunkFailure& finding,
-                                      const FindingCommands& commands) {
-  ReportedFinding reported{.property = finding.signature.check,
-                           .severity = finding.signature.severity,
-                           .outcome = format_with_excuse(finding),
-                           .cause = finding.violation.cause.introduction +
-                                    join_with_spaces(finding.violation.cause.sentences),
-                           .commands = commands};
-  Json& json = reported.details;
-  json = occurrences_to_json(finding.signature, finding.occurrences);
-  json["entry"] = text_or_null(finding.violation.cause.entry);  // in docs/findings.md
+Json server_finding_to_json(const run::ShrunkFailure& finding, const FindingCommands& commands) {
+  Finding told{.headline = format_with_excuse(finding)};
+  run::add_cause(finding.violation, told);
+  Json json = finding_to_json(told, commands.reproduce);
+  json.update(occurrences_to_json(finding.signature, finding.occurrences));
+  json["entry"] =
+      told.entry ? Json(fmt::format("docs/findings.md, finding {}", *told.entry)) : Json();
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
   json["events"] = trace_events_to_json(finding.trace);
-  return reported;
+  return json;
 }
 
 Json server_campaign_to_json(const run::CampaignResult& result) {
@@ -190,13 +193,13 @@ CommandReport make_campaign_report(const run::CampaignResult& result,
   append_range(clauses, list_campaign_doubts(result));
   for (std::string& clause : clauses) clause = make_sentence(printable(clause));
 
+  std::vector<std::string> texts;
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    ReportedFinding& finding =
-        report.findings.emplace_back(report_server_finding(result.findings[i], commands[i]));
-    finding.text = format_server_finding(result.findings[i], result.server, commands[i],
-                                         i == 0 ? unchecked_keys + lines : "");
-    report.text += (i == 0 ? "" : "\n") + finding.text;
+    report.findings.push_back(server_finding_to_json(result.findings[i], commands[i]));
+    texts.push_back(format_server_finding(result.findings[i], result.server, commands[i],
+                                          i == 0 ? unchecked_keys + lines : ""));
   }
+  report.text = join(texts, "\n");
   if (result.findings.empty()) {
     report.text =
         format_sample_banner(report.status,
@@ -208,7 +211,7 @@ CommandReport make_campaign_report(const run::CampaignResult& result,
   for (const auto& [label, line] : list_campaign_gaps(result))
     scope += format_answer_line(label.c_str(), line);
   report.text += scope;
-  add_check_cases(report, result.checks,
+  add_check_cases(report, result.checks, texts,
                   {.dialect = result.server,
                    .summary = join(clauses, " "),
                    .note = scope + format_campaign_details(result)});

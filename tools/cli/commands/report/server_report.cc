@@ -10,6 +10,7 @@
 #include "sim/base/text.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/trace_replay.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/commands/report/compare_report.h"
 #include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/report/answer_text.h"
@@ -27,8 +28,8 @@ using replay::ReplayResult;
 struct ServerAnswer {
   const CheckResult& check;
   const TextOptions& options;
-  const ServerEvidence& result = *check.server->evidence;
-  const std::optional<SearchResult>& model = check.search;
+  const ServerEvidence& result = *check.server()->evidence;
+  const CheckResult* model = check.jobs.back().model.get();
 };
 
 constexpr std::array kVerdictNames = {"confirmed", "recovered", "diverged", "inconclusive"};
@@ -87,7 +88,8 @@ std::vector<LabelledLine> list_replays(const ServerAnswer& answer, const Confirm
     if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.options.verbose) continue;
     std::vector<std::string> lines = {
         (!is_main ? each.property + ": "
-         : answer.check.tells_timed_run() && each.verdict == ReplayVerdict::confirmed
+         : answer.check.told && answer.check.told_example()->timed &&
+                 each.verdict == ReplayVerdict::confirmed
              ? "a run of the model is also "
              : "") +
         describe_confirmation(each, describe_binaries(answer.result.binaries))};
@@ -131,15 +133,16 @@ std::string describe_model(const ServerAnswer& answer, bool has_failed) {
   const std::string& obstacle = answer.result.obstacle;
   if (!answer.model)
     return obstacle.empty() ? "" : "it cannot run this scenario, since " + obstacle;
-  const CheckAnswer brief = make_answer(answer.check.target(), *answer.model);
-  if (brief.answer == Answer::fail) return describe_answer(brief);
-  const bool is_missed = has_failed && brief.status == AnalysisStatus::passed;
-  if (is_missed) return "it has missed this failure; " + describe_answer(brief);
-  const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "";
-  return prefix + describe_answer(brief);
+  const Decision& decision = answer.model->decision;
+  const bool is_missed =
+      has_failed && decision.answer != Answer::fail && decision.status == AnalysisStatus::passed;
+  return (is_missed                                 ? "It has missed this failure. "
+          : decision.answer == Answer::inconclusive ? "no answer; "
+                                                    : "") +
+         describe_answer(*answer.model);
 }
 
-std::vector<std::string> list_doubts(const ServerAnswer& answer) {
+std::vector<std::string> list_server_doubts(const ServerAnswer& answer) {
   std::vector<std::string> doubts;
   for (const Confirmation& each : answer.result.replays) {
     if (answer.result.leaves_doubt(each))
@@ -147,7 +150,7 @@ std::vector<std::string> list_doubts(const ServerAnswer& answer) {
                        describe_confirmation(each, describe_binaries(answer.result.binaries)));
   }
   if (answer.result.is_model_undecided)
-    doubts.push_back("the model gives no answer: " + describe_inconclusive(*answer.model));
+    doubts.push_back("the model gives no answer: " + describe_inconclusive(answer.model->coverage));
   return doubts;
 }
 
@@ -166,35 +169,15 @@ const Confirmation* find_shown_replay(const ServerEvidence& result) {
   return result.shown_replay ? &result.replays[*result.shown_replay] : nullptr;
 }
 
-std::string format_lines(const std::vector<LabelledLine>& lines) {
-  std::string text;
-  for (const auto& [label, line] : lines) text += format_answer_line(label.c_str(), line);
-  return text;
-}
-
-// For an answer that is a run of the model, or that has no random runs.
-CommandReport make_replay_report(const ServerAnswer& answer) {
-  const ServerEvidence& result = answer.result;
-  CommandReport report{.status = result.status(), .unchecked = list_doubts(answer)};
-  for (const Confirmation& each : result.replays) {
-    if (!each.is_failure) continue;
-    const auto& summary = answer.model ? answer.model->violations[*each.index] : std::nullopt;
-    report.findings.push_back({each.property, each.outcome->severity,
-                               summary ? summary->headline : format_with_excuse(*each.outcome),
-                               summary ? join_with_spaces(summary->list_causes()) : ""});
-  }
-  if (result.runs) {
-    const CommandReport runs = make_campaign_report(*result.runs, list_finding_commands(answer));
-    append_range(report.findings, runs.findings);
-    report.details = runs.details;
-  }
-  const Confirmation* const failure = result.find_failure();
-  report.text = report.status == AnalysisStatus::passed
-                    ? format_banner(green("PASS"), "The binary takes the events of the trace.")
-                    : format_sample_banner(report.status, failure ? failure->outcome : std::nullopt,
-                                           map_to_vector(report.unchecked, make_sentence));
-  report.text += "\n" + format_lines(list_replays(answer, find_shown_replay(result)));
-  return report;
+// For a trace of the model.
+std::string format_replay(const ServerAnswer& answer, const std::vector<std::string>& doubts) {
+  const AnalysisStatus status = answer.check.decision.status;
+  const Confirmation* const failure = answer.result.find_failure();
+  return (status == AnalysisStatus::passed
+              ? format_banner(green("PASS"), "The binary takes the events of the trace.")
+              : format_sample_banner(status, failure ? failure->outcome : std::nullopt,
+                                     map_to_vector(doubts, make_sentence))) +
+         "\n" + format_lines(list_replays(answer, find_shown_replay(answer.result)));
 }
 
 }  // namespace
@@ -204,13 +187,14 @@ ServerText word_servers(const CheckResult& check, const std::string& command, bo
   const ServerAnswer answer{check, options};
   const ServerEvidence& result = answer.result;
   ServerText text{.lines = list_replays(answer, find_shown_replay(result))};
-  if (check.answer.status == AnalysisStatus::inconclusive) text.doubts = list_doubts(answer);
+  if (check.decision.status == AnalysisStatus::inconclusive)
+    text.doubts = list_server_doubts(answer);
   // The answer of a binary that has left a counterexample says nothing about that run.
-  if (check.server->has_diverged)
+  if (check.server()->has_diverged)
     text.warning = "The model has a failure, but the binary diverges from that run.";
   if (!result.runs) return text;
   const run::CampaignResult& runs = *result.runs;
-  if (check.answer.status == AnalysisStatus::inconclusive)
+  if (check.decision.status == AnalysisStatus::inconclusive)
     append_range(text.doubts, list_campaign_doubts(runs));
   if (result.shows_runs) {
     text.lines.insert(text.lines.begin(),
@@ -235,62 +219,59 @@ ServerText word_servers(const CheckResult& check, const std::string& command, bo
   return text;
 }
 
-CaseReport make_server_report(const CheckResult& check, const TextOptions& parts) {
-  const ServerAnswer answer{check, parts};
+void add_server_report(const CheckResult& check, const TextOptions& options,
+                       CommandReport& report) {
+  const ServerAnswer answer{check, options};
   const ServerEvidence& result = answer.result;
-  const Confirmation* const shown = find_shown_replay(result);
-  const bool has_failed_run = result.runs && !result.runs->findings.empty();
-  const bool has_passed = check.answer.status == AnalysisStatus::passed;
-  CaseReport report;
-  CommandReport worded;
-  if (!result.shows_runs) {
-    worded = make_replay_report(answer);
-    if (shown && answer.model)
-      report.trace = make_trace(answer.check.target(), *answer.model, *shown->index);
-  } else {
-    worded = make_campaign_report(
-        *result.runs, list_finding_commands(answer),
-        format_answer_line("Model", describe_model(answer, has_failed_run)), list_doubts(answer));
-    if (has_failed_run) {
-      report.trace = result.runs->findings.front().trace;
-      report.logs = result.runs->findings.front().logs;
-    }
+  CommandReport runs{.unchecked = list_server_doubts(answer)};
+  if (result.runs) {
+    const std::string model = describe_model(answer, !result.runs->findings.empty());
+    runs = make_campaign_report(*result.runs, list_finding_commands(answer),
+                                format_answer_line("Model", model), runs.unchecked);
   }
-  const CommandReport of_model =
-      answer.model ? summarize_check(answer.check.target(), *answer.model) : CommandReport{};
-  Json details = of_model.details;
-  const cluster::ServerBinary& binary = answer.result.binaries.at("");
-  details["server"] = {{"path", binary.path},
-                       {"product", binary.product},
-                       {"version", binary.version()},
-                       {"replays", map_to_vector(result.replays, confirmation_to_json)},
-                       {"runs", result.runs ? worded.details : Json()}};
-  if (result.dialect) details["server"]["rules"] = measured_rules_to_json(*result.dialect);
-  merge_assumptions(of_model.assumptions, worded.assumptions);
-  report.result = {kCheckFormat,       result.status(), worded.findings, worded.unchecked,
-                   worded.assumptions, details,         worded.text};
-  report.statistics = format_count(result.replays.size(), "replay") + ", " +
-                      format_count(result.runs ? result.runs->runs : 0, "random run");
-  if (has_passed) report.note = strip_colours(worded.text);
-  if (!has_passed) report.text = worded.text;
-  if (!worded.findings.empty()) {
-    report.summary = worded.findings.front().outcome;
-    report.severity = worded.findings.front().severity;
-  } else if (!worded.unchecked.empty()) {
-    report.summary = worded.unchecked.front();
+  report.findings.insert(result.shows_runs ? report.findings.begin() : report.findings.end(),
+                         runs.findings.begin(), runs.findings.end());
+  report.unchecked.insert(report.unchecked.begin(), runs.unchecked.begin(), runs.unchecked.end());
+  merge_assumptions(runs.assumptions, report.assumptions);
+  for (const run::ShrunkFailure& each :
+       result.runs ? std::span(result.runs->findings) : std::span<const run::ShrunkFailure>()) {
+    const Finding* const told = check.told_finding();
+    if (told->source == Finding::Source::random_run && told->seed == each.occurrences.seed &&
+        !report.trace)
+      std::tie(report.trace, report.logs) = std::tie(each.trace, each.logs);
   }
-  if (answer.model) report.result->text.clear();
-  if (result.shows_runs && parts.verbose)
-    report.result->text += format_campaign_details(*result.runs);
-  if (result.dialect && parts.verbose)
-    report.result->text += format_measured_dialect(*result.dialect);
-  if (parts.quiet && !answer.model) {
-    report.result->text = format_sample_banner(
-        result.status(), {}, {make_sentence(has_passed ? report.statistics : report.summary)});
-    if (result.runs && !result.runs->unchecked_keys.empty())
-      report.result->text += describe_unchecked_keys(result.runs->unchecked_keys) + "\n";
+  const cluster::ServerBinary& binary = result.binaries.at("");
+  Json& json =
+      report.details["server"] = {{"path", binary.path},
+                                  {"product", binary.product},
+                                  {"version", binary.version()},
+                                  {"replays", map_to_vector(result.replays, confirmation_to_json)},
+                                  {"runs", result.runs ? runs.details : Json()}};
+  if (result.dialect) json["rules"] = measured_rules_to_json(*result.dialect);
+
+  TestReportCase& test = report.cases.front();
+  const bool has_passed = report.status == AnalysisStatus::passed;
+  const std::string text = result.shows_runs ? runs.text : format_replay(answer, runs.unchecked);
+  test.statistics = format_count(result.replays.size(), "replay") + ", " +
+                    format_count(result.runs ? result.runs->runs : 0, "random run");
+  test.note = has_passed ? strip_colours(text) : "";
+  if (report.status == AnalysisStatus::failed && !report.findings.empty()) {
+    const Json& first = report.findings.front();
+    test.summary = first.at("outcome");
+    test.severity =
+        check.told ? std::optional(check.told_finding()->violation.severity) : std::nullopt;
+  } else if (!report.unchecked.empty()) {
+    test.summary = report.unchecked.front();
   }
-  return report;
+  if (!answer.model) report.text = text;
+  if (!answer.model && !has_passed) test.text = text;
+  if (result.shows_runs && options.verbose) report.text += format_campaign_details(*result.runs);
+  if (result.dialect && options.verbose) report.text += format_measured_dialect(*result.dialect);
+  if (!options.quiet || answer.model) return;
+  report.text = format_sample_banner(report.status, {},
+                                     {make_sentence(has_passed ? test.statistics : test.summary)});
+  if (result.runs && !result.runs->unchecked_keys.empty())
+    report.text += describe_unchecked_keys(result.runs->unchecked_keys) + "\n";
 }
 
 }  // namespace slotlab::cli

@@ -21,7 +21,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/check_answer.h"
+#include "tools/check/question/decision_text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/layout.h"
@@ -575,17 +575,6 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
   return cases;
 }
 
-ReportedFinding report_test_finding(const ToolTestOptions& options, const TestAnswer& result,
-                                    const Finding& finding) {
-  return {.property = finding.violation.property,
-          .severity = finding.violation.severity,
-          .outcome = finding.headline,
-          .cause = join_with_spaces(map_to_vector(finding.story, &StoryLine::text)),
-          .seed = finding.seed,
-          .commands = {format_replay_command(options, result.find_run(finding))},
-          .details = {{"runs", finding.runs}}};
-}
-
 }  // namespace
 
 std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run) {
@@ -604,8 +593,10 @@ CommandReport make_test_report(const ToolTestOptions& options, const TestAnswer&
                        .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
-  for (const Finding& finding : result.findings)
-    report.findings.push_back(report_test_finding(options, result, finding));
+  for (const Finding& finding : result.findings) {
+    const std::string command = format_replay_command(options, result.find_run(finding));
+    report.findings.emplace_back(finding_to_json(finding, command))["runs"] = finding.runs;
+  }
   std::set<std::string> unchecked_keys;
   for (const TestRun* run : result.list_all_runs()) {
     for (const auto& reason : run->outcome.unchecked) append_if_absent(report.unchecked, reason);

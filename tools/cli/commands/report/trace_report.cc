@@ -10,6 +10,7 @@
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
 
@@ -108,12 +109,11 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   return json;
 }
 
-CommandReport make_timed_run_report(const sim::Trace& trace) {
+CommandReport make_timed_run_report(const sim::Trace& trace, const Finding& told) {
   const auto setting = [&](const char* name) { return find_trace_setting(trace, name, ""); };
   CommandReport report{.format = "slotlab-show-timed/1", .status = AnalysisStatus::passed};
   std::vector<std::string> clauses = {fmt::format("This is the timed run with --seed {} on {}.",
                                                   trace.seed.value_or(0), setting("backend"))};
-  if (!setting("cause").empty()) clauses.push_back(setting("cause"));
   if (!setting("unchecked").empty()) {
     report.status = AnalysisStatus::inconclusive;
     clauses.insert(clauses.begin(),
@@ -121,17 +121,16 @@ CommandReport make_timed_run_report(const sim::Trace& trace) {
   }
   if (!trace.property.empty()) {
     report.status = AnalysisStatus::failed;
-    report.findings = {{.property = trace.property,
-                        .outcome = setting("outcome"),
-                        .cause = setting("cause"),
-                        .seed = trace.seed}};
+    Json& finding = report.findings.emplace_back(
+        finding_to_json({.headline = setting("outcome"), .seed = trace.seed}));
+    finding.update({{"property", trace.property}, {"cause", text_or_null(setting("cause"))}});
   }
   if (!setting("outcome").empty())
     clauses.insert(clauses.begin(), make_sentence(setting("outcome")));
   report.text = report.status == AnalysisStatus::passed && !setting("answer").empty()
                     ? format_banner(yellow(setting("answer")), join(clauses, "\n"))
                     : format_sample_banner(report.status, {}, clauses);
-  report.text += "\n" + format_trace_events(trace);
+  report.text += format_story(told) + "\n" + format_trace_events(trace);
   for (const char* name : {"dialect", "backend", "outcome"})
     report.details[name] = text_or_null(setting(name));
   report.details["seed"] = value_or_null(trace.seed);

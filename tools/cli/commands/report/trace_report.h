@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tools/cli/report/report.h"
+#include "tools/cluster/cause/finding.h"
 
 namespace slotlab::cli {
 
@@ -17,7 +18,8 @@ Json trace_events_to_json(const sim::Trace& trace);
 std::string format_server_trace(const sim::Trace& trace, const std::string& path);
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
 
-CommandReport make_timed_run_report(const sim::Trace& trace);  // for a result of make_timed_trace()
+CommandReport make_timed_run_report(const sim::Trace& trace,
+                                    const Finding& told);  // for a result of make_timed_trace()
 
 // These two are inconclusive, and have the trace as it was recorded.
 CommandReport make_changed_run_report(const sim::Trace& trace, const std::string& path,

@@ -9,16 +9,23 @@
 #include "models/scenario/load.h"
 #include "models/scenario/step_syntax.h"
 #include "sim/base/text.h"
-#include "tools/check/answer/need_text.h"
+#include "tools/check/answer/ending_text.h"
+#include "tools/check/answer/searched_run.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/counterexample/violation.h"
+#include "tools/check/explanation/need_text.h"
 #include "tools/check/saved/migration.h"
-#include "tools/cli/report/estimate_report.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/answer_text.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/question_text.h"
 #include "tools/cli/report/report.h"
+#include "tools/cli/report/shard_report.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
+#include "tools/cli/web/server/timed_frames.h"
 #include "tools/learn/session/level.h"
+#include "tools/learn/session/session.h"
 
 namespace slotlab::cli {
 namespace {
@@ -75,22 +82,24 @@ Json make_page_catalog(bool has_engine) {
   return data;
 }
 
+// `run` is as in the response of the operation `search`. Returns it with that of `open`, which lets
+// the page replay it without an engine.
+Json open_run(const CheckTarget& target, const sim::Trace& trace, Json run) {
+  const Json opened = PageApi().dispatch({{"op", "open"},
+                                          {"name", target.name},
+                                          {"scenario", target.scenario_text},
+                                          {"dialect", target.dialect},
+                                          {"defaults", trace.defaults},
+                                          {"lines", run["lines"]}});
+  if (opened.contains("stopped"))  // the first line that failed, with its error
+    throw InputError("the page cannot replay " + opened.value("stopped", ""));
+  return {{"name", target.name}, {"run", std::move(run)}, {"opened", opened}};
+}
+
 Json make_run_page_data(const CheckTarget& target, const show::SelectedRun& run) {
-  Json data;
-  data["run"] = selected_run_to_page_json(target, run);
-  data["run"]["assumptions"] = format_assumptions(target.assumptions);
-  Json request{{"op", "open"},
-               {"name", target.name},
-               {"scenario", target.scenario_text},
-               {"dialect", target.dialect},
-               {"defaults", run.trace.defaults},
-               {"lines", data["run"]["lines"]}};
-  data["opened"] = PageApi().dispatch(request);  // lets the page replay without an engine
-  if (data["opened"].contains("stopped")) {      // the first line that failed, with its error
-    throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
-  }
-  data["name"] = target.name;
-  return data;
+  Json json = selected_run_to_page_json(target, run);
+  json["assumptions"] = format_assumptions(target.assumptions);
+  return open_run(target, run.trace, std::move(json));
 }
 
 Json plot_to_json(const timed::RecordedRun& run, const timed::Estimate& estimate) {
@@ -134,45 +143,93 @@ Json needs_to_page_json(const Finding& finding) {
   return all;
 }
 
-Json make_answer_page_data(const CheckResult& check) {
-  const show::SelectedRun run = show::select_searched_run(check.target(), *check.search);
-  Json data = make_run_page_data(load_trace_target(run.trace, SearchKind::exact), run);
-  data["run"]["assumptions"] = format_assumptions(check.search->assumptions);
-  const CheckAnswer& answer = check.answer;
-  const AnswerText text = word_check(
-      check, check.server ? word_servers(check, "the same command with", false) : ServerText());
-  const auto line_to_json = [](const LabelledLine& line) {
-    return Json::array({line.label, line.text});
+// The page shows the initial cluster of a run on binaries.
+Json make_example_page_data(const CheckTarget& target, const Example& example, bool is_on_model) {
+  const Finding& finding = example.finding;
+  Json run = {{"story_title", name_story(finding)},
+              {"needs", needs_to_page_json(finding)},
+              {"lines", Json::array()}};
+  if (example.searched) {
+    const SearchedRun& searched = *example.searched;
+    const sim::Trace trace =
+        make_whole_trace(*searched.target, searched.property, *searched.result.run);
+    run.update(
+        {{"lines", learn::list_trace_lines(trace)}, {"causes", story_to_page_json(finding.story)}});
+    return open_run(load_trace_target(trace, SearchKind::exact), trace, std::move(run));
+  }
+  run["is_recorded"] = true;  // The reader cannot continue it.
+  if (!is_on_model || !example.timed || example.timed->events.empty()) {
+    run["causes"] = story_to_page_json(finding.story);
+    const sim::Trace start = make_fitting_trace(target, {});
+    return open_run(load_trace_target(start, SearchKind::exact), start, std::move(run));
+  }
+  const auto [entries, story] = record_frames(target, example);
+  run.update({{"causes", story_to_page_json(story)},
+              {"lines", std::vector<std::string>(entries.size() - 1, "take change")}});
+  const Json info = {
+      {"title", target.title},           {"description", target.scenario->description},
+      {"dialect", target.dialect},       {"omitted_slots", Json::array()},
+      {"setup_commands", Json::array()}, {"level", nullptr}};
+  return {{"name", target.name},
+          {"run", std::move(run)},
+          {"opened", {{"info", info}, {"entries", entries}}}};
+}
+
+Json answer_to_page_json(const CheckResult& check) {
+  const ServerText servers =
+      check.server() ? word_servers(check, "the same command with", false) : ServerText();
+  const auto lines_to_json = [](std::vector<LabelledLine> lines) {
+    std::erase_if(lines, [](const LabelledLine& line) {
+      return line.label == "More";
+    });  // It names an option.
+    return map_to_vector(
+        lines, [](const LabelledLine& line) { return Json::array({line.label, line.text}); });
   };
-  const Finding* const told = answer.told();
-  const bool is_of_run =
-      told ? told->source == Finding::Source::search : answer.witness.has_value();
-  data["run"]["title"] = "What " + describe_question(check.target(), answer.scope) + "?";
-  data["run"]["answer"] = {
-      {"banners", Json::array()},
-      {"has_warning", text.has_warning},
-      {"severity", told && !answer.names_outcome ? severity_name(told->violation.severity) : ""},
-      {"needs", text.needs},
-      {"is_of_run", is_of_run},
-      {"story_heading", text.story_heading},
-      {"story", Json::array()},
-      {"shards_heading", text.shards.heading},
-      {"shards", text.shards.rows},
-      {"outcomes", list_outcome_rows(check)},
-      {"lines", Json::array()},
+  const auto row_to_json = [&](const EndingRow& row) {
+    return Json{{"cells", row.cells},
+                {"ending", row.ending ? Json(name_ending(check.endings, *row.ending)) : Json()}};
+  };
+  const Finding* const told = check.told_finding();
+  const ShardTable shards = make_shard_table(check);
+  return {
+      {"title", "What if " + describe_question(check.target(), check.coverage.scope) + "?"},
+      {"banners", lines_to_json(list_banners(check, servers))},
+      {"has_warning", !list_warnings(check, servers).empty()},
+      {"severity", told && !check.names_outcome() ? severity_name(told->violation.severity) : ""},
+      {"table", map_to_vector(tabulate_endings(list_ending_columns(check)), row_to_json)},
+      {"notes", lines_to_json(list_table_notes(check))},
+      {"shards_heading", shards.heading},
+      {"shards", shards.rows},
+      {"lines", lines_to_json(list_closing_lines(check, servers))},
       {"setting", describe_setting(check.target(), check.estimate.get())},
-      {"method", answer.find_failure() ? "" : describe_scope(answer.scope)}};
-  Json& json = data["run"]["answer"];
-  for (const LabelledLine& line : text.banners) json["banners"].push_back(line_to_json(line));
-  for (const LabelledLine& line : text.lines) json["lines"].push_back(line_to_json(line));
-  for (const StoryLine& line : text.story)
-    json["story"].push_back(line_to_json({line.time ? format_time(*line.time) : "", line.text}));
-  if (const auto shown = find_reported_property(*check.search);
-      shown && check.search->violations[*shown])
-    data["run"]["needs"] = needs_to_page_json(*check.search->violations[*shown]);
-  if (check.example && !check.example->plot.bins.empty())
-    data["run"]["plot"] = plot_to_json(*check.example, *check.estimate);
+      {"method", has_failure(check.endings) ? "" : describe_scope(check.coverage.scope)},
+      {"assumptions", format_assumptions(check.coverage.assumptions)}};
+}
+
+// `runs` has the run of each ending by its name, and "" if the page opens with another.
+Json make_answer_page_data(const CheckResult& check) {
+  Json data = {{"answer", answer_to_page_json(check)}, {"ending", ""}};
+  const auto usual = static_cast<std::size_t>(
+      std::ranges::max_element(check.endings, {}, &Ending::runs) - check.endings.begin());
+  for (std::size_t i = 0; i < check.endings.size(); ++i) {
+    const Example& example = check.endings[i].examples.front();
+    const Example& plotted = example.timed ? example : check.endings[usual].examples.front();
+    Json& own = data["runs"][name_ending(check.endings, i)] =
+        make_example_page_data(check.target(), example, !check.server());
+    if (plotted.timed && !plotted.timed->plot.bins.empty())
+      own["run"]["plot"] = plot_to_json(*plotted.timed, *check.estimate);
+  }
+  if (check.told || (count_runs(check.endings) > 0 && !check.asked_witness())) {
+    data["ending"] = name_ending(check.endings, check.told.value_or(usual));
+  } else {
+    const show::SelectedRun run = show::select_harmless_run(check);
+    data["runs"][""] = make_run_page_data(load_trace_target(run.trace, SearchKind::exact), run);
+  }
   return data;
+}
+
+Json wrap_single_run(Json data) {
+  return {{"ending", ""}, {"runs", Json::object({{"", std::move(data)}})}};
 }
 
 // Returns a page that needs no server.
@@ -200,7 +257,18 @@ std::string render_learn_page(std::optional<std::uint16_t> port) {
 }
 
 std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
-  return render_file(make_run_page_data(target, run));
+  return render_file(wrap_single_run(make_run_page_data(target, run)));
+}
+
+std::string render_timed_page(const CheckTarget& target, const Example& example,
+                              const std::string& server) {
+  Json data = make_example_page_data(target, example, server.empty());
+  const Finding& finding = example.finding;
+  data["run"]["origin"] = fmt::format("the timed run with --seed {} ends as: {}", *finding.seed,
+                                      outcome_name(finding.worst_kind()));
+  if (finding.is_failure)
+    data["run"].update({{"violation", describe_finding(finding)}, {"severity", ""}});
+  return render_file(wrap_single_run(std::move(data)));
 }
 
 std::string render_answer_page(const CheckResult& check) {

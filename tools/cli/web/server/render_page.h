@@ -23,7 +23,11 @@ std::string render_learn_page(std::optional<std::uint16_t> port = {});
 // REQUIRES: `target` is a scenario, and `run` replays on it.
 std::string render_page(const CheckTarget& target, const show::SelectedRun& run);
 
-// Returns that page for the run of a check, with its answer and the plot of its worst timed run.
+// Returns a page that plays a told timed run. For one on a `server`, it has only the story.
+std::string render_timed_page(const CheckTarget& target, const Example& example,
+                              const std::string& server);
+
+// Returns the page of a check: its answer, and the run of each of its endings.
 std::string render_answer_page(const CheckResult& check);
 
 // Returns what that page shows of a check, as JSON text.

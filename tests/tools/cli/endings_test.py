@@ -224,3 +224,8 @@ def test_story_tells_the_warning_of_the_manual(slotlab):
                      "claims slot 7", story) and "During" not in story
     slotlab.expect_error("expected outage", "check", *args, "--ending", "done")
     slotlab.expect_error("data-loss", "check", "--ending", "2")
+
+
+def test_story_names_the_nodes_that_crash_together(slotlab):
+    story = split_report(slotlab.output("check", "--crash", "B+B1", "--no-frequency"))["Story"]
+    assert "B and B1 crash permanently" in story

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/base/text.h"
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/explanation/fault_text.h"
 
@@ -17,12 +18,17 @@ std::string describe_fault(const RunHistory& history, std::size_t position) {
   const std::string actor = event.label.id.actor, peer = event.label.id.peer;
   const std::string duration = rule.recovers ? "" : " permanently";
   if (rule.kind == sim::FaultKind::abort) return "the operator stops";
+  const std::vector<std::string_view> nodes = split(actor, '+');  // They fail together.
+  const auto say = [&](const char* of_one, const char* of_several) {
+    return join_with_and({nodes.begin(), nodes.end()}) + (nodes.size() == 1 ? of_one : of_several);
+  };
   if (rule.kind == sim::FaultKind::pause)
-    return actor + " stalls" + (rule.recovers ? " for a while" : "");
+    return say(" stalls", " stall") + (rule.recovers ? " for a while" : "");
   if (rule.kind == sim::FaultKind::failover) return actor + " gets CLUSTER FAILOVER";
   if (rule.kind == sim::FaultKind::out_of_memory) return actor + " exceeds maxmemory";
-  const char* const fails = rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes";
-  if (rule.kind == sim::FaultKind::crash) return actor + fails + duration;
+  if (rule.kind == sim::FaultKind::crash && rule.crash == sim::CrashKind::power_loss)
+    return say(" loses power", " lose power") + duration;
+  if (rule.kind == sim::FaultKind::crash) return say(" crashes", " crash") + duration;
   if (rule.kind != sim::FaultKind::partition) return event.label.text();
   if (!rule.symmetric)  // only one direction is cut
     return fmt::format("the link from {} to {} is partitioned{}", actor, peer, duration);

@@ -41,7 +41,10 @@ Finding::Link make_chain_link(const RunHistory& history, bool names_step,
   if (reasons.empty())
     return {event, history.event(event).label.id.actor, "fault",
             make_sentence(describe_fault(history, event))};
-  std::string text = describe_reasons(reasons);
+  const bool is_only_crash = event > 0 && history.find_fault(event) && reasons.size() == 1 &&
+                             reasons.front().effect == protocol::Effect::crash;
+  std::string text =
+      is_only_crash ? make_sentence(describe_fault(history, event)) : describe_reasons(reasons);
   if (event > 0 && history.is_operator_command(event)) {
     const std::size_t op = *history.find_operator(event);
     const std::string& step = history.operator_before(event, op).step_name;

@@ -28,9 +28,9 @@ std::string format_run_verdict(const RunVerdict& verdict) {
   if (!verdict.unknown.empty()) return "unknown: " + verdict.unknown;
   switch (verdict.modality) {
     case sim::Modality::always:
-      return verdict.event ? red("VIOLATED") + " " + when + detail : "not violated in this run";
+      return verdict.event ? red("VIOLATED") + " " + when + detail : "not violated by these events";
     case sim::Modality::sometimes:
-      return verdict.event ? green("reached") + " " + when : "not reached in this run";
+      return verdict.event ? green("reached") + " " + when : "not reached by these events";
     case sim::Modality::eventually_always:
       if (verdict.violated) return red("VIOLATED") + ": the run repeats forever" + detail;
       return verdict.holds_at_end ? "true at the end" : "false at the end" + detail;

@@ -11,7 +11,6 @@
 #include "models/scenario/ranges.h"
 #include "models/scenario/script.h"
 #include "models/scenario/short_forms.h"
-#include "models/scenario/tree.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_text.h"
 #include "sim/base/ranges.h"
@@ -128,6 +127,11 @@ Scenario read_scenario_text(std::string_view bytes, const std::string& name,
 Scenario load_text(std::string_view text, const std::string& name, std::string_view defaults) {
   Defaults recorded(defaults, name);
   return read_scenario_text(text, name, {.defaults = defaults.empty() ? nullptr : &recorded});
+}
+
+Scenario load_tree(const Tree& tree, const std::string& name, std::string_view defaults) {
+  Defaults recorded(defaults, name);
+  return read_scenario(tree, name, {.defaults = defaults.empty() ? nullptr : &recorded});
 }
 
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {

@@ -10,6 +10,7 @@
 
 #include "models/scenario/scenario.h"
 #include "models/scenario/schema_node.h"
+#include "models/scenario/tree.h"
 
 namespace slotlab::scenario {
 
@@ -19,6 +20,8 @@ Scenario load_file(const std::string& path);
 // Loads a scenario from memory. `name` is the file name used in errors. `defaults`, a result of
 // list_defaults() in any version, replace those of this one.
 Scenario load_text(std::string_view text, const std::string& name, std::string_view defaults = {});
+// Likewise, for a user's text that has been parsed and extended.
+Scenario load_tree(const Tree& tree, const std::string& name, std::string_view defaults = {});
 // Records in `schema` the types that the loader requests.
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema);
 

@@ -7,6 +7,7 @@
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/key_writes.h"
 #include "models/scenario/load_parts.h"
@@ -119,6 +120,22 @@ void fill_kept_slot(NodeSpec& master, KeysInRange keys, Scenario& scenario) {
   add_keys(scenario, keys);
 }
 
+void fill_endangered_shards(std::uint32_t count, const Position& at, Scenario& scenario) {
+  const std::set<std::string> endangered = list_endangered_shards(scenario);
+  for (NodeSpec& node : scenario.nodes) {
+    if (node.joined && endangered.contains(node.name.value))
+      fill_kept_slot(node, {{{}, at}, count}, scenario);
+  }
+}
+
+void fill_moved_slots(std::uint32_t count, const Position& at, Scenario& scenario) {
+  const std::vector<SlotRange> moved = list_moved_slots(scenario);
+  for (const SlotRange range : moved) {
+    const auto is_larger = [&](SlotRange other) { return other != range && other.contains(range); };
+    if (std::ranges::none_of(moved, is_larger)) add_keys(scenario, {{range, at}, count});
+  }
+}
+
 }  // namespace
 
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
@@ -149,6 +166,48 @@ std::string name_master(std::size_t number) {
   return (number < 26 ? "" : name_master(number / 26 - 1)) + static_cast<char>('A' + number % 26);
 }
 
+Scenario make_sized_cluster(std::size_t masters, std::size_t replicas) {
+  Scenario scenario;
+  scenario.dialects = {{protocol::kDefaultDialect}};
+  for (std::size_t master = 0; master < masters; ++master) {
+    NodeSpec& node = scenario.nodes.emplace_back();
+    node.name.value = name_master(master);
+    node.slots = {{compute_share(master, masters)}};
+  }
+  for (std::size_t i = 1; i <= replicas; ++i) {
+    for (std::size_t master = 0; master < masters; ++master) {
+      NodeSpec& node = scenario.nodes.emplace_back();
+      node.name.value = name_master(master) + std::to_string(i);
+      node.replica_of = {{name_master(master)}};
+    }
+  }
+  return scenario;
+}
+
+OperatorSpec make_migration(const Scenario& scenario, const std::string& name, SlotRange slots,
+                            const std::string& to) {
+  OperatorSpec op;
+  op.name.value = name;
+  op.steps = make_documented_steps(scenario, slots.first,
+                                   scenario.find_owner(slots.first)->name.value, to);
+  if (slots.size() > 1) op.slots = {{slots}};
+  return op;
+}
+
+void add_defaults(Scenario& scenario) {
+  for (OperatorSpec& op : scenario.operators) {
+    op.fair = true;
+    if (op.tool) op.tool->batch = kBatchOfFewestKeys;
+    for (oper::PlanStep& step : op.steps) {
+      if (step.move) step.move->batch = kBatchOfFewestKeys;
+    }
+  }
+  fill_moved_slots(kFewestKeys, {}, scenario);
+  fill_endangered_shards(kFewestKeys, {}, scenario);
+  fill_masters_at_risk(kFewestKeys, {}, scenario);
+  scenario.checks = make_default_checks(scenario);
+}
+
 std::optional<Tree> expand_sized_cluster(const Value& cluster) {
   if (!is_sized_cluster(cluster.tree())) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
@@ -157,21 +216,18 @@ std::optional<Tree> expand_sized_cluster(const Value& cluster) {
   map.with_defaults("cluster").read_number("replicas", 0, kMaxSizedReplicas, replicas);
   const Position at = cluster.at();
   Tree nodes = {.kind = Tree::Kind::map, .at = at};
-  for (std::size_t master = 0; master < masters; ++master) {
-    const SlotRange share = compute_share(master, masters);
-    Tree slots = {.kind = Tree::Kind::list, .at = at};
-    slots.items.push_back(make_scalar(fmt::format("{}-{}", share.first, share.last), at));
+  const Scenario sized = make_sized_cluster(masters, replicas);
+  for (const NodeSpec& spec : sized.nodes) {
     Tree node = {.kind = Tree::Kind::map, .at = at};
-    node.add("slots", std::move(slots));
-    node.add("keys", select_own_keys(map, share));
-    nodes.add(name_master(master), std::move(node));
-  }
-  for (std::size_t i = 1; i <= replicas; ++i) {
-    for (std::size_t master = 0; master < masters; ++master) {
-      Tree node = {.kind = Tree::Kind::map, .at = at};
-      node.add("replica-of", make_scalar(name_master(master), at));
-      nodes.add(name_master(master) + std::to_string(i), std::move(node));
+    if (spec.replica_of) {
+      node.add("replica-of", make_scalar(spec.replica_of->value, at));
+    } else {
+      const SlotRange share = spec.slots.front().value;
+      const Tree range = make_scalar(protocol::format_slot_range(share), at);
+      node.add("slots", {.kind = Tree::Kind::list, .at = at, .items = {range}});
+      node.add("keys", select_own_keys(map, share));
     }
+    nodes.add(spec.name.value, std::move(node));
   }
   return nodes;
 }
@@ -193,25 +249,16 @@ bool resize_cluster(Tree& cluster, std::optional<std::uint32_t> masters,
 }
 
 void add_default_keys(const MapReader& top, Scenario& scenario) {
-  if (!has_default_keys(top)) return;
-  const std::vector<SlotRange> moved = list_moved_slots(scenario);
-  const Position at = top.require("cluster").at();
-  const std::uint32_t count = count_default_keys(top);
-  for (const SlotRange range : moved) {
-    const auto is_larger = [&](SlotRange other) { return other != range && other.contains(range); };
-    if (std::ranges::none_of(moved, is_larger)) add_keys(scenario, {{range, at}, count});
-  }
+  if (has_default_keys(top))
+    fill_moved_slots(count_default_keys(top), top.require("cluster").at(), scenario);
 }
 
 void add_keys_at_risk(const MapReader& top, Scenario& scenario) {
   if (top.find("check") && !has_default_keys(top)) return;
-  const std::set<std::string> endangered = list_endangered_shards(scenario);
-  for (NodeSpec& node : scenario.nodes) {
-    if (node.joined && endangered.contains(node.name.value))
-      fill_kept_slot(node, {{{}, top.require("cluster").at()}, count_default_keys(top)}, scenario);
-  }
-  if (has_default_keys(top))
-    fill_masters_at_risk(count_default_keys(top), top.require("cluster").at(), scenario);
+  const Position at = top.require("cluster").at();
+  if (!list_endangered_shards(scenario).empty())  // A trace records only the defaults in use.
+    fill_endangered_shards(count_default_keys(top), at, scenario);
+  if (has_default_keys(top)) fill_masters_at_risk(count_default_keys(top), at, scenario);
 }
 
 void fill_masters_at_risk(std::uint32_t count, const Position& at, Scenario& scenario) {

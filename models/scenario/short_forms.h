@@ -1,5 +1,5 @@
 // The short forms of a scenario file: a cluster given by its size, the documented migration, and
-// ranges of slots in steps and tools. Private to models/scenario.
+// ranges of slots in steps and tools. Code that builds a scenario gets the same values.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,15 @@
 #include "models/scenario/scenario.h"
 
 namespace slotlab::scenario {
+
+// Returns the scenario of 'cluster: {masters: N, replicas: R}', without keys or properties.
+Scenario make_sized_cluster(std::size_t masters, std::size_t replicas);
+// Returns the operator of '{migrate: SLOTS, to: NODE}'. REQUIRES: other masters own all `slots`.
+OperatorSpec make_migration(const Scenario& scenario, const std::string& name,
+                            protocol::SlotRange slots, const std::string& to);
+// Adds what a file gets if it states no keys, batches, fairness or properties.
+// REQUIRES: `scenario` has its nodes, operators and faults.
+void add_defaults(Scenario& scenario);
 
 // Returns the nodes of 'cluster: {masters: N}' as a file would list them, or nullopt if `cluster`
 // lists its nodes itself.

@@ -54,13 +54,10 @@ protocol::Slot check_slot(int slot) {
 scenario::Scenario load_test_scenario(const TestCluster::Options& options) {
   const std::string file = "Options::scenario";
   const std::vector<std::string> allowed = {"cluster", "views", "current-epoch", "servers"};
-  std::string text = options.scenario + "\n";
-  bool has_nodes = false;
-  if (!split_whitespace(text).empty()) {
-    const scenario::Tree tree = scenario::parse_tree(text, file);
-    has_nodes =
-        scenario::Value(tree, tree.at, file, "the text").map(allowed).find("cluster").has_value();
-  }
+  scenario::Tree tree = scenario::parse_tree(options.scenario, file);
+  if (tree.kind == scenario::Tree::Kind::null) tree.kind = scenario::Tree::Kind::map;
+  const bool has_nodes =
+      scenario::Value(tree, tree.at, file, "the text").map(allowed).find("cluster").has_value();
   const TestCluster::Options defaults;
   if (has_nodes && (options.masters != defaults.masters || options.replicas != defaults.replicas))
     throw InputError("give either 'masters' and 'replicas', or a scenario with 'cluster'");
@@ -72,13 +69,14 @@ scenario::Scenario load_test_scenario(const TestCluster::Options& options) {
   if (!options.dialect.empty() && !is_known)
     throw InputError(
         scenario::format_unknown("dialect", options.dialect, protocol::version_names()));
-  if (!has_nodes)
-    text +=
-        fmt::format("cluster: {{masters: {}, replicas: {}}}\n", options.masters, options.replicas);
-  text += fmt::format("title: TestCluster\ndialect: {}\n",
-                      options.dialect.empty() ? protocol::kDefaultDialect : options.dialect);
+  scenario::Tree size{.kind = scenario::Tree::Kind::map, .at = {}};
+  size.add("masters", scenario::make_scalar(std::to_string(options.masters)));
+  size.add("replicas", scenario::make_scalar(std::to_string(options.replicas)));
+  if (!has_nodes) tree.add("cluster", std::move(size));
+  tree.add("title", scenario::make_scalar("TestCluster"));
+  if (!options.dialect.empty()) tree.add("dialect", scenario::make_scalar(options.dialect));
   scenario::Scenario scenario =
-      scenario::expand_ranges(scenario::load_text(text, file, "servers.persist-keys=true"));
+      scenario::expand_ranges(scenario::load_tree(tree, file, "servers.persist-keys=true"));
   const std::vector<std::string> ignored = scenario::list_unmodelled(scenario);
   if (options.server.empty() && !ignored.empty())
     throw InputError("the model would ignore the " + join(ignored, ", ") + "; give a 'server'");

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/node/modules.h"
+#include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
 
@@ -248,6 +249,21 @@ TEST(SlotCheck, IgnoresTheCaseOfCommands) {
   };
   EXPECT_THROW(load_steps("ping"), InputError);
   EXPECT_NO_THROW(load_steps("cluster addslots 8"));
+}
+
+TEST(ShortForms, CodeBuildsWhatAFileStates) {
+  const Scenario loaded = load_text(R"(title: t
+cluster: {masters: 4, replicas: 2}
+operator: {migrate: 4090-4100, to: C}
+faults: [{crash: any}]
+)",
+                                    "test");
+  Scenario built = make_sized_cluster(4, 2);
+  built.title = "t";
+  built.operators = {make_migration(built, "operator", {4090, 4100}, "C")};
+  built.faults.emplace_back().any = true;
+  add_defaults(built);
+  EXPECT_TRUE(built == loaded) << to_yaml(built) << to_yaml(loaded);
 }
 
 }  // namespace load_test

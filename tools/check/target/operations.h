@@ -28,9 +28,4 @@ scenario::Scenario make_operation(const std::string& name, scenario::Scenario cl
 std::pair<std::vector<std::string>, std::string> select_sources_and_destination(
     const scenario::Scenario& cluster, protocol::SlotRange slots, bool prefers_empty);
 
-// Returns `cluster` with further sections of a scenario file, and with the loader's defaults for
-// them. `origin` names the text in an error.
-scenario::Scenario add_sections(const scenario::Scenario& cluster, const std::string& yaml,
-                                const std::string& origin);
-
 }  // namespace slotlab

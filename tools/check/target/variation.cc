@@ -34,21 +34,21 @@ protocol::SlotRange parse_slots_option(const std::string& slots) {
                    " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
 }
 
-scenario::Scenario make_sized_cluster(const Variation& variation) {
+scenario::Scenario make_initial_cluster(const Variation& variation) {
+  if (variation.nodes) return *variation.nodes;
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
   if (masters * (1 + replicas) > scenario::kMaxNodes) {
     throw InputError(fmt::format("--masters: {} masters and {} replicas are more than {} nodes",
                                  masters, masters * replicas, scenario::kMaxNodes));
   }
-  return scenario::load_text(
-      fmt::format("title: t\ncluster: {{masters: {}, replicas: {}}}\n", masters, replicas), "");
+  return scenario::make_sized_cluster(masters, replicas);
 }
 
 // Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
 // that is "Slots 0-99 move from A to B" on four shards, with a crash of any node.
 scenario::Scenario make_manual_migration(const Variation& variation) {
-  scenario::Scenario cluster = variation.nodes ? *variation.nodes : make_sized_cluster(variation);
+  scenario::Scenario cluster = make_initial_cluster(variation);
   if (cluster.master_names().size() < 2)
     throw InputError("--nodes: the cluster has one master, so no slot can move; expected two");
   // A is the owner of slot 0.
@@ -61,12 +61,11 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
       fmt::format("{} from {} to {}",
                   range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move",
                   fmt::join(sources, " and "), destination);
-  // The loader expands the short form, and adds the default keys.
-  return add_sections(
-      cluster,
-      fmt::format("operator: {{migrate: {}, to: {}}}\nfaults: [{{crash: any, restart: never}}]\n",
-                  slots, destination),
-      "the documented migration");
+  cluster.file = "the documented migration";
+  cluster.operators = {scenario::make_migration(cluster, "operator", range, destination)};
+  cluster.faults = {{.any = true, .actors = {}, .recovers = false, .window = {}}};  // a crash
+  scenario::add_defaults(cluster);
+  return cluster;
 }
 
 // Returns whether the dialect has the atomic migration of Redis, and not that of Valkey.
@@ -677,7 +676,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
 CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
                                std::optional<SearchKind> search) {
   apply_variation(variation, scenario);
-  // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
+  // A trace embeds this text. An option may have broken it, as by removing the step of an 'if'.
   scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
   return make_target(scenario, std::nullopt, search);
 }

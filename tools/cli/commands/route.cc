@@ -4,6 +4,7 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
+#include "models/scenario/short_forms.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
@@ -38,10 +39,8 @@ route::RoutingResult compute_routes(const RouteOptions& options) {
   if (options.multi_key) queries = {options.keys};
   if (options.dialect) require_dialect(*options.dialect);
   const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
-  if (options.nodes.empty()) {
-    return route::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""), dialect,
-                             queries);
-  }
+  if (options.nodes.empty())
+    return route::route_keys(scenario::make_sized_cluster(3, 0), dialect, queries);
   if (options.nodes.size() > 1) throw InputError("--nodes: expected one file, after the keys");
   const std::string& file = options.nodes.front();
   if (names_scenario(file)) {

@@ -9,8 +9,8 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/key_writes.h"
 #include "models/scenario/load.h"
-#include "models/scenario/tree_text.h"
 #include "models/scenario/write.h"
+#include "sim/base/input_text.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -144,6 +144,30 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   return {AnalysisStatus::passed};
 }
 
+// Returns the step of one row, such as "B> CLUSTER NODES until owner 7 B", at its line `number`.
+scenario::Tree parse_procedure_row(const Level& level, const Session& base, std::string_view row,
+                                   std::uint32_t number) {
+  constexpr std::string_view kUntil = " until ";
+  decode_text(row, "procedure");  // A trace could not store a control character.
+  const std::size_t until = to_lower(row).find(kUntil);
+  const scenario::Step line = base.parse(row.substr(0, until));
+  const auto* command = std::get_if<scenario::SendAction>(&line.action);
+  if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
+  require_taught(level, line);
+  if (scenario::classify_write(command->words()).may_write())  // The judge would excuse that.
+    throw InputError("the procedure must move the keys without changing them");
+  const Position at{number, 1};
+  scenario::Tree step{.kind = scenario::Tree::Kind::map, .at = at};
+  const auto add = [&](const char* key, std::string_view text) {
+    step.add(key, scenario::make_scalar(std::string(text), at));
+  };
+  add("step", std::to_string(number));
+  add("to", command->node());
+  add("send", command->command.command_text.value);
+  if (until != row.npos) add("until", row.substr(until + kUntil.size()));
+  return step;
+}
+
 }  // namespace
 
 bool is_comment_or_blank(std::string_view row) {
@@ -153,42 +177,30 @@ bool is_comment_or_blank(std::string_view row) {
 
 scenario::Scenario compile_procedure(const Level& level, const std::string& text) {
   const Session base({"level", level.scenario});  // only to parse lines
-  std::string yaml = level.scenario + "operator:\n  fair: true\n  retries: unlimited\n  steps:\n";
-  std::map<std::ptrdiff_t, std::size_t> numbers;  // a step's line in `yaml` -> its line in `text`
-  std::size_t number = 0;
+  scenario::Tree steps{.kind = scenario::Tree::Kind::list, .at = {}};
+  std::uint32_t number = 0;
   for (const std::string_view row : split(text, '\n')) {
     ++number;
     if (is_comment_or_blank(row)) continue;
     try {
-      constexpr std::string_view kUntil = " until ";
-      const std::size_t until = to_lower(row).find(kUntil);
-      const scenario::Step line = base.parse(row.substr(0, until));
-      const auto* command = std::get_if<scenario::SendAction>(&line.action);
-      if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
-      require_taught(level, line);
-      if (scenario::classify_write(command->words()).may_write())  // The judge would excuse that.
-        throw InputError("the procedure must move the keys without changing them");
-      if (numbers.size() == kMaxProcedureSteps) throw InputError("expected at most 20 commands");
-      yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node(),
-                          scenario::format_scalar(command->command.command_text.value));
-      if (until != row.npos) {
-        const std::string condition(row.substr(until + kUntil.size()));
-        yaml += ", until: " + scenario::format_scalar(condition);
-      }
-      yaml += "}\n";
-      numbers[std::ranges::count(yaml, '\n')] = number;
+      steps.items.push_back(parse_procedure_row(level, base, row, number));
+      if (steps.items.size() > kMaxProcedureSteps) throw InputError("expected at most 20 commands");
     } catch (const InputError& error) {
       throw InputError(fmt::format("line {}: {}", number, error.message()));
     }
   }
-  if (numbers.empty()) throw InputError("the procedure has no commands");
+  if (steps.items.empty()) throw InputError("the procedure has no commands");
+  scenario::Tree op{.kind = scenario::Tree::Kind::map, .at = {}};
+  op.add("fair", scenario::make_scalar("true"));
+  op.add("retries", scenario::make_scalar("unlimited"));
+  op.add("steps", std::move(steps));
+  scenario::Tree tree = scenario::parse_tree(level.scenario, "level");
+  tree.add("operator", std::move(op));
   scenario::Scenario scenario;
   try {
-    scenario = scenario::load_text(yaml, "procedure");
-  } catch (const InputError& error) {
-    const auto* const step = find_or_null(numbers, static_cast<std::ptrdiff_t>(error.at().line));
-    if (!step) throw;
-    throw InputError(fmt::format("line {}: {}", *step, error.message()));
+    scenario = scenario::load_tree(tree, "procedure");
+  } catch (const InputError& error) {  // The rest of the tree has been loaded before.
+    throw InputError(fmt::format("line {}: {}", error.at().line, error.message()));
   }
   scenario.nodes = scenario::load_for_serving(level.scenario, "level").nodes;  // no default keys
   add_setup_keys(level, base, scenario);

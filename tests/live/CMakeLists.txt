@@ -37,6 +37,11 @@ foreach(server IN LISTS servers)
   set(product ${CMAKE_MATCH_1})
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
+  # CI runs the slowest tests for one product. The label puts the other in a nightly shard.
+  set(nightly_on_valkey "")
+  if(product STREQUAL valkey)
+    set(nightly_on_valkey realtime)
+  endif()
   simulated_test(process_cluster Binaries)
   simulated_test(node_time Backends/NodeTime)
   simulated_test(process_soak Soak exhaustive)
@@ -48,7 +53,7 @@ foreach(server IN LISTS servers)
       LABELS live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
     live_test(serve ../tools/cli/serve_server_test.py)
     slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}
-      LABELS live)
+      LABELS live ${nightly_on_valkey})
   endif()
   live_test(reshard reshard_test.py)
   if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
@@ -56,7 +61,8 @@ foreach(server IN LISTS servers)
     live_test(resume_advice resume_advice_test.py)
     if(SLOTLAB_SIMULATES_PROCESSES)
       set(states FILE resume_states_test.py ARGS --server=${server} --tool=${tool})
-      slotlab_pytest(live_resume_states_${release} ${states} -k "not planted" LABELS live)
+      slotlab_pytest(live_resume_states_${release} ${states} -k "not planted"
+        LABELS live ${nightly_on_valkey})
       # The label puts it in a shard that runs every night, with a new seed.
       slotlab_pytest(live_resume_new_states_${release} ${states} -k generated --scenarios=100
         LABELS live realtime)
@@ -88,7 +94,8 @@ foreach(server IN LISTS servers)
 endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  set(whole_comparisons "every_run_of_a_release or adds_a_scenario")
+  set(whole_comparisons
+    "every_run_of_a_release or adds_a_scenario or accepts_no or shows_ or continues or lacks")
   slotlab_pytest(compare_server_test ARGS -k "command and not (${whole_comparisons})" LABELS live)
   slotlab_pytest(compare_whole_test FILE compare_server_test.py ARGS -k ${whole_comparisons}
     LABELS huge)

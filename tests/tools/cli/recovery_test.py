@@ -42,8 +42,11 @@ def test_resuming_repairs_an_interrupted_slot(slotlab, dialect, fault):
     repaired = found["resume"]["outcomes"]["done"]
     assert repaired >= found["runs"] - found["lost_before"] - found["resume"]["loses_data"]
     assert (found["fix"]["with_unreachable_masters"] > 0) == fault.startswith("--crash")
-    needs_gone = (dialect, fault) == ("valkey-9", "--crash B")
-    assert found["resume"]["with_unreachable_masters"] == found["runs"] * needs_gone
+    with_gone = found["resume"]["with_unreachable_masters"]
+    if (dialect, fault) == ("redis-8", "--crash B"):
+        assert with_gone <= bound_count(10, 0.1)  # Only once the last of 10 batches has left A.
+    else:
+        assert with_gone == found["runs"] * (fault == "--crash B")
 
 
 @pytest.mark.parametrize("is_gone", [False, True])

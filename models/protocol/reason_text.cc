@@ -441,11 +441,6 @@ std::string describe_reasons(std::span<const Reason> reasons, const Wording& wor
   return text + ".";
 }
 
-bool names_epoch(const Reason& reason) {
-  return std::string_view(find_reason_text(reason)).find("epoch}") != std::string_view::npos &&
-         reason.trigger != Trigger::record;  // That is the version of a slot.
-}
-
 std::string name_reason(const Reason& reason) {
 #define SLOTLAB_NAME(name) #name,
   static constexpr const char* kEffects[] = {SLOTLAB_EFFECTS(SLOTLAB_NAME)};

@@ -25,8 +25,6 @@ std::string describe_reason(const Reason& reason, const Wording& wording = {});
 // vote." REQUIRES: there is a reason, and all are of one node.
 std::string describe_reasons(std::span<const Reason> reasons, const Wording& wording = {});
 
-bool names_epoch(const Reason& reason);  // Whether its text has the number of an epoch.
-
 // Returns the effect and the trigger, if that is known: "give-up-slot/claim".
 std::string name_reason(const Reason& reason);
 

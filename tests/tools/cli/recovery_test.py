@@ -35,7 +35,8 @@ def write_steps(*steps):
 @pytest.mark.parametrize("fault", ["--crash A", "--crash B", "--failover A", "--failover B"])
 def test_resuming_repairs_an_interrupted_slot(slotlab, dialect, fault):
     args = [*fault.split(), "--between", "2,3", "--keys", 100, "--masters", 3, "--dialect", dialect]
-    found = check(slotlab, *args)["recovery"]
+    report = check(slotlab, *args)
+    found, extent = report["recovery"], report["timed_runs"]["extent"]
     # In a sample of 1,440 runs, all were interrupted. None of 240 recoveries lost data.
     assert found["runs"] >= 10 - bound_count(10, 0.01)
     assert found["resume"]["loses_data"] <= bound_count(10, 0.01)
@@ -45,6 +46,8 @@ def test_resuming_repairs_an_interrupted_slot(slotlab, dialect, fault):
     with_gone = found["resume"]["with_unreachable_masters"]
     if (dialect, fault) == ("redis-8", "--crash B"):
         assert with_gone <= bound_count(10, 0.1)  # Only once the last of 10 batches has left A.
+        most_moved = extent["keys_unreadable"]["worst"] + extent["keys_lost"]["worst"]
+        assert with_gone == 0 or most_moved >= 100
     else:
         assert with_gone == found["runs"] * (fault == "--crash B")
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "sim/base/shrink_list.h"
 #include "sim/search/run_path.h"
 
 namespace slotlab::sim {
@@ -84,7 +85,8 @@ class Shrinker {
     run_within(options_.budget, [&] {
       for (bool changed = true; changed;) {
         changed = remove_faults();
-        changed = remove_chunks() || changed;
+        changed |= remove_chunks([&] { return best_.actions.size(); },
+                                 std::bind_front(&Shrinker::try_remove, this));
         changed = move_events() || changed;
       }
     });
@@ -119,12 +121,9 @@ class Shrinker {
   }
 
   bool try_remove(std::size_t first, std::size_t count) {
-    std::vector<Action> actions = best_.actions;
-    const auto at = actions.begin() + static_cast<std::ptrdiff_t>(first);
-    actions.erase(at, at + static_cast<std::ptrdiff_t>(count));
     std::size_t cycle = best_.cycle_start;
     if (cycle != SIZE_MAX && cycle > first) cycle -= std::min(cycle - first, count);
-    return try_run(actions, cycle);
+    return try_run(omit_items(best_.actions, first, count), cycle);
   }
 
   bool remove_faults() {
@@ -133,23 +132,6 @@ class Shrinker {
     for (std::size_t i = best_.actions.size(); i-- > 0;) {
       if (i >= best_.actions.size() || !is_fault(best_.actions[i].kind())) continue;
       improved = try_remove(i, 1) || improved;
-    }
-    return improved;
-  }
-
-  bool remove_chunks() {
-    bool improved = false;
-    for (std::size_t length = std::max<std::size_t>(best_.actions.size() / 2, 1); length > 0;
-         length /= 2) {
-      std::size_t end = best_.actions.size();
-      while (end >= length) {
-        if (try_remove(end - length, length)) {
-          improved = true;
-          end = std::min(end, best_.actions.size());
-        } else {
-          end -= std::max<std::size_t>(length / 2, 1);
-        }
-      }
     }
     return improved;
   }

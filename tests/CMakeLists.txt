@@ -102,7 +102,7 @@ set(searches bystander_reduction inert_messages outcome program_fuzz search_agre
 list(TRANSFORM searches REPLACE .+ properties/\\0_test.cc)
 slotlab_test_unit(search_tests ${searches})
 slotlab_test_unit(property_tests properties/*.cc EXCLUDE ${searches} properties/recovery_test.cc)
-slotlab_test_unit(story_tests stories_test.cc test_cluster_test.cc)
+slotlab_test_unit(story_tests stories_test.cc test_cluster_test.cc whole_migration_test.cc)
 slotlab_test_unit(recovery_tests properties/recovery_test.cc)
 target_compile_options(recovery_tests PRIVATE $<$<CONFIG:Release>:-O2>)  # It has its own search.
 if(SLOTLAB_SIMULATES_PROCESSES)

@@ -35,8 +35,8 @@ class BoundedSearch {
       search.stopped_by = error.reason;
     }
     result_.summary.walks = walks_.count();
+    result_.summary.unsettled_walks = walks_.count_unsettled();
     result_.summary.work = collector_.work();
-    result_.walks = walks_.statistics();
     result_.ends = collector_.ends();
     result_.gaps = collector_.gaps();
     result_.needs_longer_links = collector_.needs_longer_links();

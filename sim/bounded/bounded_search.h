@@ -100,12 +100,6 @@ struct BoundedOptions {
   std::function<void(const std::string&)> progress = nullptr;
 };
 
-struct WalkStatistics {
-  std::uint64_t events = 0;
-  std::uint64_t unsettled = 0;  // walks whose fair continuation never repeated a state
-  SearchCoverage coverage;
-};
-
 struct BoundedResult {
   // Never `complete`. The counts are those of the levels, and `stopped_by` is StopCause::delays if
   // the last level was completed. A property without a run is `bounded` if level 0 is complete,
@@ -114,7 +108,6 @@ struct BoundedResult {
   ExploreResult search;
   BoundedSummary summary;
   SearchCoverage coverage;  // of the complete levels
-  WalkStatistics walks;
   // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
   // that run overflows a link or, if it has a severity, a worse one may have been missed.
   std::vector<std::string> gaps;

@@ -39,9 +39,8 @@ struct GuidedWalks::WalkResult {
   TaskReport report;
   std::vector<Discovery> discoveries;
   std::vector<Id> hits;  // indices of the other corpus entries that the walk has passed
-  std::uint64_t events = 0;
   std::vector<LinkId> stalled_links;
-  auto members() { return std::tie(report, discoveries, hits, events, stalled_links); }
+  auto members() { return std::tie(report, discoveries, hits, stalled_links); }
 };
 
 class GuidedWalks::Walk {
@@ -85,7 +84,6 @@ class GuidedWalks::Walk {
       if (unscheduled_sixteenths_ > 0) monitor.check_liveness(end, path, random_.bits());
     }
     monitor.count_faults(state_);
-    result_.events = path_.size();
   }
 
  private:
@@ -306,9 +304,7 @@ void GuidedWalks::search() {
 void GuidedWalks::merge(WalkResult& result) {
   collector_.merge(result.report, SearchStage::walk);
   ++count_;
-  statistics_.events += result.events;
-  if (result.report.is_unsettled) ++statistics_.unsettled;
-  statistics_.coverage.add(result.report.coverage);
+  if (result.report.is_unsettled) ++unsettled_;
   for (const Id entry : result.hits) ++corpus_[entry].hits;
   for (WalkResult::Discovery& discovery : result.discoveries) {
     const auto start = std::make_shared<const WalkStart>(

@@ -27,7 +27,7 @@ class GuidedWalks {
   void search();
 
   std::uint64_t count() const { return count_; }  // completed walks
-  const WalkStatistics& statistics() const { return statistics_; }
+  std::uint64_t count_unsettled() const { return unsettled_; }
 
  private:
   struct WalkStart {
@@ -49,8 +49,7 @@ class GuidedWalks {
   ResultCollector& collector_;
   std::vector<CorpusEntry> corpus_;
   IdMap corpus_ids_;  // pair of features -> index into corpus_
-  std::uint64_t count_ = 0;
-  WalkStatistics statistics_;
+  std::uint64_t count_ = 0, unsettled_ = 0;
 };
 
 }  // namespace slotlab::sim

@@ -22,8 +22,9 @@ struct SearchCoverage {
 struct BoundedSummary {
   // Entry k is the number of distinct states with up to k delays. Lists complete levels only.
   std::vector<std::uint64_t> level_states;
-  std::uint64_t walks = 0;  // completed
-  std::uint64_t work = 0;   // of levels and walks; see BoundedOptions
+  std::uint64_t walks = 0;            // completed
+  std::uint64_t unsettled_walks = 0;  // No state repeats in them, so liveness is not checked.
+  std::uint64_t work = 0;             // of levels and walks; see BoundedOptions
 };
 
 // Returns "with 0 delays" or "with up to 2 delays". REQUIRES: level 0 is complete.

@@ -11,20 +11,10 @@ namespace slotlab::sim {
 
 struct ScheduledEvent {
   // Events that are due at the same instant run in this order, but calls rank as deliveries.
-  enum class Kind : std::uint8_t {
-    planned,
-    busy_wakeup,
-    delivery,
-    call,
-    idle_wakeup,
-    step,
-    fault,
-    recovery
-  };
-  Kind kind = Kind::planned;
-  std::uint32_t target = 0;     // Index of the plan entry, link, actor or fault rule.
+  enum class Kind : std::uint8_t { busy_wakeup, delivery, call, idle_wakeup, step };
+  Kind kind = Kind::step;
+  std::uint32_t target = 0;     // Index of the link or actor.
   std::uint32_t step_code = 0;  // Steps only.
-  Action recovery = {};
 };
 
 using EventSchedule = EventQueue<ScheduledEvent>;

@@ -39,8 +39,6 @@ struct RunResult {
   std::uint64_t events = 0;    // Number of events executed, even if `steps` is empty.
   Instant end;                 // The time at which the run stopped.
   StopReason stop_reason = StopReason::no_enabled_action;
-  // Indices in TimedOptions::plan of the events that were not enabled when due.
-  std::vector<std::size_t> skipped;
 };
 
 // Converts the steps of a run to trace events with times.

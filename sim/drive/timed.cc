@@ -1,6 +1,6 @@
 // The discrete-event scheduler. Its loop takes the earliest event from the schedule, advances
-// virtual time to it, and executes it. Each event then schedules the deliveries, timers and faults
-// that it has enabled. timed.h explains when each kind of event is due, and how ties are broken.
+// virtual time to it, and executes it. Each event then schedules the deliveries and timers that it
+// has enabled. timed.h explains when each kind of event is due, and how ties are broken.
 #include "sim/drive/timed.h"
 
 #include <algorithm>
@@ -12,9 +12,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 #include "sim/drive/event_schedule.h"
-#include "sim/drive/fault_timers.h"
 #include "sim/drive/link_clocks.h"
-#include "sim/drive/replay.h"
 #include "sim/drive/step_timers.h"
 
 namespace slotlab::sim {
@@ -27,6 +25,7 @@ class TimedDriver::Impl {
     while (true) {
       if (record.until && record.until(world_)) return StopReason::condition_met;
       if (result.events >= options_.max_events) return StopReason::event_limit;
+      if (schedule_.empty() && options_.advances_when_idle) now_ = horizon;
       if (schedule_.empty()) return StopReason::no_enabled_action;
       const auto quiescent_at = quiescence_time();
       if (quiescent_at && *quiescent_at <= horizon && *quiescent_at < schedule_.next_time()) {
@@ -55,8 +54,6 @@ class TimedDriver::Impl {
       return action ? &execute(*action, level) : nullptr;
     };
     switch (due.kind) {
-      case ScheduledEvent::Kind::planned:
-        return take(resolve_planned(due.target));
       case ScheduledEvent::Kind::delivery:
         return take(resolve_delivery(due.target));
       case ScheduledEvent::Kind::call:
@@ -66,10 +63,6 @@ class TimedDriver::Impl {
         return execute_wakeup(static_cast<ActorId>(due.target), level);
       case ScheduledEvent::Kind::step:
         return take(resolve_step(static_cast<ActorId>(due.target), due.step_code));
-      case ScheduledEvent::Kind::fault:
-        return take(faults_.on_fault_due(due.target));
-      case ScheduledEvent::Kind::recovery:
-        return take(faults_.on_recovery_due(due.recovery));
     }
     SIM_ASSERT(false, "invalid kind of scheduled event");
   }
@@ -103,16 +96,13 @@ class TimedDriver::Impl {
 
  public:
   Impl(World& world, const TimedOptions& options)
-      : options_(validate_options(options)),
+      : options_(options),
         world_(world),
         links_(world, options_, stream("latency"), schedule_),
         steps_(world, std::max(options.latency_min, microseconds(1)), options.random_phases,
-               stream("steps"), schedule_),
-        faults_(world, options_, stream("faults"), stream("recoveries"), schedule_) {
-    for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
-      schedule(schedule_, options_.plan[i].at,
-               {.kind = ScheduledEvent::Kind::planned, .target = i});
-    }
+               stream("steps"), schedule_) {
+    if (options.latency_min > options.latency_max)
+      throw std::invalid_argument("timed run: latency_min exceeds latency_max");
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
       const auto id = static_cast<ActorId>(a);
       activities_.push_back({world.process(id).is_blocked(), world.is_silent(id)});
@@ -129,7 +119,6 @@ class TimedDriver::Impl {
     RunResult result;
     result.stop_reason = run_until(saturating_add(now_, length), record, result);
     result.end = now_;
-    result.skipped = std::exchange(skipped_, {});
     return result;
   }
 
@@ -175,18 +164,6 @@ class TimedDriver::Impl {
   }
 
  private:
-  static void require(bool condition, const char* message) {
-    if (!condition) throw std::invalid_argument(std::string("timed run: ") + message);
-  }
-
-  static TimedOptions validate_options(TimedOptions options) {
-    require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
-    require(options.recovery_delay_min <= options.recovery_delay_max,
-            "recovery_delay_min exceeds recovery_delay_max");
-    require(options.max_fault_delay.us >= 1, "max_fault_delay must be at least 1 us");
-    return options;
-  }
-
   // The name is part of the seed, so renaming a stream changes the runs that use it.
   Random stream(std::string_view name) const {
     return Random(options_.seed).stream(name).recorded_in(options_.draws, name);
@@ -291,14 +268,6 @@ class TimedDriver::Impl {
     return &event;
   }
 
-  std::optional<Action> resolve_planned(std::size_t entry) {
-    --planned_left_;
-    const std::optional<Action> action = std::visit(
-        [&](const auto& event) { return find_action(world_, event); }, options_.plan[entry].event);
-    if (!action) skipped_.push_back(entry);
-    return action;
-  }
-
   std::optional<Action> resolve_step(ActorId id, StepCode code) {
     if (is_busy(id)) {
       steps_.postpone(id, code, activities_[index(id)].busy_until);
@@ -315,8 +284,7 @@ class TimedDriver::Impl {
       steps_.remove(id, code);
       return std::nullopt;
     }
-    return faults_.consume_reply_drop(action) ? make_step_action(id, code, ActionKind::drop_reply)
-                                              : action;
+    return action;
   }
 
   // Returns the total usage of all step budgets.
@@ -325,7 +293,7 @@ class TimedDriver::Impl {
     return std::accumulate(used.begin(), used.end(), std::uint64_t{0});
   }
 
-  // Updates the link, step and fault timers after an event.
+  // Updates the link and step timers after an event.
   void update_timers(Action action, const World::Event& event, bool consumed_budget) {
     ++events_;
     touched_.assign(event.touched.begin(), event.touched.end());
@@ -340,7 +308,6 @@ class TimedDriver::Impl {
       if (action.kind() == ActionKind::deliver) links_.sync(action.a(), now_);
       for (const LinkId id : event.sent_on) links_.sync(id, now_);
       for (const ActorId id : touched_) steps_.refresh(id, now_);
-      faults_.refresh_windows(touched_, now_);
     }
     for (const ActorId id : touched_) refresh_activity(id);
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
@@ -351,7 +318,7 @@ class TimedDriver::Impl {
     check_round_complete();
   }
 
-  // A change of the environment can affect any link, step or fault rule.
+  // A change of the environment can affect any link or step.
   void refresh_all_timers() {
     for (std::uint8_t a = 0; a < activities_.size(); ++a) {
       std::optional<Instant>& since = activities_[a].paused_since;
@@ -364,7 +331,6 @@ class TimedDriver::Impl {
     }
     links_.sync_all(now_);
     steps_.refresh_all(now_);
-    faults_.refresh_all(now_);
   }
 
   // While an actor is blocked or busy, messages to it wait, and its peers' timers find it silent.
@@ -410,8 +376,7 @@ class TimedDriver::Impl {
 
   // Returns the time at which the run becomes quiescent if nothing changes until then.
   std::optional<Instant> quiescence_time() const {
-    if (!options_.quiescence_period) return std::nullopt;
-    if (!settled_since_ || planned_left_ > 0 || faults_.has_pending()) return std::nullopt;
+    if (!options_.quiescence_period || !settled_since_) return std::nullopt;
     return saturating_add(*settled_since_,
                           std::max(*options_.quiescence_period, options_.latency_max));
   }
@@ -423,9 +388,6 @@ class TimedDriver::Impl {
   EventSchedule schedule_;
   LinkClocks links_;
   StepTimers steps_;
-  FaultTimers faults_;
-  std::size_t planned_left_ = options_.plan.size();
-  std::vector<std::size_t> skipped_;
   World::Event plain_event_, traced_event_;
   std::vector<ActorId> touched_;
   std::vector<Activity> activities_;      // By actor.
@@ -461,9 +423,5 @@ std::uint64_t TimedDriver::count_events() const { return impl_->count_events(); 
 Instant TimedDriver::now() const { return impl_->now(); }
 
 std::optional<Instant> TimedDriver::next_due() const { return impl_->next_due(); }
-
-RunResult run_timed(World& world, const TimedOptions& options) {
-  return TimedDriver(world, options).run(options.horizon, options.record);
-}
 
 }  // namespace slotlab::sim

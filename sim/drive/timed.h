@@ -1,6 +1,6 @@
 // The timed driver: a discrete-event simulation in virtual time. Messages have random latencies,
-// enabled steps fire after random delays, and faults and recoveries occur at random or planned
-// times. These times alone determine the order of events. Only enabled actions are taken.
+// and enabled steps fire after random delays. These times alone determine the order of events. Only
+// enabled actions are taken. Faults come from the caller; see fault_injector.h.
 //
 //   message   Arrives at max(arrival of its predecessor on the link, send time + latency). If the
 //             receiver is paused, the message arrives when it resumes.
@@ -13,11 +13,8 @@
 //             As in an event loop, the expired timers then precede the next message.
 //   wakeup    An actor can also be busy after a handler, or leave work until it has handled all
 //             input. See Process::next_wakeup().
-//   fault     See TimedOptions::random_faults and TimedOptions::plan.
-//   recovery  Occurs after a random delay, unless the fault rule or the options disable it.
 //
-// Simultaneous events run in the order of ScheduledEvent::Kind: planned events, then deliveries
-// before steps, then faults and recoveries.
+// Simultaneous events run in the order of ScheduledEvent::Kind, so deliveries precede steps.
 // Remaining ties are broken by scheduling order. Each category has its own random stream, so
 // changing the latency, for example, does not change the operator's delays.
 #pragma once
@@ -26,21 +23,12 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <variant>
-#include <vector>
 
 #include "sim/drive/run.h"
 #include "sim/random/random.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
-
-// A fault, recovery or other event to execute at a given time. If it is not enabled at that time,
-// it is reported in RunResult::skipped.
-struct PlannedEvent {
-  Instant at;
-  std::variant<Fault, EventId> event;
-};
 
 struct RecordOptions {
   bool keep_steps = true;  // If false, keep only the count.
@@ -66,36 +54,21 @@ struct TimedOptions {
   // A periodic step that becomes enabled is already at a random point of its period. Otherwise all
   // such steps occur in bursts.
   bool random_phases = false;
-  bool takes_unfair_steps = true;  // If false, the timers of such steps expire without effect.
-  Duration horizon = seconds(60);  // Virtual time limit, inclusive.
-  std::uint64_t max_events = 10'000'000;
-  // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An
-  // injection is due a random delay after the rule's window opens or, without a window, after the
-  // start or the previous injection. The delay is log-uniform from 1 us to max_fault_delay, to hit
-  // both millisecond and multi-second windows. A drop-reply fault applies to the next call of the
-  // selected caller.
-  bool random_faults = false;
-  Duration max_fault_delay = seconds(10);  // At least 1 us.
-  bool auto_recover = true;                // Restart, heal and resume automatically.
-  // The delay is measured from the time at which the recovery becomes enabled.
-  Duration recovery_delay_min = milliseconds(100);
-  Duration recovery_delay_max = seconds(10);
-  std::vector<PlannedEvent> plan = {};  // Need not be sorted.
+  bool takes_unfair_steps = true;   // If false, the timers of such steps expire without effect.
+  bool advances_when_idle = false;  // Otherwise time does not pass while nothing is scheduled.
+  std::uint64_t max_events = 10'000'000;  // for each call of TimedDriver::run()
   // Ends the run once actor states, actor statuses and partitions have not changed for this long,
   // and for at least latency_max. The period starts when all fair timers that were armed at the
-  // last change have had their turn. The run is not quiescent while a planned event, random fault
-  // or recovery is scheduled. Costs one state encoding per actor touched by an event.
+  // last change have had their turn. Costs one state encoding per actor touched by an event.
   // REQUIRES: every process is an Actor.
   std::optional<Duration> quiescence_period = {};
-  RecordOptions record = {};
 };
 
 // A resumable timed run. Timers and in-flight messages persist between calls to run(), and the
-// caller may act in between. Repeated calls to run_timed() would instead restart all timers, so a
-// timer longer than one call would never fire.
+// caller may act in between.
 class TimedDriver {
  public:
-  // Starts at time 0. `options.horizon` and `options.record` are ignored.
+  // Starts at time 0.
   // REQUIRES: `world` outlives the driver and is modified only through it.
   // ERRORS: throws std::invalid_argument if an option is out of range.
   TimedDriver(World& world, const TimedOptions& options);
@@ -103,8 +76,7 @@ class TimedDriver {
   TimedDriver(const TimedDriver&) = delete;
   TimedDriver& operator=(const TimedDriver&) = delete;
 
-  // Advances virtual time by at most `length`. Time does not advance if nothing is scheduled. The
-  // stop reason is no_enabled_action, condition_met, quiescent, horizon or event_limit.
+  // Advances virtual time by at most `length`, and executes the events that are due until then.
   RunResult run(Duration length, const RecordOptions& record);
   // Executes an action at the current time.
   // REQUIRES: the action is enabled.
@@ -125,9 +97,5 @@ class TimedDriver {
   class Impl;
   std::unique_ptr<Impl> impl_;
 };
-
-// Runs `world` from its current state, from time 0 up to `options.horizon`.
-// ERRORS: throws std::invalid_argument if an option is out of range.
-RunResult run_timed(World& world, const TimedOptions& options);
 
 }  // namespace slotlab::sim

@@ -127,7 +127,7 @@ def find_api_blocks(language):
 
 def test_api_page_shows_the_examples():
     consumer = ROOT / "tests/install/consumer"
-    names = ["story_test.cc", "property_test.cc", "migration_test.cc"]
+    names = ["story_test.cc", "property_test.cc", "resume_test.cc", "migration_test.cc"]
     examples = [(consumer / name).read_text() for name in names]
     assert find_api_blocks("cpp") == examples
     assert all(len(example.splitlines()) <= 30 for example in examples)
@@ -172,7 +172,7 @@ def test_consumer_finds_the_package(tmp_path, programs):
 @pytest.mark.long
 def test_story_and_property_of_the_api_page_pass(programs):
     environment = {**os.environ, "RC_PARAMS": f"seed={SEED}"}
-    assert "[  PASSED  ] 2 tests" in call(programs / "cluster_test", env=environment)
+    assert "[  PASSED  ] 3 tests" in call(programs / "cluster_test", env=environment)
 
 
 def find_cell(slotlab, args, bounds):

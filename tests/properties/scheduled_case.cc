@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 #include <slotlab.h>
 
+#include <map>
+
 #include "models/operator/plan.h"
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
+#include "sim/drive/fault_injector.h"
 #include "tests/properties/property_check.h"
 
 namespace slotlab::generators {
@@ -25,7 +28,9 @@ class ScheduledRun {
         nodes_({.seed = input.seed,
                 .dialect = format_dialect(input),
                 .scenario = format_nodes(input)}),
-        has_stopped_(input.migrations.size()) {}
+        has_stopped_(input.migrations.size()) {
+    place_faults();
+  }
 
   CaseResult run(const std::string& property, bool explains) {
     result_.has_equal_epochs = !nodes_.holds("unique-epochs");
@@ -39,7 +44,7 @@ class ScheduledRun {
           if (step.position == position && !has_stopped_[migration]) take(migration, step);
         }
       }
-      for (const FaultCase& fault : faults) inject(fault);
+      await_faults(position);
       end_faults_if([&](const FaultCase& fault) {
         return position == std::min(fault.timing.after_step + fault.timing.steps_during, kLastStep);
       });
@@ -59,6 +64,32 @@ class ScheduledRun {
     return name_target(fault) + " " + name_node(case_, fault.node + 1);
   }
 
+  // The window of a fault is the operator's pause after its step.
+  void place_faults() {
+    const sim::Duration pause = sim::milliseconds(std::max<std::size_t>(case_.pace_ms, 1));
+    std::vector<sim::Duration> starts;
+    while (starts.size() <= kLastStep + 1) starts.push_back({pause.us * starts.size()});
+    sim::Random random(case_.seed);
+    for (const FaultCase& fault : case_.faults) {
+      const auto step = static_cast<std::uint32_t>(fault.timing.after_step);
+      const sim::Window window{.first = step, .last = step};
+      injector_.add({sample_instant({&window, 1}, {starts, starts.back()}, random),
+                     [this] { return position_; }, [this, fault] { inject(fault); }});
+    }
+  }
+
+  void await_faults(std::size_t position) {
+    position_ = static_cast<std::uint32_t>(position);
+    injector_.update();
+    std::uint64_t now_us = 0;
+    for (const auto& [due, task] : std::exchange(timers_, {})) {
+      const std::uint64_t wait_us = due.us - std::exchange(now_us, due.us);
+      advance(wait_us / 1000);
+      if (wait_us % 1000 > 0) nodes_.run(fmt::format("advance {}us", wait_us % 1000));
+      task();
+    }
+  }
+
   // A delay that reaches its limit ends on the way.
   void advance(std::size_t ms) {
     if (!held_nodes_.empty() && ms >= delay_left_ms_) {
@@ -71,9 +102,12 @@ class ScheduledRun {
   }
 
   // Executes a command, a fault or the end of one. This is the meaning of "no delay".
+  std::string act_now(const std::string& step) {
+    return nodes_.run(permits_delays_ ? step : "drain; " + step);
+  }
   std::string act(const std::string& step) {
     advance(case_.pace_ms);
-    return nodes_.run(permits_delays_ ? step : "drain; " + step);
+    return act_now(step);
   }
 
   void begin_delay(const FaultCase& fault) {
@@ -109,20 +143,20 @@ class ScheduledRun {
     switch (fault.kind) {
       case Kind::crash:
       case Kind::power_loss:
-        act("crash " + node + (fault.kind == Kind::power_loss ? " power-loss" : ""));
+        act_now("crash " + node + (fault.kind == Kind::power_loss ? " power-loss" : ""));
         active_faults_.push_back({fault, "restart " + node});
         break;
       case Kind::permanent_crash:
-        act("crash " + node + " forever");
+        act_now("crash " + node + " forever");
         std::erase(held_nodes_, node);
         lost_nodes_.push_back(node);
         break;
       case Kind::pause:
-        act("pause " + node);
+        act_now("pause " + node);
         active_faults_.push_back({fault, "resume " + node});
         break;
       case Kind::partition:
-        act("partition " + name_pair(fault));
+        act_now("partition " + name_pair(fault));
         active_faults_.push_back({fault, "heal " + name_pair(fault)});
         break;
       case Kind::abort:
@@ -205,6 +239,10 @@ class ScheduledRun {
   std::size_t delay_left_ms_ = 0;
   int replies_to_drop_ = 0;  // to the first operator
   CaseResult result_;
+  std::uint32_t position_ = 0;
+  std::multimap<sim::Duration, sim::FaultInjector::Task> timers_;  // within the present pause
+  sim::FaultInjector injector_{
+      [this](auto delay, const auto& task) { timers_.emplace(delay, task); }};
 };
 
 }  // namespace

@@ -65,6 +65,25 @@ class TestCluster {
     data_loss,   // A key, an acknowledged write or a whole shard is gone.
   };
 
+  // How a run has ended. The keys are in ascending order.
+  struct Ending {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> lost_keys;        // No running master has their latest write.
+    std::vector<std::string> unreadable_keys;  // One has it, but a client does not get it.
+  };
+
+  // What has become of a whole migration, or of a tool.
+  struct Result {
+    std::string stop;          // such as "at step 4, where it waits forever"; "" if it has finished
+    std::uint64_t writes = 0;  // of its clients, that were acknowledged
+  };
+
+  // The time from the reply to one of the six steps until the reply to a later one.
+  struct Window {
+    int after = 0;   // 0: from the start
+    int before = 0;  // 0: until just after the end
+  };
+
   // The six steps that move one slot. 1: IMPORTING on the destination. 2: MIGRATING on the source.
   // 3: MIGRATE of all keys. 4, 5 and 6: SETSLOT NODE on the destination, on the source, and on the
   // other running masters. It must not outlive its cluster.
@@ -72,6 +91,18 @@ class TestCluster {
    public:
     Migration& step(int number);          // executes this one, 1 to 6, in any order
     Migration& through_step(int number);  // executes those up to it that it has not yet executed
+
+    // These say how run() is to migrate.
+    Migration& atomically();  // with CLUSTER MIGRATION or MIGRATESLOTS
+    Migration& by_reshard();  // with the model of `--cluster reshard`
+    // Executes `steps`, such as "crash B forever", at a random instant of the run or the window.
+    Migration& with_fault(const std::string& steps);
+    Migration& with_fault(const std::string& steps, Window window);
+    // Clients read and write keys of the slot meanwhile, and follow redirections.
+    Migration& with_clients(unsigned commands_per_second = 10'000);
+
+    // Executes the steps that remain in their order, until one fails or waits forever.
+    Result run();
 
    private:
     friend TestCluster;
@@ -81,6 +112,10 @@ class TestCluster {
     int slot_;
     std::string from_, to_;
     std::vector<int> executed_;
+    bool is_atomic_ = false, is_reshard_ = false;
+    std::optional<std::string> fault_;
+    Window window_;
+    unsigned traffic_ = 0;
   };
 
   TestCluster();
@@ -102,6 +137,12 @@ class TestCluster {
   // Sends nothing until a step of the result is executed.
   Migration migrate(int slot, const std::string& from, const std::string& to);
 
+  // Lets the cluster settle, and runs the model of "resume" (slotlab-resume) or "fix" (--cluster
+  // fix). If a master has crashed forever, the tool gets the option that lets it go on without it.
+  Result run_tool(const std::string& name);
+
+  // Returns the owner of the slot in the view of a running node, or "" if it lists none.
+  std::string owner(int slot, const std::string& in_view_of);
   // Returns the running masters that own the slot in their own view, in the order of the nodes.
   std::vector<std::string> claimants(int slot);
   // Returns the config epoch that a running master has, or that a replica lists for its master.
@@ -113,6 +154,7 @@ class TestCluster {
   // down must have crashed forever. None may be paused, and no messages between two may be held.
   // The keys must have been written by SET, MSET or DEL, without options or a transaction.
   Outcome outcome();
+  Ending ending();  // likewise, with the keys that are damaged
 
   // Returns the server version, such as "redis-8" or "valkey-9.1.0".
   const std::string& dialect() const;

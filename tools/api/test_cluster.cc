@@ -6,6 +6,7 @@
 #include <map>
 #include <ostream>
 
+#include "models/operator/operator.h"
 #include "models/properties/violation_text.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
@@ -18,7 +19,9 @@
 #include "models/scenario/step_syntax.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "sim/drive/fault_injector.h"
 #include "sim/os/pinned_workers.h"
+#include "tools/api/migration.h"
 #include "tools/api/slotlab.h"
 #include "tools/check/timed/ordinary_run.h"
 #include "tools/cluster/model/simulated_cluster.h"
@@ -29,9 +32,10 @@
 namespace slotlab {
 namespace {
 
+using api::kLastMigrationStep, api::MigrationRequest;
 using cluster::Endpoint;
 
-constexpr int kLastMigrationStep = 6;
+constexpr const char* kOperator = "operator";
 constexpr sim::Duration kHeartbeatRound = sim::seconds(6);  // in which each node pings all others
 
 std::vector<TestCluster::Reporter>& list_reporters() {
@@ -80,6 +84,8 @@ scenario::Scenario load_test_scenario(const TestCluster::Options& options) {
   const std::vector<std::string> ignored = scenario::list_unmodelled(scenario);
   if (options.server.empty() && !ignored.empty())
     throw InputError("the model would ignore the " + join(ignored, ", ") + "; give a 'server'");
+  scenario.operators.emplace_back().name.value = kOperator;  // It has no steps until it is needed.
+  scenario.timing.traffic_prefix = "slotlab-client:";
   return scenario;
 }
 
@@ -104,6 +110,7 @@ std::unique_ptr<cluster::Cluster> start_test_model(scenario::Scenario scenario,
   for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot)  // A test may move any of them.
     options.slots.push_back({slot, slot});
   scenario.checks.clear();
+  scenario.operators.clear();
   scenario.servers.require_full_coverage = cluster::needs_full_coverage(scenario);
   return std::make_unique<cluster::SimulatedCluster>(std::move(scenario), options);
 }
@@ -131,7 +138,7 @@ struct TestRun {
         compiled(scenario::build(scenario)),
         nodes(start(options.seed)),
         context(scenario, compiled, *nodes,
-                {.seed = options.seed, .ordinary = {{.is_model = !binary}}}),
+                {.seed = options.seed, .records = true, .ordinary = {{.is_model = !binary}}}),
         execution(context, sim::World(compiled.system)) {
     execution.start();
   }
@@ -144,7 +151,7 @@ struct TestRun {
     return started;
   }
 
-  const scenario::Scenario scenario;
+  scenario::Scenario scenario;                 // Only its operator changes.
   const std::unique_ptr<os::PinnedScope> pin;  // Binaries are much faster on one core.
   const std::optional<cluster::ServerBinary> binary;
   const scenario::CompiledScenario compiled;
@@ -160,13 +167,15 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
   explicit Impl(const Options& options)
       : TestRun(options),
         MonitoredExecutor(context),
-        dialect(binary ? binary->dialect : compiled.dialect) {}
+        dialect(binary ? binary->dialect : compiled.dialect),
+        options_(options) {}
 
-  // Calls `function`, and gives its InputError the story.
+  // Calls function(*this), and gives its InputError the story. A rehearsal calls it again.
   template <class Function>
   auto guard(const Function& function) {
+    calls_.push_back(function);
     try {
-      return function();
+      return function(*this);
     } catch (const InputError& error) {
       last_thrown_story = story();
       throw Error(printable(error.what()) + "\n" + last_thrown_story);
@@ -235,21 +244,62 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     return reply->is_error() ? protocol::replace_addresses(text, nodes->endpoints()) : text;
   }
 
-  void take_migration_step(int number, protocol::Slot slot, const std::string& from,
-                           const std::string& to) {
-    const oper::Plan plan = scenario::make_documented_steps(scenario, slot, from, to);
-    if (number < kLastMigrationStep) {
-      const oper::PlanStep& step = plan[static_cast<std::size_t>(number - 1)];
-      if (step.move) return move_keys(*step.move);
-      take(make_command_step(step.to.value, *step.send));
-      return;
+  void take_migration_step(int number, const MigrationRequest& request) {
+    const auto others =
+        number == kLastMigrationStep ? list_other_masters(request) : std::vector<std::string>();
+    for (const oper::PlanStep& step : list_remaining_steps(scenario, request, others)) {
+      if (step.base_label() != std::to_string(number)) continue;
+      step.move ? move_keys(*step.move) : void(take(make_command_step(step.to.value, *step.send)));
     }
-    for (const Endpoint& node : nodes->endpoints()) {  // A failover may have changed the masters.
-      if (node.name == from || node.name == to || context.is_down(node.name)) continue;
-      if (read_view(node.name).myself().master)
-        take(
-            make_command_step(node.name, {"CLUSTER", "SETSLOT", std::to_string(slot), "NODE", to}));
-    }
+  }
+
+  Result run_migration(const MigrationRequest& request) {
+    const scenario::OperatorSpec spec =
+        make_migration_operator(scenario, dialect, request, list_other_masters(request));
+    const sim::Window window = find_fault_window(request, spec.steps);
+    const auto fault = request.fault ? parse(*request.fault) : std::vector<scenario::Step>();
+    // A rehearsal knows the instants of the earlier faults.
+    if (request.fault && !instants_.contains(calls_.size()))
+      instants_[calls_.size()] = place_fault(request, window);
+    run::Traffic& traffic = execution.traffic();
+    const std::uint64_t earlier_writes = traffic.report().acknowledged_writes;
+    if (request.traffic > 0) start_traffic(request);
+    execution.start_operator(*prepare_operator(spec));
+    Result result = finish_operator([&] {
+      if (request.fault) await_instant(instants_.at(calls_.size()));
+      for (const scenario::Step& step : fault) take(step);
+      execution.finish_work();
+    });
+    result.writes = traffic.report().acknowledged_writes - earlier_writes;
+    return result;
+  }
+
+  // As a user would, this adds --gone to `resume` only if the program stops without it.
+  Result run_tool(const std::string& name) {
+    const oper::ToolKind kind = api::find_recovery_tool(name);
+    const bool is_fix = kind == oper::ToolKind::fix;
+    const auto is_gone = [&](const auto& node) { return nodes->is_permanently_down(node); };
+    const auto may_return = [&](const auto& node) {
+      return !context.is_up(node) && !is_gone(node);
+    };
+    const bool has_gone_node = std::ranges::any_of(scenario.node_names(), is_gone) &&
+                               std::ranges::none_of(scenario.node_names(), may_return);
+    const auto run_once = [&](bool omits_gone_nodes) {
+      scenario::OperatorSpec spec = make_recovery(kind, dialect);
+      spec.tool->awaits_stability = false;
+      spec.tool->unreachable_masters = omits_gone_nodes;
+      add_line(name + (!omits_gone_nodes ? "" : is_fix ? " with unreachable masters" : " --gone"));
+      return finish_operator([&] { execution.recover(*prepare_operator(spec)); });
+    };
+    const Result first = run_once(is_fix && has_gone_node);
+    const bool lacks_master = !first.stop.empty() && get_operator().state().has_missed_master;
+    return lacks_master && has_gone_node && !is_fix ? run_once(true) : first;
+  }
+
+  std::string find_owner(protocol::Slot slot, const std::string& node) {
+    const properties::LocalView view = read_view(node);
+    const protocol::NodeLine* const owner = view.find_owner(slot);
+    return owner ? context.summarize(owner->id) : "";
   }
 
   properties::LocalView read_view(const std::string& node) {
@@ -290,7 +340,8 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     return holds;
   }
 
-  properties::OutcomeKind judge() {
+  // With `lists_keys`, a loss is no reason to leave other keys unchecked.
+  Ending judge(bool lists_keys) {
     require_ended_faults();
     for (const auto& [from, to] : held_) {
       if (context.is_down(from) || context.is_down(to)) continue;
@@ -311,8 +362,10 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     const timed::OrdinaryRun rated = timed::add_verdict({}, context, judged);
     if (!rated.unchecked.empty())
       throw InputError("the outcome is unknown; not checked: " + rated.unchecked);
+    if (lists_keys && judged.end->has_unknown_key)
+      throw InputError("it is unknown which keys are lost, because a node does not show its keys");
     if (!judged.unchecked_keys.empty() &&
-        rated.outcome.kind() != properties::OutcomeKind::data_loss) {
+        (lists_keys || rated.outcome.kind() != properties::OutcomeKind::data_loss)) {
       throw InputError(
           fmt::format("the outcome is unknown, because the judge cannot follow {}; use "
                       "SET, MSET and DEL without options, or read the keys in the test",
@@ -323,7 +376,10 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
       damage = properties::format_violation(judged.violations.front());
     add_line(fmt::format("the outcome is '{}'{}{}", properties::outcome_name(rated.outcome.kind()),
                          damage.empty() ? "" : ": ", damage));
-    return rated.outcome.kind();
+    cluster::KnownKeys unreadable = end->refused_keys;
+    append_range(unreadable, judged.end->unreadable_keys);
+    return {static_cast<Outcome>(rated.outcome.kind()), name_keys(judged.end->lost_keys),
+            name_keys(unreadable)};
   }
 
   std::string story() {
@@ -345,6 +401,113 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
   std::string last_thrown_story;
 
  private:
+  std::vector<std::string> name_keys(const cluster::KnownKeys& keys) const {
+    std::set<std::string> names;
+    for (const cluster::KnownKey key : keys)
+      names.insert(context.monitor.history().values.keys.name(key));
+    return {names.begin(), names.end()};
+  }
+
+  // A failover may have changed them.
+  std::vector<std::string> list_other_masters(const MigrationRequest& request) {
+    return filter_to_vector(scenario.node_names(), [&](const std::string& node) {
+      return node != request.from && node != request.to && !context.is_down(node) &&
+             read_view(node).myself().master;
+    });
+  }
+
+  const oper::Operator& get_operator() const {
+    return dynamic_cast<const oper::Operator&>(
+        execution.actors().actor(compiled.roles->operators.front()));
+  }
+
+  std::shared_ptr<const oper::Operator> prepare_operator(scenario::OperatorSpec spec) {
+    spec.name.value = kOperator;
+    spec.fair = true;
+    scenario.operators.front() = std::move(spec);
+    return scenario::build_operator(scenario, scenario.operators.front(), dialect);
+  }
+
+  // An operator that still waits after `work` ends, so that no later step of the test revives it.
+  Result finish_operator(const std::function<void()>& work) {
+    const auto finish = [&] {
+      execution.abort_operators();
+      execution.traffic().stop();
+      for (; told_commands_ < context.operator_commands.size(); ++told_commands_) {
+        const OperatorCommand& each = context.operator_commands[told_commands_];
+        lines_.emplace_back(each.sent.time,
+                            fmt::format("{}> {}{}", each.receiver, join_with_spaces(each.words),
+                                        each.has_succeeded() ? ""
+                                        : each.has_reply     ? "  ->  (error) " + each.error
+                                                             : "  ->  no reply"));
+      }
+      std::ranges::stable_sort(lines_, {}, [](const auto& line) { return line.first; });
+    };
+    try {
+      work();
+    } catch (const InputError&) {
+      finish();
+      throw;
+    }
+    const std::string stop = context.summarize(locate_stop(get_operator()).text());
+    finish();
+    if (!stop.empty()) add_line("the procedure stops " + stop);
+    if (get_operator().state().is_error_unmodelled) throw InputError(describe_unmodelled(stop));
+    if (execution.traffic().has_exceeded_limit())
+      throw InputError("the clients send too many commands");
+    require_sound_run();
+    return {stop};
+  }
+
+  // The clients use the slots in which they have a key.
+  void start_traffic(const MigrationRequest& request) {
+    const std::string key = run::name_traffic_key(scenario.timing.traffic_prefix, request.slot);
+    if (!execution.traffic().uses_slot(request.slot)) {
+      const std::string node = contains(request.executed, 2) ? request.to : request.from;
+      if (node == request.to) take(make_command_step(node, protocol::Args{"ASKING"}));
+      take(make_command_step(node, {"SET", key, "v0"}));
+    }
+    execution.traffic().start(request.traffic);
+  }
+
+  // Rehearses the migration without its fault, on a second cluster that has had the same calls.
+  sim::FaultInstant place_fault(MigrationRequest request, const sim::Window& window) const {
+    Impl twin(options_);
+    twin.instants_ = instants_;
+    for (const auto& call : std::span(calls_).first(calls_.size() - 1)) {
+      try {
+        twin.guard(call);
+      } catch (const Error&) {
+        continue;  // The test has caught it too.
+      }
+    }
+    request.fault.reset();
+    const Result rehearsed = twin.run_migration(request);
+    const run::RunOutcome known = twin.execution.summarize();
+    sim::Random random = context.make_random("instant " + std::to_string(calls_.size()));
+    const sim::Duration tail =
+        run::sample_uniformly(random, scenario.timing.get(scenario::Delay::after_last_step));
+    const sim::PhaseTimes times{known.step_times.at(kOperator),
+                                known.last_steps.at(kOperator) + tail};
+    if (measure_windows({&window, 1}, times).us == 0)
+      throw InputError("the fault cannot occur, because the procedure stops " + rehearsed.stop);
+    return sample_instant({&window, 1}, times, random);
+  }
+
+  void await_instant(const sim::FaultInstant& instant) {
+    sim::FaultInjector& injector =
+        injectors_.emplace_back(std::bind_front(&cluster::EventLoop::schedule, &context.loop));
+    const bool& is_due =
+        injector.add({instant, [this] { return get_operator().phase(); }, [] {}}).is_done;
+    const auto update = [&] {
+      injector.update();
+      return is_due;
+    };
+    advance(scenario::kMaxScriptDuration, update);
+    if (!is_due) require_sound_run();
+    SIM_ASSERT(is_due, "the migration differs from its rehearsal");
+  }
+
   std::size_t add_line(const std::string& text) {
     lines_.emplace_back(context.elapsed(), text);
     return lines_.size() - 1;
@@ -472,6 +635,11 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     return "does not reply";
   }
 
+  const Options options_;
+  std::vector<std::function<void(Impl&)>> calls_;
+  std::map<std::size_t, sim::FaultInstant> instants_;  // by the number of their call
+  std::list<sim::FaultInjector> injectors_;            // A timer can outlast its window.
+  std::size_t told_commands_ = 0;                      // of the operators, in the story
   const scenario::StepScope scope_ =
       scenario::make_step_scope(scenario::kInTest, scenario.node_names());
   sim::Random random_ = context.make_random("round trips");
@@ -496,22 +664,22 @@ TestCluster::~TestCluster() {
   }
 }
 
-std::string TestCluster::run(std::string_view steps) {
-  return impl_->guard([&] {
+std::string TestCluster::run(std::string_view text) {
+  return impl_->guard([steps = std::string(text)](Impl& self) {
     std::optional<protocol::Reply> reply;
-    for (const scenario::Step& step : impl_->parse(steps)) reply = impl_->take(step);
-    return impl_->format(reply);
+    for (const scenario::Step& step : self.parse(steps)) reply = self.take(step);
+    return self.format(reply);
   });
 }
 
 std::string TestCluster::send(const std::string& node, const std::vector<std::string>& command) {
   return impl_->guard(
-      [&] { return impl_->format(impl_->take(impl_->make_command_step(node, command))); });
+      [=](Impl& self) { return self.format(self.take(self.make_command_step(node, command))); });
 }
 
-std::string TestCluster::expect_error(std::string_view steps) {
-  return impl_->guard([&] {
-    std::vector<scenario::Step> parsed = impl_->parse(steps);
+std::string TestCluster::expect_error(std::string_view text) {
+  return impl_->guard([steps = std::string(text)](Impl& self) {
+    std::vector<scenario::Step> parsed = self.parse(steps);
     parsed.back().is_optional = true;
     const auto* const read = std::get_if<scenario::ReplyAction>(&parsed.back().action);
     const auto is_read = [&](const scenario::Step& step) {
@@ -520,8 +688,8 @@ std::string TestCluster::expect_error(std::string_view steps) {
     };
     if (scenario::Step* const sent = find_last_if(parsed, is_read)) sent->is_optional = true;
     std::optional<protocol::Reply> reply;
-    for (const scenario::Step& step : parsed) reply = impl_->take(step);
-    if (reply && reply->is_error()) return impl_->format(reply);
+    for (const scenario::Step& step : parsed) reply = self.take(step);
+    if (reply && reply->is_error()) return self.format(reply);
     throw InputError(fmt::format("'{}' was to get an error reply, but has got {}",
                                  parsed.back().text, reply ? "another" : "none"));
   });
@@ -529,8 +697,8 @@ std::string TestCluster::expect_error(std::string_view steps) {
 
 TestCluster::Migration TestCluster::migrate(int slot, const std::string& from,
                                             const std::string& to) {
-  return impl_->guard([&] {
-    return Migration(*this, check_slot(slot), impl_->check_node(from), impl_->check_node(to));
+  return impl_->guard([=, this](Impl& self) {
+    return Migration(*this, check_slot(slot), self.check_node(from), self.check_node(to));
   });
 }
 
@@ -538,10 +706,13 @@ TestCluster::Migration::Migration(TestCluster& cluster, int slot, std::string fr
     : cluster_(&cluster), slot_(slot), from_(std::move(from)), to_(std::move(to)) {}
 
 TestCluster::Migration& TestCluster::Migration::step(int number) {
-  cluster_->impl_->guard([&] {
+  if (fault_ || traffic_ > 0 || is_atomic_ || is_reshard_)
+    throw Error("only run() has a fault, clients or another method; execute single steps first");
+  const MigrationRequest request{.slot = check_slot(slot_), .from = from_, .to = to_};
+  cluster_->impl_->guard([=](Impl& self) {
     if (number < 1 || number > kLastMigrationStep)
       throw InputError(fmt::format("a migration has no step {}; its steps are 1 to 6", number));
-    cluster_->impl_->take_migration_step(number, check_slot(slot_), from_, to_);
+    self.take_migration_step(number, request);
   });
   executed_.push_back(number);
   return *this;
@@ -555,22 +726,76 @@ TestCluster::Migration& TestCluster::Migration::through_step(int number) {
   return *this;
 }
 
+TestCluster::Migration& TestCluster::Migration::atomically() {
+  is_atomic_ = true;
+  return *this;
+}
+
+TestCluster::Migration& TestCluster::Migration::by_reshard() {
+  is_reshard_ = true;
+  return *this;
+}
+
+TestCluster::Migration& TestCluster::Migration::with_fault(const std::string& steps) {
+  return with_fault(steps, {});
+}
+
+TestCluster::Migration& TestCluster::Migration::with_fault(const std::string& steps,
+                                                           Window window) {
+  if (fault_) throw Error("a migration has one fault; separate its steps with ';'");
+  fault_ = steps;
+  window_ = window;
+  return *this;
+}
+
+TestCluster::Migration& TestCluster::Migration::with_clients(unsigned commands_per_second) {
+  if (commands_per_second == 0 || commands_per_second > scenario::kMaxTraffic)
+    throw Error(fmt::format("clients send 1 to {} commands per second", scenario::kMaxTraffic));
+  traffic_ = commands_per_second;
+  return *this;
+}
+
+TestCluster::Result TestCluster::Migration::run() {
+  const MigrationRequest request{check_slot(slot_), from_,  to_,     executed_, is_atomic_,
+                                 is_reshard_,       fault_, window_, traffic_};
+  const Result result =
+      cluster_->impl_->guard([=](Impl& self) { return self.run_migration(request); });
+  for (int step = 1; result.stop.empty() && step <= kLastMigrationStep; ++step)
+    append_if_absent(executed_, step);
+  fault_.reset();
+  traffic_ = 0;
+  window_ = {};
+  return result;
+}
+
+TestCluster::Result TestCluster::run_tool(const std::string& name) {
+  return impl_->guard([=](Impl& self) { return self.run_tool(name); });
+}
+
+std::string TestCluster::owner(int slot, const std::string& in_view_of) {
+  return impl_->guard([=](Impl& self) { return self.find_owner(check_slot(slot), in_view_of); });
+}
+
 std::vector<std::string> TestCluster::claimants(int slot) {
-  return impl_->guard([&] { return impl_->list_claimants(check_slot(slot)); });
+  return impl_->guard([=](Impl& self) { return self.list_claimants(check_slot(slot)); });
 }
 
 std::uint64_t TestCluster::config_epoch(const std::string& node) {
-  return impl_->guard([&] { return impl_->read_view(node).config_epoch; });
+  return impl_->guard([=](Impl& self) { return self.read_view(node).config_epoch; });
 }
 
 bool TestCluster::holds(std::string_view property) {
-  return impl_->guard([&] { return impl_->evaluate(std::string(property)); });
+  return impl_->guard([name = std::string(property)](Impl& self) { return self.evaluate(name); });
 }
 
 TestCluster::Outcome TestCluster::outcome() {
   static_assert(static_cast<int>(Outcome::data_loss) ==
                 static_cast<int>(properties::OutcomeKind::data_loss));
-  return static_cast<Outcome>(impl_->guard([&] { return impl_->judge(); }));
+  return impl_->guard([](Impl& self) { return self.judge(/*lists_keys=*/false); }).outcome;
+}
+
+TestCluster::Ending TestCluster::ending() {
+  return impl_->guard([](Impl& self) { return self.judge(/*lists_keys=*/true); });
 }
 
 const std::string& TestCluster::dialect() const { return impl_->dialect; }

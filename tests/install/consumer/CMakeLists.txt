@@ -5,7 +5,7 @@ project(consumer LANGUAGES CXX)
 find_package(slotlab REQUIRED)
 find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
-add_executable(cluster_test story_test.cc property_test.cc)
+add_executable(cluster_test story_test.cc property_test.cc resume_test.cc)
 target_link_libraries(cluster_test PRIVATE slotlab::slotlab GTest::gmock_main rapidcheck)
 
 add_executable(migration_test migration_test.cc)

@@ -9,10 +9,10 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/drive/replay.h"
-#include "sim/drive/timed.h"
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
 #include "tests/properties/random_scenarios.h"
+#include "tests/sim/drive/timed_run.h"
 #include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab {
@@ -81,7 +81,7 @@ RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
 
   state = space.intern_state(sim::World(compiled.system));
   sim::World timed(compiled.system);
-  sim::TimedOptions clock;
+  sim::TimedRun clock;
   clock.seed = seed;
   clock.random_faults = true;
   clock.max_events = 60;
@@ -132,7 +132,7 @@ expect: {slot-has-owner: holds}
         scenario::build(scenario, {.dialect = dialect, .timed_guards = true});
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
       sim::World world(compiled.system);
-      sim::TimedOptions options{.seed = seed, .horizon = sim::seconds(200), .random_faults = true};
+      sim::TimedRun options = make_faulty_run(seed, sim::seconds(200));
       options.record.observer = [&](const sim::World& current, const sim::RunStep& step) {
         for (const sim::ActorId id : step.event.touched) {
           std::vector<sim::EnabledStep> recomputed;

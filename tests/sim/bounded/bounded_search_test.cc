@@ -294,7 +294,6 @@ TEST(BoundedSearch, DistributedRanksAgreeAndStopTogether) {
       const BoundedResult result = search_bounded(make_race(0), own);
       EXPECT_EQ(result.search.stopped_by, alone.search.stopped_by);
       if (is_interrupted) return;  // rank 1 reports it with its first task
-      EXPECT_EQ(result.walks.events, alone.walks.events);
       EXPECT_EQ(result.summary.walks, alone.summary.walks);
       EXPECT_EQ(list_verdicts(result), list_verdicts(alone));
     });

@@ -6,6 +6,7 @@
 #include "sim/drive/replay.h"
 #include "sim/statespace/system_space.h"
 #include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/timed_run.h"
 #include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab::sim {
@@ -44,7 +45,7 @@ World make_echo_world(int& received) {
 TEST(ExternalProcess, RunsUnderEveryDriver) {
   int received = 0;
   World timed = make_echo_world(received);
-  const RunResult result = run_timed(timed, {.random_faults = true});
+  const RunResult result = run_timed(timed, make_faulty_run(1, seconds(60)));
   EXPECT_EQ(received, 3);
 
   World random = make_echo_world(received);
@@ -63,7 +64,7 @@ TEST(ExternalProcess, CannotBeCopiedComparedOrSearched) {
   World world = make_echo_world(received);
   EXPECT_THROW(World{world}, std::invalid_argument);
   EXPECT_THROW(world.encode_state(), std::invalid_argument);
-  EXPECT_THROW(run_timed(world, {.quiescence_period = seconds(1)}), std::invalid_argument);
+  EXPECT_THROW(run_timed(world, {{.quiescence_period = seconds(1)}}), std::invalid_argument);
   EXPECT_THROW(SystemSpace(make_echo_system(), {}).initial(), std::invalid_argument);
 }
 

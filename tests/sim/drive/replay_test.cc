@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/drive/timed.h"
 #include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/timed_run.h"
 #include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab::sim {
@@ -55,8 +55,7 @@ TEST(Replay, ReproducesFinalStateOfTimedAndRandomRuns) {
   const auto system = make_system(crash_and_partition_spec());
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     World timed(system), random(system);
-    const RunResult timed_run =
-        run_timed(timed, {.seed = seed, .horizon = seconds(2), .random_faults = true});
+    const RunResult timed_run = run_timed(timed, make_faulty_run(seed, seconds(2)));
     const RunResult random_run = run_random(random, seed, /*max_steps=*/300);
     for (const auto& [end, run] : {std::pair{&timed, &timed_run}, {&random, &random_run}}) {
       World replayed(system);
@@ -78,7 +77,7 @@ TEST(ExecuteActions, ReturnsLabelledEvents) {
 
 TEST(TraceEvents, IncludeTimes) {
   World world(make_system(ping_pong_spec({.serves = 1})));
-  TimedOptions options;
+  TimedRun options;
   options.latency_min = options.latency_max = microseconds(200);
   const RunResult run = run_timed(world, options);
   const std::vector<TraceEvent> timed = trace_events(run);

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "sim/drive/timed.h"
 #include "sim/statespace/system_space.h"
+#include "tests/sim/drive/timed_run.h"
 #include "tests/sim/drive/uniform_chooser.h"
 #include "tests/sim/toy_actors.h"
 
@@ -126,7 +126,7 @@ TEST(DriverSoundness, EveryTimedRunIsAPathOfTheGraph) {
       const auto system = make_system(spec);
       PathChecker path(system);
       World world(system);
-      TimedOptions options{.seed = seed, .horizon = seconds(5), .random_faults = true};
+      TimedRun options = make_faulty_run(seed, seconds(5));
       options.record.observer = path.observer();
       const RunResult result = run_timed(world, options);
       ASSERT_FALSE(HasFatalFailure());

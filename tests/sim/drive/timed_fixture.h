@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "sim/drive/timed.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/event_text.h"
+#include "tests/sim/drive/timed_run.h"
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim::toys {
@@ -23,10 +23,9 @@ inline Lines format_events(const RunResult& run) {
   return out;
 }
 
-inline TimedOptions fixed_latency(Duration latency) {
-  TimedOptions options;
+inline TimedRun fixed_latency(Duration latency) {
+  TimedRun options;
   options.latency_min = options.latency_max = latency;
-  options.auto_recover = false;
   return options;
 }
 
@@ -56,7 +55,7 @@ inline Fault recover(FaultKind kind, std::string actor, std::string peer = {}) {
 
 inline EventId make_event_id(std::string_view text) { return parse_event_id(text).value(); }
 
-inline RunResult run(SystemSpec spec, const TimedOptions& options) {
+inline RunResult run(SystemSpec spec, const TimedRun& options) {
   World world(make_system(std::move(spec)));
   return run_timed(world, options);
 }

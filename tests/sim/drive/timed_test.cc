@@ -1,6 +1,5 @@
 // Tests the timed driver on systems whose event times can be computed by hand. Latency is fixed
 // unless a test needs it to vary. Faults are covered in timed_faults_test.cc.
-#include "sim/drive/timed.h"
 
 #include <gtest/gtest.h>
 
@@ -11,6 +10,7 @@
 
 #include "sim/drive/replay.h"
 #include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/timed_run.h"
 
 namespace slotlab::sim {
 namespace timed_test {
@@ -28,7 +28,7 @@ TEST(TimedDriver, EventsOccurAtExpectedTimes) {
 }
 
 TEST(TimedDriver, BusyActorHandlesItsMessageThenItsTimersThenTheNextMessage) {
-  TimedOptions options = fixed_latency(microseconds(200));
+  TimedRun options = fixed_latency(microseconds(200));
   options.work_time = [](const Process&, const Message&) { return milliseconds(5); };
   options.horizon = milliseconds(12);
   const RunResult result =
@@ -45,7 +45,7 @@ TEST(TimedDriver, BusyActorHandlesItsMessageThenItsTimersThenTheNextMessage) {
 }
 
 TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(2);
   const RunResult result =
       run(heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
@@ -58,7 +58,7 @@ TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {
 }
 
 TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
-  TimedOptions options;
+  TimedRun options;
   options.latency_min = microseconds(100);
   options.latency_max = milliseconds(5);
   options.horizon = milliseconds(500);
@@ -91,7 +91,7 @@ TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
 }
 
 TEST(TimedDriver, RetriesStepWhileLinkIsFull) {
-  TimedOptions options = fixed_latency(milliseconds(10));
+  TimedRun options = fixed_latency(milliseconds(10));
   options.horizon = milliseconds(33);
   const RunResult result =
       run(heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
@@ -106,7 +106,7 @@ TEST(TimedDriver, RetriesStepWhileLinkIsFull) {
 
 TEST(TimedDriver, RearmRestartsStepTimer) {
   for (const bool rearms : {false, true}) {
-    TimedOptions options = fixed_latency(milliseconds(1));
+    TimedRun options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(210);
     const RunResult result =
         run(heartbeat_spec({.actors = 2, .rearm_on_receive = rearms}), options);
@@ -120,7 +120,7 @@ TEST(TimedDriver, RearmRestartsStepTimer) {
 
 TEST(TimedDriver, SlicedRunEqualsContinuousRun) {
   // Each slice is shorter than any timer, so timers would never fire if run() restarted them.
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(300);
   const RunResult continuous = run(heartbeat_spec({.actors = 3}), options);
   World world(make_system(heartbeat_spec({.actors = 3})));
@@ -136,7 +136,7 @@ TEST(TimedDriver, SlicedRunEqualsContinuousRun) {
 }
 
 TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   World world(make_system(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}})));
   class TimedDriver driver(world, options);
   Lines seen = format_events(driver.run(milliseconds(15), {}));
@@ -148,7 +148,7 @@ TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
 
 TEST(TimedDriver, CancelsTimerOfDisabledStep) {
   // The counter no longer increments after the fault, but it still saves its value.
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   options.plan = {{Instant{15'000}, inject(FaultKind::abort, "A")}};
   const RunResult result =
       run(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}}), options);
@@ -178,7 +178,7 @@ TEST(TimedDriver, CancelsStepWhenSharedBudgetIsExhausted) {
 }
 
 TEST(TimedDriver, QuiescencePeriodStartsAfterAllFairTimersFire) {
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   options.quiescence_period = seconds(1);
   // The last state change is at 101 ms. All timers armed before then have fired by 200 ms.
   const RunResult result = run(heartbeat_spec(), options);
@@ -186,23 +186,10 @@ TEST(TimedDriver, QuiescencePeriodStartsAfterAllFairTimersFire) {
   EXPECT_EQ(result.end, Instant{1'200'000});
 }
 
-TEST(TimedDriver, NotQuiescentWhilePlannedEventOrRecoveryIsPending) {
-  TimedOptions options = fixed_latency(milliseconds(1));
-  options.quiescence_period = seconds(1);
-  options.auto_recover = true;
-  options.recovery_delay_min = options.recovery_delay_max = seconds(4);
-  options.plan = {{Instant{3'000'000}, inject(FaultKind::crash, "n0")}};
-  const RunResult result =
-      run(heartbeat_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
-  EXPECT_EQ(result.stop_reason, StopReason::quiescent);
-  EXPECT_GE(result.end, Instant{8'000'000});
-  EXPECT_LE(result.end, Instant{8'300'000});
-}
-
 TEST(TimedDriver, NotQuiescentBeforeSlowFairStep) {
   SystemSpec spec = counter_spec(
       {.max_count = 2, .count = {seconds(10), seconds(10)}, .save = {seconds(5), seconds(5)}});
-  TimedOptions options;
+  TimedRun options;
   options.quiescence_period = milliseconds(10);
   World world(make_system(std::move(spec)));
   const RunResult result = run_timed(world, options);
@@ -211,7 +198,7 @@ TEST(TimedDriver, NotQuiescentBeforeSlowFairStep) {
 }
 
 TEST(TimedDriver, StopsAtHorizonBeforeQuiescence) {
-  TimedOptions options = fixed_latency(milliseconds(1));
+  TimedRun options = fixed_latency(milliseconds(1));
   options.quiescence_period = milliseconds(1050);  // The run would be quiescent at 1250 ms.
   options.horizon = milliseconds(1220);
   const RunResult result = run(heartbeat_spec(), options);
@@ -221,7 +208,7 @@ TEST(TimedDriver, StopsAtHorizonBeforeQuiescence) {
 
 TEST(TimedDriver, LatencyDoesNotAffectStepDelays) {
   const auto sends = [](Duration latency_max) {
-    TimedOptions options;
+    TimedRun options;
     options.latency_min = microseconds(10);
     options.latency_max = latency_max;
     options.horizon = seconds(1);
@@ -247,7 +234,7 @@ SystemSpec faulty_heartbeat_spec() {
 
 TEST(TimedDriver, SameSeedGivesSameRun) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    TimedOptions options;
+    TimedRun options;
     options.seed = seed;
     options.random_faults = true;
     options.horizon = seconds(5);
@@ -267,7 +254,7 @@ TEST(TimedDriver, SameSeedGivesSameRun) {
 }
 
 TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
-  TimedOptions options;
+  TimedRun options;
   options.random_faults = true;
   options.horizon = seconds(2);
   const RunResult kept = run(faulty_heartbeat_spec(), options);
@@ -281,7 +268,7 @@ TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
 }
 
 TEST(TimedDriver, StopsAtEventLimitOrStopCondition) {
-  TimedOptions options;
+  TimedRun options;
   options.max_events = 4;
   const RunResult four = run(ping_pong_spec(), options);
   EXPECT_EQ(four.stop_reason, StopReason::event_limit);
@@ -295,13 +282,9 @@ TEST(TimedDriver, StopsAtEventLimitOrStopCondition) {
 
 TEST(TimedDriver, RejectsOutOfRangeOptions) {
   World world(make_system(ping_pong_spec()));
-  TimedOptions latency, recovery, span;
+  TimedRun latency;
   latency.latency_min = latency.latency_max + microseconds(1);
-  recovery.recovery_delay_min = recovery.recovery_delay_max + microseconds(1);
-  span.max_fault_delay = microseconds(0);
   EXPECT_THROW(run_timed(world, latency), std::invalid_argument);
-  EXPECT_THROW(run_timed(world, recovery), std::invalid_argument);
-  EXPECT_THROW(run_timed(world, span), std::invalid_argument);
 }
 
 }  // namespace timed_test

@@ -60,9 +60,12 @@ using CountedRuns = std::vector<std::pair<std::size_t, timed::OrdinaryRun>>;
 
 inline std::vector<Ending> make_endings(const CountedRuns& counted,
                                         const std::vector<Example>& searched = {}) {
-  timed::Estimate estimate{make_scenario()};
-  for (const auto& [count, run] : counted) estimate.runs.insert(estimate.runs.end(), count, run);
-  std::vector<Ending> endings = list_endings(estimate, /*names_outcome=*/true);
+  const scenario::Scenario scenario = make_scenario();
+  std::vector<Ending> endings;
+  for (const auto& [count, run] : counted) {
+    for (std::size_t i = 0; i < count; ++i) count_run(make_timed_ending(scenario, run), endings);
+  }
+  for (Ending& each : endings) each.examples.front().finding.names_outcome = true;
   for (const Example& each : searched) add_example(each, endings);
   sort_endings(endings);
   return endings;

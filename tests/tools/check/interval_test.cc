@@ -1,6 +1,6 @@
 // Tests that printed percentages and intervals are true.
+#include "tools/check/experiment/estimate.h"
 #include "tools/check/question/verdict_text.h"
-#include "tools/check/timed/estimate.h"
 
 #include <gtest/gtest.h>
 

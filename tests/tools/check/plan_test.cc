@@ -41,9 +41,11 @@ std::vector<JobResult> follow_plan(const Question& question, const Runner& searc
   timed::Estimate estimate{.runs = std::vector<timed::OrdinaryRun>(10)};
   for (timed::OrdinaryRun& run : estimate.runs) {
     run.failure = run.outcome.permanent = timed_failure;
-    if (timed_failure == OutcomeKind::done) continue;
-    run.violation = {.property = "slot-has-owner", .kind = Violation::Kind::still_violated};
-    run.outcome.unowned_slots = {{7, 7}};
+    if (timed_failure != OutcomeKind::done) {
+      run.violation = {.property = "slot-has-owner", .kind = Violation::Kind::still_violated};
+      run.outcome.unowned_slots = {{7, 7}};
+    }
+    count_run(make_timed_ending(estimate.scenario, run), estimate.endings);
   }
   std::vector<JobResult> results;
   while (const std::optional<SearchJob> job = choose_next_job(question, results)) {

@@ -25,9 +25,9 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 """
 ONE_SLOT = "title: t\ncluster: {masters: 3, replicas: 1}\noperator: {migrate: 7, from: A, to: B}\n"
-# Each step takes 1 ms, with its round trip. The window is three steps and 1 ms long, and an abort
-# between the first two commands leaves the slot without an owner. Its probability is 1 ms / 4 ms.
-QUARTER = """title: A slot is deleted and added again
+# Each step takes 1 ms, with its round trip. An operator can abort only during its three steps.
+# Between the first two commands, that leaves the slot without an owner, with a chance of 1 in 3.
+THIRD = """title: A slot is deleted and added again
 dialect: redis-8
 cluster: {A: {epoch: 1, slots: [5-20]}}
 operator:
@@ -72,28 +72,44 @@ def assert_share(hits, n, accepted, true):
 
 @pytest.mark.long
 def test_the_interval_covers_a_known_probability(slotlab, write_file, pytestconfig):
-    path, runs, samples = write_file(QUARTER), 120, pytestconfig.getoption("scenarios") or 100
+    path, runs, samples = write_file(THIRD), 120, pytestconfig.getoption("scenarios") or 100
     seeds = range(SEED, SEED + runs * samples, runs)
     results = [estimate(slotlab, path, "--runs", runs, seed=seed) for seed in seeds]
-    assert {result["window_us"] for result in results} == {4001}
+    assert {result["window_us"] for result in results} == {3001}
     damage = [result["failed"] for result in results]
     for each in damage:  # SOURCE: Clopper and Pearson (1934). Each bound leaves a tail of 2.5 %.
         tails = {"low": range(each["runs"], runs + 1), "high": range(each["runs"] + 1)}
         for bound, counts in tails.items():
             assert sum_binomial(counts, runs, each[bound]) == pytest.approx(0.025, abs=0.001)
-    covered = sum(each["low"] <= 0.25 <= each["high"] for each in damage)
+    covered = sum(each["low"] <= 1 / 3 <= each["high"] for each in damage)
     assert_share(covered, samples, accepted=(0.81, 1), true=(0.95, 1))
     failed = sum(each["runs"] for each in damage)
-    assert_share(failed, runs * samples, accepted=(0.23, 0.27), true=(0.25, 0.25))
+    assert_share(failed, runs * samples, accepted=(0.31, 0.357), true=(1 / 3, 1 / 3))
 
 
 def test_a_window_selects_the_instants(slotlab, write_file):
-    args = (write_file(QUARTER), "--abort", "--runs", 20, "--between")
+    args = (write_file(THIRD), "--abort", "--runs", 20, "--between")
     inside = estimate(slotlab, *args, "1,2")
     # SOURCE: Clopper and Pearson (1934). For n of n, the lower bound is 0.025 ** (1 / n).
     assert inside["failed"] == {"runs": 20, "low": round(0.025**0.05, 4), "high": 1}
     assert inside["window_us"] == 1000
     assert count(estimate(slotlab, *args, "2,3", status=0), "failed") == 0
+
+
+@pytest.mark.long
+def test_faults_fall_evenly_over_steps_of_equal_length(slotlab, write_file):
+    steps = ", ".join(f"{{step: {n}, to: A, send: SET b {n}}}" for n in range(1, 6))
+    path = write_file(
+        f"title: t\ncluster: {{masters: 1}}\noperator: {{steps: [{steps}]}}\n"
+        "timed-runs: {latency: 100us, traffic: 0}\n"
+    )
+    # The status is 3 because the judge does not follow an operator's writes.
+    report = slotlab.json("check", path, "--abort", "--runs", 2000, "--delays", 0, status=3)
+    stops = [each["runs"] for each in report["endings"] if "stops at step" in each["text"]]
+    assert len(stops) == 5
+    # The instants at which a command executes count for the next step, which is 3 % of the runs.
+    for runs in stops:
+        assert_share(runs, 2000, accepted=(0.12, 0.28), true=(0.17, 0.23))
 
 
 @pytest.mark.long
@@ -149,7 +165,7 @@ def test_the_most_frequent_damage_is_explained_if_the_search_reports_another(slo
 
 
 def test_unfinished_timed_runs_are_inconclusive(slotlab, write_file):
-    args = ("check", write_file(QUARTER), "--abort", "--between", "2,3")
+    args = ("check", write_file(THIRD), "--abort", "--between", "2,3")
     assert slotlab.json(*args, "--runs", 5)["answer"] == "PASS"
     # The search has a few states. The runs are minutes of work, however many cores there are.
     limits = ("--runs", "1M", "--threads", 1, "--max-time", "500ms")
@@ -196,7 +212,7 @@ def test_keys_are_saved_with_the_scenario(slotlab, tmp_path):
 
 @pytest.mark.parametrize("value", ["0us", "2ms-1ms", "1ms-2ms-3ms", "5", "3601s"])
 def test_invalid_conditions(slotlab, write_file, value):
-    path = write_file(QUARTER.replace("699us", value))
+    path = write_file(THIRD.replace("699us", value))
     slotlab.expect_error(f"{path}:11:", "check", path)
 
 
@@ -401,7 +417,7 @@ faults: [{earlier}{{crash: B, restart: never, between-steps: [3, 4]}}]
 
 
 def test_the_duration_is_that_of_all_steps(slotlab, write_file):
-    text = QUARTER.replace("DELSLOTS 5", "SETSLOT 5-20 STABLE").replace("ADDSLOTS 5", "MYID")
+    text = THIRD.replace("DELSLOTS 5", "SETSLOT 5-20 STABLE").replace("ADDSLOTS 5", "MYID")
     result = estimate(slotlab, write_file(text), "--crash", "none", "--runs", 1, status=0)
     assert result["extent"]["duration_us"]["median"] == 16 * 1000 + 300 + 1001
 

@@ -19,7 +19,7 @@ TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1
 
 def test_used_run_budget_passes_without_claiming_a_proof(slotlab):
     args = (*TWO_MIGRATIONS, "--runs", "1")  # once without and once with a fault
-    text = slotlab.expect(0, "no violation in 2 runs", *args)
+    text = slotlab.expect(0, "no failure in 2 random runs", *args)
     report = slotlab.json(*args)
     assert (report["status"], report["stopped_by"]) == ("passed", None)
     assert {"sampled", "links"} <= set(report["assumptions"])
@@ -65,7 +65,7 @@ def interrupt_endless_runs(slotlab, *args):
 
 def test_interrupt_is_inconclusive(slotlab, tmp_path):
     text = interrupt_endless_runs(slotlab)
-    assert re.match(r"INCONCLUSIVE  no violation in .* \(interrupted\)", text), text
+    assert re.match(r"INCONCLUSIVE  No failure in .*\s+\(interrupted\)", text), text
     junit = tmp_path / "junit.xml"
     report = json.loads(interrupt_endless_runs(slotlab, "--json", "--junit", junit))
     assert (report["status"], report["stopped_by"]) == ("inconclusive", "interrupt")
@@ -78,10 +78,19 @@ def test_known_finding_is_rediscovered(slotlab, tmp_path):
     (finding,) = report["findings"]
     assert finding["property"] == "no-key-loss"
     assert re.search("gives up slot 3300, because .* with a greater config epoch", finding["cause"])
-    assert finding["found_in"] == [{"seed": 2, "operations": "reshard + migration"}]
+    assert (finding["seed"], finding["runs"]) == (2, 1)
     assert finding["reproduce"] == f"slotlab check {tmp_path}/violation-1.yaml"
     (again,) = slotlab.json(*finding["reproduce"].split()[1:], status=1)["findings"]
     assert (again["property"], again["severity"]) == ("no-key-loss", "permanent")
+
+
+@pytest.mark.no_sanitize
+def test_each_saved_scenario_fails_again(slotlab, tmp_path):
+    report = slotlab.json("fuzz", "--count", 4, "--out", tmp_path, status=1)
+    for finding in report["findings"]:
+        assert finding["cause"]
+        again = slotlab.json(*finding["reproduce"].split()[1:], status=1)["findings"]
+        assert [each["property"] for each in again] == [finding["property"]]
 
 
 def test_default_dialect_is_that_of_check(slotlab):

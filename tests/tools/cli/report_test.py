@@ -20,7 +20,7 @@ import pytest
 
 from command_faults_test import IGNORES_ERRORS
 from delays_test import FAILOVER, find_ladder
-from frequency_test import NO_STEP_2, ONE_SLOT, QUARTER
+from frequency_test import NO_STEP_2, ONE_SLOT, THIRD
 from harness import (
     RIGHT_ORDER,
     ROOT,
@@ -212,9 +212,10 @@ def test_report_has_the_width_of_the_terminal(slotlab, columns):
 @pytest.mark.long
 def test_summary_of_fuzz_leads_to_the_details(slotlab):
     text = slotlab.output("fuzz", "--count", 40, status=1)
-    assert count_rows(text) <= 30
-    command = re.search("Details +slotlab (.*)", text)[1].split()
-    assert " ms " in split_report(slotlab.output(*command, status=1))["Story"]
+    assert count_rows(text) <= 65 and text.count("\nHow the ") == 1  # a table and one story
+    seed = re.findall(r"Example: --seed (\d+)", text)[-1]
+    details = slotlab.output("fuzz", "--seed", seed, "--count", 1, status=1)
+    assert " ms " in split_report(details)["Story"]
 
 
 @pytest.mark.parametrize("target", (WRONG_ORDER, RIGHT_ORDER, SMALL_MODEL))
@@ -579,7 +580,7 @@ def test_a_failure_that_no_timed_run_has_is_not_counted(timed, write_file):
 
 
 def test_the_window_names_the_fault(timed, write_file):
-    args = ("check", write_file(QUARTER), "--runs", 5, "--abort", "--between", "1,2", "--verbose")
+    args = ("check", write_file(THIRD), "--runs", 5, "--abort", "--between", "1,2", "--verbose")
     timed.expect(1, "abort of operator at a random instant within 1.0 ms; it leads", *args)
 
 
@@ -626,7 +627,7 @@ def test_runs_are_counted_by_their_faults(timed, write_file):
 
 
 def test_failure_names_an_option_that_the_model_ignores(timed, write_file):
-    path = write_file(QUARTER + "servers: {options: {hz: 100}}\n")
+    path = write_file(THIRD + "servers: {options: {hz: 100}}\n")
     timed.expect(1, "ignores the scenario's option hz", "check", path, "--runs", 2)
 
 

@@ -202,7 +202,7 @@ def test_output_is_independent_of_thread_count(slotlab):
         for threads in (1, 4)
     }
     assert len(outputs) == 1
-    assert "14 runs with faults" in outputs.pop()
+    assert "and 14 with faults" in outputs.pop()
 
 
 @pytest.mark.no_sanitize

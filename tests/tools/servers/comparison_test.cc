@@ -17,10 +17,12 @@ const DamageKind kOutage = {DamageKind::Rank::unserved_keys, "unserved-keys"};
 
 using Behaviour = std::function<Observation(std::uint64_t seed)>;
 
-class FakeExperiment final : public Experiment {
+class FakeExperiment final : public ComparedExperiment {
  public:
   FakeExperiment(Plan given, Behaviour before, Behaviour after)
-      : Experiment(std::move(given)), before_(std::move(before)), after_(std::move(after)) {}
+      : ComparedExperiment(std::move(given)),
+        before_(std::move(before)),
+        after_(std::move(after)) {}
   Observation run(const cluster::ServerBinaries& binaries, std::uint64_t seed,
                   std::any&) const override {
     return binaries.at("").path == "new" ? after_(seed) : before_(seed);
@@ -46,8 +48,9 @@ Behaviour with_chance(std::uint64_t percent, const std::string& stream,
 
 ExperimentPtr make_fake(Behaviour before, Behaviour after, std::uint64_t runs = 1,
                         const std::string& name = "run") {
-  return std::make_shared<FakeExperiment>(Experiment::Plan{name, "family", 1, runs, "start"},
-                                          std::move(before), std::move(after));
+  return std::make_shared<FakeExperiment>(
+      ComparedExperiment::Plan{name, "family", 1, runs, "start"}, std::move(before),
+      std::move(after));
 }
 
 DamageComparison compare_fakes(const std::vector<ExperimentPtr>& experiments,

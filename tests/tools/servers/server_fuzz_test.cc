@@ -35,25 +35,18 @@ TEST(ServerFuzz, ReductionKeepsNeededStepsAndTheirTimes) {
   }
   scenario::Scenario original;
   original.script = std::make_shared<const scenario::Script>(script);
-  const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t) {
-    return std::ranges::count_if(candidate.script->steps, [&](const scenario::Step& step) {
+  const auto fails = [&](const SeededScenario& candidate) {
+    return std::ranges::count_if(candidate.scenario.script->steps, [&](const scenario::Step& step) {
              const std::string& name = std::get<scenario::CliAction>(step.action).args.front();
              return name == "3" || name == "16";
            }) == 2;
   };
-  const Reduction reduction = reduce_scenario(original, 1, {.max_runs = 100}, fails);
-  ASSERT_EQ(reduction.operations.size(), 2u);
-  EXPECT_EQ(reduction.operations[0].after, sim::milliseconds(4));
-  EXPECT_EQ(reduction.operations[1].after, sim::milliseconds(13));
-
-  std::uint64_t work = 500;  // of earlier runs
-  const ReductionOptions limits{
-      .max_runs = 100, .count_work = [&] { return work; }, .max_work = 25};
-  reduce_scenario(original, 1, limits, [&](const scenario::Scenario&, std::uint64_t) {
-    work += 10;
-    return false;
-  });
-  EXPECT_EQ(work, 530u);
+  SeededScenario best{original, 1};
+  reduce_scenario(best, /*keeps_script=*/false, fails);
+  const std::vector<scenario::Step>& steps = best.scenario.script->steps;
+  ASSERT_EQ(steps.size(), 2u);
+  EXPECT_EQ(steps[0].after, sim::milliseconds(4));
+  EXPECT_EQ(steps[1].after, sim::milliseconds(13));
 }
 
 properties::NodeSnapshot make_master_with_replica(const std::string& replica_flags) {

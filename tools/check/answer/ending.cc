@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/properties/names.h"
+#include "models/properties/violation_text.h"
 #include "models/scenario/involvement.h"
 #include "models/scenario/ranges.h"
 #include "sim/base/text.h"
@@ -51,8 +52,30 @@ void add_violations(const Example& example, Ending& ending) {
     add(each.property, each.severity);
 }
 
-Ending make_counted_ending(const scenario::Scenario& scenario, bool has_one_slot,
-                           const timed::OrdinaryRun& run) {
+bool is_simpler(const Example& one, const Example& other) {
+  const auto rank = [](const timed::OrdinaryRun& run) {
+    return std::tuple(run.departure, run.fault_count, run.has_interrupted_command,
+                      run.get(timed::Measure::failovers));
+  };
+  return one.timed ? rank(*one.timed) < rank(*other.timed) : one.size < other.size;
+}
+
+bool end_alike(const Ending& first, const Ending& second) {
+  if (!first.find_example(&Example::timed))
+    return first.finding().headline == second.finding().headline;
+  const timed::OrdinaryRun &one = *first.find_example(&Example::timed)->timed,
+                           &other = *second.find_example(&Example::timed)->timed;
+  if (one.outcome.extent() != other.outcome.extent()) return false;
+  if (!first.property.empty())
+    return std::ranges::is_permutation(one.violation->nodes, other.violation->nodes);
+  return first.stop.empty() || one.stop == other.stop;
+}
+
+}  // namespace
+
+Ending make_timed_ending(const scenario::Scenario& scenario, const timed::OrdinaryRun& run) {
+  const bool has_one_slot = count_slots(protocol::intersect_ranges(
+                                protocol::kEverySlot, scenario::list_moved_slots(scenario))) == 1;
   Ending ending = make_ending({make_timed_finding(run), {}, timed::RecordedRun{run}});
   ending.runs = 1;
   ending.stopped_runs = run.stop.empty() ? 0 : 1;
@@ -68,50 +91,42 @@ Ending make_counted_ending(const scenario::Scenario& scenario, bool has_one_slot
   return ending;
 }
 
-// The least is the simplest.
-auto rank_timed_example(const timed::OrdinaryRun& run) {
-  return std::tuple(run.departure, run.fault_count, run.has_interrupted_command,
-                    run.get(timed::Measure::failovers));
+Ending make_sampled_ending(Example example, const std::string& cause) {
+  example.finding.runs = 1;
+  Ending ending = make_ending(std::move(example));
+  ending.runs = 1;
+  ending.property = ending.finding().violation.property;
+  ending.severity = ending.finding().violation.severity;
+  ending.cause = cause;
+  return ending;
 }
 
-bool end_alike(const timed::OrdinaryRun& one, const timed::OrdinaryRun& other,
-               const EndingKind& kind) {
-  if (one.outcome.extent() != other.outcome.extent()) return false;
-  if (!kind.property.empty())
-    return std::ranges::is_permutation(one.violation->nodes, other.violation->nodes);
-  return kind.stop.empty() || one.stop == other.stop;
+Finding make_sampled_finding(const properties::Violation& violation, bool is_failure,
+                             OutcomeKind end) {
+  Finding finding{.source = Finding::Source::random_run,
+                  .is_failure = is_failure,
+                  .violation = violation,
+                  .outcome = {.permanent = end}};
+  if (!finding.has_violation()) return finding;
+  finding.headline = finding.reason = format_with_excuse(violation);
+  if (is_failure || violation.severity != sim::Severity::transient) {
+    finding.outcome.permanent = violation.outcome();
+  } else {
+    finding.headline.insert(0, "for a while, ");
+  }
+  return finding;
 }
 
-std::vector<Ending> group_runs(const scenario::Scenario& scenario,
-                               std::span<const timed::OrdinaryRun> runs) {
-  const bool has_one_slot = count_slots(protocol::intersect_ranges(
-                                protocol::kEverySlot, scenario::list_moved_slots(scenario))) == 1;
-  std::map<EndingKind, Ending> endings;
-  for (const timed::OrdinaryRun& run : runs) {
-    Ending own = make_counted_ending(scenario, has_one_slot, run);
-    const auto [entry, is_new] = endings.try_emplace(own, own);
-    if (is_new) continue;
-    Ending& ending = entry->second;
-    merge_endings(own, ending);
-    if (rank_timed_example(run) < rank_timed_example(*ending.examples.front().timed))
-      ending.examples = std::move(own.examples);
-  }
-  return map_to_vector(endings, [](const auto& each) { return each.second; });
-}
-
-}  // namespace
-
-// A run in which a fault could not occur is not counted, but can fail.
-std::vector<Ending> list_endings(const timed::Estimate& estimate, bool names_outcome) {
-  std::vector<Ending> endings = group_runs(estimate.scenario, estimate.runs);
-  for (const timed::OrdinaryRun& run : estimate.other_runs) {
-    if (run.violation) add_example({make_timed_finding(run), {}, timed::RecordedRun{run}}, endings);
-  }
-  for (Ending& each : endings) {
-    each.examples.front().finding.names_outcome = names_outcome;
-    each.examples.front().finding.server = estimate.server;
-  }
-  return endings;
+void count_run(Ending run, std::vector<Ending>& endings) {
+  const auto get_kind = [](const Ending& each) -> const EndingKind& { return each; };
+  const auto known = std::ranges::lower_bound(endings, get_kind(run), {}, get_kind);
+  if (known == endings.end() || get_kind(*known) != get_kind(run))
+    return void(endings.insert(known, std::move(run)));
+  merge_endings(run, *known);
+  const std::uint64_t runs = known->finding().runs + run.finding().runs;
+  if (is_simpler(run.examples.front(), known->examples.front()))
+    known->examples = std::move(run.examples);
+  known->examples.front().finding.runs = runs;
 }
 
 Ending make_ending(Example example) {
@@ -150,9 +165,7 @@ void add_example(Example example, std::vector<Ending>& endings) {
 }
 
 void merge_endings(const Ending& other, Ending& ending) {
-  ending.has_one_end &=
-      other.has_one_end && end_alike(*ending.find_example(&Example::timed)->timed,
-                                     *other.find_example(&Example::timed)->timed, ending);
+  ending.has_one_end &= other.has_one_end && end_alike(ending, other);
   ending.runs += other.runs;
   ending.stopped_runs += other.stopped_runs;
   for (std::size_t i = 0; i < timed::kMeasureCount; ++i) {
@@ -188,6 +201,20 @@ OutcomeKind find_most_frequent(const OutcomeCounts& counts) {
   if (counts.empty()) return OutcomeKind::done;
   return std::ranges::max(properties::kOutcomesWorstFirst, {},
                           [&](OutcomeKind kind) { return find_or_default(counts, kind); });
+}
+
+// A server that fails comes first, and a cause that docs/findings.md has comes last.
+std::vector<const Ending*> list_worst_first(Endings endings) {
+  std::vector<const Ending*> failures;
+  for (const Ending& each : endings) {
+    if (each.is_failure) failures.push_back(&each);
+  }
+  std::ranges::stable_sort(failures, std::greater(), [](const Ending* each) {
+    const Finding& finding = each->finding();
+    return std::tuple(run::RunViolation{finding.violation}.is_server_failure(), each->severity,
+                      each->outcome, !finding.entry, each->runs);
+  });
+  return failures;
 }
 
 std::string name_ending(Endings endings, std::size_t index) {

@@ -10,7 +10,7 @@
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/check/explanation/need_text.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab {
 namespace {
@@ -151,6 +151,9 @@ std::vector<std::string> describe_origin(const Finding& finding,
   if (finding.source == Finding::Source::timed_run)
     return {"this is a timed run in which a fault could not occur, so it is not counted"};
   if (finding.source == Finding::Source::random_run) {
+    if (finding.server.empty())
+      return {
+          fmt::format("this also occurs in {} of other rows", format_count(finding.runs, "run"))};
     return {fmt::format("this occurs in {} of {} with random timing (--seed {})",
                         format_count(finding.runs, "run"), finding.server, *finding.seed)};
   }
@@ -172,7 +175,8 @@ std::vector<std::string> describe_origin(const Finding& finding,
 
 std::string describe_damage(const Ending& ending) {
   const Example* const counted = ending.runs > 0 ? ending.find_example(&Example::timed) : nullptr;
-  if (counted == nullptr) return describe_own_damage(ending.finding());
+  if (counted == nullptr)
+    return (ending.has_one_end ? "" : "for example, ") + describe_own_damage(ending.finding());
   const Finding& finding = counted->finding;
   if (ending.outcome == OutcomeKind::done) return {};
   if (finding.headline.empty())
@@ -191,13 +195,15 @@ std::string describe_ending(const Ending& ending, const scenario::Scenario& scen
   if (ending.outcome == OutcomeKind::done && ending.stopped_runs > 0)
     clauses.push_back(fmt::format("in {}, the procedure stops at a step that is no longer needed",
                                   format_count(ending.stopped_runs, "run")));
-  if (ending.has_documented_damage()) {
+  if (ending.has_documented_damage() && !ending.is_accepted) {
     const std::string_view reason = kPermissions.at(static_cast<std::size_t>(ending.excuse));
     clauses.push_back(
         fmt::format("Redis Cluster permits this{}{}", reason.empty() ? "" : ": ", reason));
-  } else if (!ending.is_failure && ending.outcome >= OutcomeKind::outage) {
+  } else if (!ending.is_failure && ending.outcome >= OutcomeKind::outage &&
+             ending.finding().source != Finding::Source::random_run) {
     clauses.emplace_back("the checked properties permit this");
-  } else if (ending.is_failure && !ending.finding().names_outcome) {
+  } else if (!ending.finding().names_outcome && !ending.violated.empty() &&
+             (ending.is_failure || ending.is_accepted)) {
     const auto name = [](const auto& each) {
       return fmt::format("{} ({})", each.first, severity_name(each.second));
     };

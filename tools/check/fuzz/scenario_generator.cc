@@ -282,13 +282,4 @@ scenario::Scenario make_scenario(const GeneratedScenario& generated) {
   return scenario;
 }
 
-std::string describe_procedure_kinds(const GeneratedScenario& generated) {
-  std::string text;
-  for (const GeneratedProcedure& procedure : generated.procedures) {
-    if (!text.empty()) text += procedure.waits_for_previous ? ", then " : " + ";
-    text += format_procedure_kind(procedure.kind);
-  }
-  return text;
-}
-
 }  // namespace slotlab::fuzz

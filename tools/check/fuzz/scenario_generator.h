@@ -48,7 +48,4 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
 // that the procedures end.
 scenario::Scenario make_scenario(const GeneratedScenario& generated);
 
-// Example: "migration + reshard, then fix", where "+" means concurrently.
-std::string describe_procedure_kinds(const GeneratedScenario& generated);
-
 }  // namespace slotlab::fuzz

@@ -5,7 +5,7 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/input_error.h"
 #include "tools/check/question/check.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab {
 namespace {

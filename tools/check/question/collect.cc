@@ -255,7 +255,7 @@ CheckResult collect_results(const Question& question, JobResults all,
   result.told.reset();
   if (has_timed_runs && result.searched)
     result.estimate = find_estimate(results, result.coverage.scope.needs_more_masters());
-  if (result.estimate) result.endings = list_endings(*result.estimate, result.names_outcome());
+  if (result.estimate) result.endings = result.estimate->endings;
   if (binaries) {
     for (const Example& each : binaries->server->examples) add_example(each, result.endings);
     result.coverage.server = binaries->server->name;

@@ -73,6 +73,8 @@ class Planner {
       return if_new(
           {.engine = Engine::exhaustive, .max_states = max_states(), .is_required = true});
     if (!target_.obstacle.empty()) return std::nullopt;
+    if (question_.search.sample)
+      return results_.empty() ? SearchJob{.engine = Engine::walks, .seed = 1} : lengthen_links();
     using Rule = std::optional<SearchJob> (Planner::*)() const;
     for (const Rule rule : {&Planner::lengthen_links, &Planner::search_levels, &Planner::prove,
                             &Planner::sample_further, &Planner::search_whole, &Planner::add_clients,

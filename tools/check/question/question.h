@@ -6,8 +6,8 @@
 #include <string>
 
 #include "tools/check/answer/decision.h"
+#include "tools/check/experiment/estimate.h"
 #include "tools/check/target/variation.h"
-#include "tools/check/timed/estimate.h"
 
 namespace slotlab {
 

@@ -245,6 +245,7 @@ class ClusterSummarizer {
     for (const JobResult* each : main_.results) {
       const SearchRecord& record = each->search;
       result.bounded->walks += record.walks;
+      result.bounded->unsettled_walks += record.unsettled_walks;
       result.coverage.add(record.coverage);
       total.omission = std::max(total.omission, record.counts.omission);
       // Once all states are explored, it is settled which bounds are hit.
@@ -297,6 +298,9 @@ class ClusterSummarizer {
         return withdraw_verdict(result, result.explanation + ", but " + gap);
     } else if (property.exhaustive_verdict) {
       result = *property.exhaustive_verdict;  // It is inconclusive, and has a reason of its own.
+    } else if (question_.search.sample) {
+      result.verdict = sim::Verdict::bounded;
+      result.explanation = "no violation in a sample";
     }
     return gap.empty() ? result : withdraw_verdict(result, gap);
   }
@@ -363,6 +367,8 @@ class ClusterSummarizer {
     } else if (has_come_true(*kept) && !result.completed_delays()) {
       property.verdict = sim::Verdict::bounded;
       property.explanation = "violated only in a run whose damage ends when the timers run";
+    } else if (question_.search.sample) {
+      property.verdict = sim::Verdict::bounded;
     } else if (result.completed_delays()) {  // Only a level looks beyond the first violation.
       property.verdict = sim::Verdict::bounded;
       property.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);

@@ -212,7 +212,6 @@ SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
   result.search = std::move(bounded.search);
   result.ends = std::move(bounded.ends);
   result.bounded = std::move(bounded.summary);
-  result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
   result.has_overflow = bounded.needs_longer_links;
   if (model.make_judge && result.has_overflow) {  // The run may have had any damage.

@@ -24,7 +24,6 @@ struct SearchFindings {
   std::optional<sim::BoundedSummary> bounded;  // Set if a bounded search has run.
   std::vector<sim::EndRun> ends;   // The runs with lasting damage; see CheckTarget::judges_ends.
   bool has_harmless_ends = false;  // An exhaustive search has shown that there is none.
-  sim::WalkStatistics walks;       // The random walks of that search.
   sim::SearchCoverage coverage;    // The faults and steps that some run has reached.
   std::string unreached_step;      // "no run completes step 2", or "" if all steps are reached.
 

@@ -228,6 +228,12 @@ class OrderSearch {
       options.max_total_work = std::max(work, kMinUsefulWork);
       options.seed = job_.seed + order;
     }
+    if (const std::optional<WalkSample>& sample = options_.sample) {
+      options.max_total_work = UINT64_MAX;
+      options.max_walks = sample->walks;
+      options.max_walk_events = static_cast<std::size_t>(sample->max_events);
+      options.settles_every_walk = true;
+    }
     return search(ordered,
                   BoundedSearch{options, searched, /*requires_coverage=*/false, !judges_ends()});
   }
@@ -277,6 +283,7 @@ class OrderSearch {
     const std::uint64_t work = found.bounded ? found.bounded->work : found.search.transitions;
     record_.work += work * weight_ / 100;
     if (found.bounded) record_.walks += found.bounded->walks;
+    if (found.bounded) record_.unsettled_walks += found.bounded->unsettled_walks;
     record_.coverage.add(found.coverage);
     record_.ignored_input = found.ignored_input;
     record_.has_harmless_ends &= found.has_harmless_ends;

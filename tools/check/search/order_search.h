@@ -43,7 +43,7 @@ struct SearchRecord {
   bool needs_longer_links = false;
   // The totals of all orders, and why the job has stopped. Only a textbook model has `properties`.
   sim::ExploreResult counts = {};
-  std::uint64_t work = 0, walks = 0;
+  std::uint64_t work = 0, walks = 0, unsettled_walks = 0;
   InitialOrders orders = {};
   bool has_omitted_orders = false;  // see SearchJob::max_work_for_orders
 

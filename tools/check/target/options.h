@@ -27,6 +27,11 @@ constexpr const char* search_kind_name(SearchKind kind) {
 // The bound that a check tries unless the user gives one.
 inline constexpr std::uint32_t kUsualDelays = 1;
 
+struct WalkSample {
+  std::uint64_t walks = 64;
+  std::uint64_t max_events = 200;  // that are random, in each; at least 1
+};
+
 struct SearchOptions {
   unsigned threads = 1;                    // 1 to 64.
   std::optional<SearchKind> kind;          // Default: exact, or full for a textbook model.
@@ -38,6 +43,7 @@ struct SearchOptions {
   // The mildest violation that is a failure. By default, that is a permanent one for the default
   // properties, and any for those that the scenario names.
   std::optional<sim::Severity> fail_on;
+  std::optional<WalkSample> sample;  // If set, the search is only this.
   bool adds_clients = true;  // Whether the default properties also try single client commands.
   std::uint64_t work = kCheckWork;  // The budget from which those of the jobs derive.
 };

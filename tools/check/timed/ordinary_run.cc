@@ -31,35 +31,18 @@ using run::RunOutcome;
 // A run starts at a random point of this period, in which each node pings all others.
 constexpr sim::Duration kHeartbeatRound = sim::seconds(6);
 
-// A rule in one of its windows. Its `offset` is the time for which that is open.
-using OpenWindow = PlannedFault;
-
-// A window closes with the reply that completes its last step.
-sim::Duration measure_window(const OpenWindow& open, const RunOutcome& without_faults,
-                             sim::Duration end) {
-  if (open.rule.kind == sim::FaultKind::abort && open.rule.actors.size() == 1) {
-    // It cannot stop an operator that has ended while another goes on.
-    const auto& ends = without_faults.last_steps;
-    const sim::Duration* const own = find_or_null(ends, open.rule.actors.front().value);
-    if (own && *own < std::ranges::max(std::views::values(ends))) end = std::min(end, *own);
+// A fault of the operators cannot occur once they have ended.
+sim::PhaseTimes find_phase_times(const scenario::FaultSpec& rule, const RunOutcome& known,
+                                 sim::Duration end) {
+  static constexpr std::array kOnlyPhase = {sim::Duration()};
+  const auto is_operator = [&](const auto& name) { return known.last_steps.contains(name.value); };
+  if (scenario::fault_syntax(rule.kind).targets_operators() && !rule.actors.empty() &&
+      std::ranges::all_of(rule.actors, is_operator)) {
+    const auto get_end = [&](const auto& name) { return known.last_steps.at(name.value); };
+    end = std::min(end, std::ranges::max(std::views::transform(rule.actors, get_end)));
   }
-  if (!open.rule.window) return end;
-  const auto& times = without_faults.step_times.at(open.rule.window->operator_name);
-  if (open.window.first >= times.size() || open.window.first > open.window.last) return {};
-  if (open.window.last + 1 < times.size()) end = times[open.window.last + 1];
-  return {end.us - std::min(end, times[open.window.first]).us};
-}
-
-// Returns the windows of each fault, which has one for each slot that moves in turn.
-std::vector<std::vector<OpenWindow>> list_windows(const TimedScenario& timed) {
-  std::vector<std::vector<OpenWindow>> faults;
-  for (const scenario::FaultSpec& rule : run::list_fault_rules(timed.scenario())) {
-    faults.emplace_back();
-    for (const sim::Window& window :
-         rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>(1))
-      faults.back().push_back({rule, window});
-  }
-  return faults;
+  if (!rule.window) return {kOnlyPhase, end};
+  return {known.step_times.at(rule.window->operator_name), end};
 }
 
 std::string describe_planned_fault(const scenario::Scenario& scenario, PlannedFault fault,
@@ -81,39 +64,24 @@ std::string describe_planned_fault(const scenario::Scenario& scenario, PlannedFa
 // Selects the instants of those `faults` whose windows open in `known`, a run without them, and
 // removes them from that list. Records their windows in `run`.
 std::vector<PlannedFault> plan_faults(const TimedScenario& timed, const RunOutcome& known,
-                                      std::vector<std::vector<OpenWindow>>& faults,
-                                      sim::Random& random, OrdinaryRun& run) {
+                                      std::vector<scenario::FaultSpec>& faults, sim::Random& random,
+                                      OrdinaryRun& run) {
   const scenario::TimeRange tail = timed.scenario().timing.get(scenario::Delay::after_last_step);
   const sim::Duration end = known.duration + run::sample_uniformly(random, tail);
   std::vector<PlannedFault> plan;
-  for (std::vector<OpenWindow>& windows : std::exchange(faults, {})) {
-    sim::Duration total;
-    for (OpenWindow& open : windows) {
-      open.offset = measure_window(open, known, end);
-      total = total + open.offset;
-    }
+  for (const scenario::FaultSpec& rule : std::exchange(faults, {})) {
+    const std::vector<sim::Window> windows =
+        rule.window ? timed.resolve(*rule.window) : std::vector<sim::Window>(1);
+    const sim::PhaseTimes times = find_phase_times(rule, known, end);
+    const sim::Duration total = measure_windows(windows, times);
     run.window = std::max(run.window, total);
-    if (total.us == 0) faults.push_back(windows);
-    for (auto n = random.between(1, windows[0].rule.max_count); n > 0 && total.us > 0; --n) {
-      std::uint64_t instant = random.below(total.us);
-      auto open = windows.begin();
-      for (; instant >= open->offset.us; ++open) instant -= open->offset.us;
-      plan.push_back({open->rule, open->window, {instant}});
+    if (total.us == 0) faults.push_back(rule);
+    for (auto n = random.between(1, rule.max_count); n > 0 && total.us > 0; --n) {
+      const sim::FaultInstant instant = sample_instant(windows, times, random);
+      plan.push_back({rule, instant.window, instant.offset});
     }
   }
   return plan;
-}
-
-// Another run is a little faster or slower, so its last steps would get too few or too many faults.
-// The offsets therefore count from the step in which the first fault is due.
-void anchor_faults(const std::vector<sim::Duration>& times, std::vector<PlannedFault>& faults) {
-  if (faults.empty()) return;
-  const sim::Duration first = std::ranges::min_element(faults, {}, &PlannedFault::offset)->offset;
-  const auto step = std::ranges::upper_bound(times, first) - 1;
-  for (PlannedFault& fault : faults) {
-    fault.window.first = static_cast<std::uint32_t>(step - times.begin());
-    fault.offset.us -= step->us;
-  }
 }
 
 // Only the operators and clients are needed. Unless there are clients, one key names its slot.
@@ -233,12 +201,12 @@ SlotState find_slot_state(const cluster::Evidence& end, protocol::Slot slot) {
 // so that its last slot begins to move within that time. The clients start within it too.
 std::map<std::string, sim::Duration> plan_starts(const TimedScenario& timed, const SeedSetup& setup,
                                                  const Pilot& pilot) {
-  if (pilot.lengths.empty()) return {};
+  if (pilot.empty()) return {};
   const auto [longest, total] =
-      *std::ranges::max_element(pilot.lengths, {}, [](const auto& each) { return each.second; });
+      *std::ranges::max_element(pilot, {}, [](const auto& each) { return each.second; });
   sim::Random random = sim::Random(setup.request.seed).stream("starts");
   std::map<std::string, sim::Duration> starts;
-  for (const auto& [name, length] : pilot.lengths) {
+  for (const auto& [name, length] : pilot) {
     const std::uint64_t last_slot_us = length.us - length.us / timed.count_slots_in_a_row(name);
     if (name != longest) starts[name] = {random.between(0, total.us - last_slot_us)};
   }
@@ -327,43 +295,44 @@ std::uint64_t fit_faults_to_windows(SeedSetup& setup, sim::Random& random) {
     StartedRun run(setup);
     run.execution.finish_work();
     work += run.measure_work();
-    const RunOutcome times = run.execution.summarize();
+    const RunOutcome known = run.execution.summarize();
     has_moved = false;
     for (PlannedFault& fault : faults) {
-      const sim::Duration length = measure_window(fault, times, /*end=*/{UINT64_MAX});
+      const std::span window(&fault.window, 1);
+      const sim::PhaseTimes times = find_phase_times(fault.rule, known, /*end=*/{UINT64_MAX});
+      const sim::Duration length = measure_windows(window, times);
       if (!can_close(fault) || length.us == 0 || fault.offset < length) continue;
-      fault.offset = {random.below(length.us)};
+      fault.offset = sample_instant(window, times, random).offset;
       has_moved = true;
     }
   }
   return work;
 }
 
+// Returns its times, and adds to `run` where the procedure stops anyway.
+RunOutcome run_without_faults(SeedSetup& setup, OrdinaryRun& run) {
+  StartedRun first(setup);
+  first.execution.finish_work();
+  const RunOutcome times = first.measure_times();
+  setup.poll_without_faults = first.find_endless_poll();
+  if (is_one_procedure(setup.scenario)) run.stop_without_faults = find_first_stop(first).text();
+  if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
+      is_done(first.execution.judge(first.execution.observe_end())))
+    run.stop_without_faults.clear();
+  run.work = first.measure_work();
+  return times;
+}
+
 // Adds the instants of the starts and the faults to `setup`. Returns what is then known of the run.
 OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& setup) {
-  const std::uint64_t seed = setup.request.seed;
   const std::vector<scenario::OperatorSpec>& operators = setup.scenario.operators;
   run::OrdinaryTiming& timing = *setup.request.ordinary;
   timing.starts = plan_starts(timed, setup, pilot);
-  OrdinaryRun run{.seed = seed};
-  if (run::list_fault_rules(setup.scenario).empty()) return run;
-  std::optional<RunOutcome> own_run;
-  if (pilot.shared_runs.empty()) {
-    StartedRun first(setup);
-    first.execution.finish_work();
-    own_run = first.measure_times();
-    setup.poll_without_faults = first.find_endless_poll();
-    if (is_one_procedure(setup.scenario)) run.stop_without_faults = find_first_stop(first).text();
-    if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
-        is_done(first.execution.judge(first.execution.observe_end())))
-      run.stop_without_faults.clear();
-    run.work = first.measure_work();
-  }
-  const RunOutcome& without_faults =
-      own_run ? *own_run
-              : pilot.shared_runs[static_cast<std::size_t>(seed % pilot.shared_runs.size())];
-  sim::Random random = sim::Random(seed).stream("instants");
-  std::vector<std::vector<OpenWindow>> unplanned = list_windows(timed);
+  OrdinaryRun run{.seed = setup.request.seed};
+  std::vector<scenario::FaultSpec> unplanned = run::list_fault_rules(setup.scenario);
+  if (unplanned.empty()) return run;
+  const RunOutcome without_faults = run_without_faults(setup, run);
+  sim::Random random = sim::Random(run.seed).stream("instants");
   std::vector<PlannedFault> added = plan_faults(timed, without_faults, unplanned, random, run);
   timing.faults = added;
   // The steps after a wait for one fault can open the window of another.
@@ -379,9 +348,7 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
   run.lacks_fault = !unplanned.empty();
   run.work += fit_faults_to_windows(setup, random);
   if (operators.empty()) return run;
-  const std::vector<sim::Duration>& times = without_faults.step_times.at(operators[0].name.value);
-  run.step_lengths = timed.sum_step_lengths(times);
-  if (!own_run) anchor_faults(times, timing.faults);
+  run.step_lengths = timed.sum_step_lengths(without_faults.step_times.at(operators[0].name.value));
   return run;
 }
 
@@ -488,59 +455,6 @@ std::unique_ptr<cluster::SimulatedCluster> start_model_nodes(scenario::Scenario 
   return std::make_unique<cluster::SimulatedCluster>(std::move(scenario), options);
 }
 
-// Returns the time that each of the independent operators takes alone.
-std::map<std::string, sim::Duration> measure_lengths(const TimedScenario& timed,
-                                                     const Backend& backend) {
-  const std::vector<std::string> names = list_independent_operators(timed.scenario());
-  SeedSetup setup(timed, backend, /*seed=*/0);
-  std::map<std::string, sim::Duration> lengths;
-  for (const std::string& name : names) {
-    auto& starts = setup.request.ordinary->starts;
-    for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
-    starts.erase(name);
-    StartedRun alone(setup);
-    alone.execution.finish_work();
-    lengths[name] = alone.execution.summarize().last_steps.at(name);
-  }
-  return lengths;
-}
-
-// Whether no step of the only operator takes more than an eighth of the whole. A longer one may be
-// due to a timeout or a large key, which another run has elsewhere or not at all.
-bool has_short_steps(const RunOutcome& run) {
-  const std::vector<sim::Duration>& times = run.step_times.begin()->second;
-  const auto is_long = [&](auto& step, auto& next) {
-    return next.us - step.us > run.duration.us / 8;
-  };
-  return std::ranges::adjacent_find(times, is_long) == times.end();
-}
-
-// Returns no runs if they have few, long or different steps, or if one stops. Each seed then needs
-// a run of its own.
-std::vector<RunOutcome> make_shared_runs(const TimedScenario& timed, const Backend& backend) {
-  constexpr std::uint64_t kMinSteps = 5, kMaxSharedRuns = 8, kMaxTotalSteps = 2000;
-  const scenario::Scenario& scenario = timed.scenario();
-  const std::vector<scenario::FaultSpec> faults = run::list_fault_rules(scenario);
-  const std::uint64_t steps = timed.size().slots_in_a_row + timed.size().keys / 10;
-  if (steps < kMinSteps || scenario.operators.size() != 1 || faults.empty() ||
-      std::ranges::any_of(faults, [](auto& fault) { return fault.window.has_value(); }))
-    return {};
-  std::vector<RunOutcome> runs;
-  do {
-    const SeedSetup setup(timed, backend, /*seed=*/runs.size());
-    StartedRun run(setup);
-    run.execution.finish_work();
-    const auto polls = [](const oper::PlanStep& step) { return step.until.has_value(); };
-    if (!find_first_stop(run).empty() || std::ranges::any_of(run.get_operator(0).plan(), polls))
-      return {};
-    runs.push_back(run.execution.summarize());
-    const auto count_steps = [](auto& each) { return each.step_times.begin()->second.size(); };
-    if (!has_short_steps(runs.back()) || count_steps(runs.back()) != count_steps(runs.front()))
-      return {};
-  } while (runs.size() < std::min(kMaxSharedRuns, kMaxTotalSteps / steps));
-  return runs;
-}
-
 // Adds the chain of reasons, and the story. `history` has all reasons of the run.
 RecordedRun explain_timed_run(const TimedScenario& timed, RecordedRun run,
                               const cause::ReasonLog& history) {
@@ -633,16 +547,22 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, RunOutc
 }
 
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend) {
-  Pilot pilot;
+  if (is_one_procedure(timed.scenario()) && timed.scenario().clients.sessions.empty()) return {};
+  const std::vector<std::string> names = list_independent_operators(timed.scenario());
+  Pilot lengths;
   const auto measure = [&] {
-    if (is_one_procedure(timed.scenario()) && timed.scenario().clients.sessions.empty()) {
-      pilot.shared_runs = make_shared_runs(timed, backend);
-    } else {
-      pilot.lengths = measure_lengths(timed, backend);
+    SeedSetup setup(timed, backend, /*seed=*/0);
+    auto& starts = setup.request.ordinary->starts;
+    for (const std::string& name : names) {
+      for (const std::string& other : names) starts[other] = scenario::kMaxScriptDuration;
+      starts.erase(name);
+      StartedRun alone(setup);
+      alone.execution.finish_work();
+      lengths[name] = alone.execution.summarize().last_steps.at(name);
     }
   };
   backend.server.empty() ? measure() : sim::run_pinned(measure);
-  return pilot;
+  return lengths;
 }
 
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,

@@ -1,6 +1,4 @@
 // One run under ordinary conditions, with each fault at a uniformly random instant of its window.
-// The length of a window is known only afterwards, so a short run is first made without faults.
-// The seed then repeats it up to the first fault. Long runs take their windows from the Pilot.
 #pragma once
 
 #include <functional>
@@ -103,11 +101,7 @@ bool is_failed_run(const OrdinaryRun& run, const scenario::Scenario& scenario,
 Finding make_timed_finding(const OrdinaryRun& run);  // without its causes
 
 // What the runs of a scenario need to know in advance. It does not depend on their seeds.
-struct Pilot {
-  std::map<std::string, sim::Duration> lengths = {};  // of the independent operators, each alone
-  // Runs without faults, if they have enough steps to stand for that of any seed.
-  std::vector<run::RunOutcome> shared_runs = {};
-};
+using Pilot = std::map<std::string, sim::Duration>;  // the time of each independent operator, alone
 Pilot make_pilot(const TimedScenario& timed, const Backend& backend);
 
 // Returns `run` with the outcome of `judged`, and the worst violation that the scenario asks about.

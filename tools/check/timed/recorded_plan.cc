@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::timed {
 namespace {

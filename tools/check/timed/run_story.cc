@@ -6,7 +6,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/text.h"
 #include "tools/check/explanation/story.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::timed {
 namespace {

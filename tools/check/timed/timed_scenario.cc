@@ -5,7 +5,7 @@
 #include "models/scenario/ranges.h"
 #include "tools/check/target/initial_orders.h"
 #include "tools/check/timed/shard_census.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::timed {

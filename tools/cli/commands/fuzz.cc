@@ -1,33 +1,24 @@
 // `slotlab fuzz`: generates scenarios and runs them at random, on the model or on server binaries.
-// It ranks the kinds of failure. Those of a single scenario are reported as by `slotlab check`.
 #include "tools/check/fuzz/fuzz.h"
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <set>
 
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/base/ranges.h"
-#include "tools/check/counterexample/event_clause.h"
-#include "tools/check/counterexample/trace_replay.h"
-#include "tools/check/counterexample/violation.h"
-#include "tools/check/question/decision_text.h"
-#include "tools/cli/commands/report/server_fuzz_report.h"
+#include "sim/base/text.h"
+#include "tools/cli/commands/report/campaign_report.h"
+#include "tools/cli/commands/report/sample_report.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/answer_text.h"
-#include "tools/cli/report/layout.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/verdicts.h"
-#include "tools/cluster/cause/chain.h"
 #include "tools/servers/campaign/scenario_experiment.h"
 #include "tools/servers/campaign/script_generator.h"
 
@@ -79,19 +70,6 @@ void create_output_directory(const std::string& directory) {
   require_writable("--out", find_unused_stem(directory) + ".yaml", kScenarioFile);
 }
 
-fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options, const AnalysisContext& context) {
-  fuzz::FuzzRequest run{.threads = options.threads, .budget = options.budget};
-  run.seed = options.seed.value_or(run.seed);
-  run.runs = options.runs.value_or(run.runs);
-  run.max_events = options.events.value_or(run.max_events);
-  run.fail_on = options.fail_on.value_or(run.fail_on);
-  run.needs_all_runs = options.count || options.runs;
-  const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
-  require_dialect(dialect);
-  return fuzz::fuzz_generated_scenarios(dialect, options.count.value_or(kGeneratedScenarios), run,
-                                        context);
-}
-
 std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
   std::string text = fmt::format("slotlab fuzz --seed {} --count 1", seed);
   if (options.runs) text += fmt::format(" --runs {}", *options.runs);
@@ -101,161 +79,71 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
   return text;
 }
 
-// Writes the scenario, the trace and any logs. Returns their path without an extension.
-std::string save_finding(const std::string& directory, const std::string& scenario,
-                         std::optional<sim::Trace> trace,
-                         const std::map<std::string, std::string>& logs = {}) {
-  const std::string stem = find_unused_stem(directory);
-  write_file("--out", stem + ".yaml", kScenarioFile, scenario);
-  if (!trace) return stem;
-  trace->scenario_path = stem + ".yaml";
-  save_run(stem + ".trace", *trace, logs);
+// If --out is given, writes the scenario, the trace and any logs. Returns their path without an
+// extension, or "".
+std::string save_finding(const FuzzOptions& options, SavedRun saved) {
+  if (!options.out || saved.scenario.empty()) return {};
+  const std::string stem = find_unused_stem(*options.out);
+  write_file("--out", stem + ".yaml", kScenarioFile, saved.scenario);
+  if (!saved.trace) return stem;
+  saved.trace->scenario_path = stem + ".yaml";
+  save_run(stem + ".trace", *saved.trace, saved.logs);
   return stem;
 }
 
-struct FoundFailure {
-  properties::Violation violation;
-  OutcomeKind outcome;
-  std::string headline;
-  std::string condition;          // " (no fault)" or ""
-  std::uint64_t seed = 0;         // of its example
-  std::set<std::uint64_t> seeds;  // of the scenarios that have it, as far as they are known
-  std::size_t other_scenarios = 0;
-};
-
-// `extent` is like "generated scenarios on Redis 8".
-std::string summarize_failures(const std::vector<FoundFailure>& failures,
-                               const CommandReport& report, const std::string& extent,
-                               const std::function<std::string(std::uint64_t)>& make_command) {
-  std::map<std::tuple<sim::Severity, OutcomeKind, std::string>, FoundFailure, std::greater<>>
-      groups;
-  for (const FoundFailure& each : failures) {
-    const std::string name = fmt::format("{}: {}{}", outcome_name(each.outcome),
-                                         each.violation.detected_by(), each.condition);
-    const auto [entry, is_new] =
-        groups.try_emplace({each.violation.severity, each.outcome, name}, each);
-    entry->second.seeds.insert(each.seeds.begin(), each.seeds.end());
-    if (!is_new) entry->second.other_scenarios += each.other_scenarios;
-  }
-  const auto kinds = map_to_vector(groups, [](const auto& each) {
-    const auto& [key, group] = each;
-    return FailureKind{std::get<2>(key), group.seeds.size() + group.other_scenarios,
-                       fmt::format("--seed {}", group.seed)};
-  });
-  const FoundFailure& worst = groups.begin()->second;
-  const std::string headline =
-      fmt::format("At worst, {}: {}.", outcome_name(worst.outcome), worst.headline);
-  return format_sample_banner(report.status, {}, {headline, "Found in " + extent + "."}) +
-         format_failure_kinds(kinds, "scenarios") + "\nDetails    " +
-         make_command(groups.begin()->second.seed) + "\n";
-}
-
-// Saves the finding if --out is given, adds it to `report`, and returns its text.
-std::string report_fuzz_finding(const FuzzOptions& options, const fuzz::ViolationGroup& finding,
-                                CommandReport& report) {
-  const CheckResult& check = finding.result;
-  const Example& example = *check.told_example();
-  const Finding& run = example.finding;
-  std::string command = format_fuzz_command(options, finding.seed);
-  if (options.out) {
-    const std::string stem =
-        save_finding(*options.out, finding.scenario, *make_example_trace(check, example));
-    command = "slotlab check " + quote_path(stem + ".yaml");
-  }
-  Json& json = report.findings.emplace_back(finding_to_json(run, command));
-  json.update(verdict_to_json(check, example.searched->result));
-  json.update({{"seed", finding.seed}, {"scenario", finding.scenario}});
-  for (const auto& [seed, operations] : finding.occurrences)
-    json["found_in"].push_back({{"seed", seed}, {"operations", operations}});
-  return format_failed_run(check.target(), run) +
-         format_answer_line("Prevent", cause::describe_workaround(run.entry)) +
-         format_answer_line("Setting", check.target().title) + "Repeat     " + command + "\n";
-}
-
-std::string summarize_search_without_findings(const fuzz::FuzzResult& result) {
-  if (!result.coverage_gap.empty()) return result.coverage_gap;
-  std::string text = "no violation";
-  if (!result.tolerated.empty()) {  // These violations are milder than --fail-on.
-    const auto worst = std::ranges::max(result.tolerated, {}, &properties::Violation::severity);
-    text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
-  }
-  text += " in " + format_count(result.statistics.runs, "run");
-  return text + format_early_stop(result.stopped_by);
-}
-
-std::string format_search_extent(const fuzz::FuzzResult& result) {
-  std::string text;
-  std::set<std::string> milder;
-  for (const properties::Violation& each : result.tolerated)
-    milder.insert(severity_name(each.severity));
-  if (!milder.empty())
-    text = format_answer_line(
-        "Also", fmt::format("{} violations; see --fail-on", fmt::join(milder, " and ")));
-  const fuzz::RunStatistics& counts = result.statistics;
-  std::string checked = format_count(counts.runs, "random run");
-  if (counts.scenarios > 0)
-    checked += " of " + format_count(counts.scenarios, "generated scenario");
-  checked += ", " + format_count(counts.events, "event") + format_early_stop(result.stopped_by);
-  if (counts.unsettled_runs > 0) {
-    checked += fmt::format("; liveness was not checked in {}, because no state repeated",
-                           format_count(counts.unsettled_runs, "run"));
-  }
-  text += format_answer_line("Searched", checked);
-  if (!result.findings.empty()) text += format_answer_line("Unchecked", result.coverage_gap);
-  return text + format_answer_line("More", "--json has every failure and the assumptions.");
-}
-
-Json fuzz_result_to_json(const fuzz::FuzzResult& result) {
-  const fuzz::RunStatistics& counts = result.statistics;
-  return {{"title", result.title},
-          {"dialect", result.dialect},
-          {"stopped_by", result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json()},
-          {"statistics",
-           {{"scenarios", counts.scenarios},
-            {"runs", counts.runs},
-            {"unsettled_runs", counts.unsettled_runs},
-            {"events", counts.events}}},
-          {"tolerated", map_to_vector(result.tolerated, tolerated_to_json)}};
+FindingCommands save_model_finding(const FuzzOptions& options, const Example& example) {
+  const std::string stem = save_finding(options, example.saved);
+  return {stem.empty() ? format_fuzz_command(options, example.finding.seed.value())
+                       : "slotlab check " + quote_path(stem + ".yaml")};
 }
 
 CommandReport run_model_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
-  const fuzz::FuzzResult result = compute_fuzz_result(options, context);
-  CommandReport report{.format = "slotlab-fuzz/6",
-                       .status = result.status,
-                       .assumptions = result.assumptions,
-                       .details = fuzz_result_to_json(result)};
-  if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
-  std::vector<FoundFailure> failures;
-  std::vector<std::string> checks, texts;  // The checks are the JUnit cases.
-  for (const fuzz::ViolationGroup& finding : result.findings) {
-    report.text += texts.emplace_back(report_fuzz_finding(options, finding, report)) + "\n";
-    const Finding& example = *finding.result.told_finding();
-    append_if_absent(checks, example.violation.property);
-    const bool has_fault = example.faults > 0;
-    const auto seeds = std::views::keys(finding.occurrences);
-    failures.push_back({example.violation,
-                        std::max(example.kind(), OutcomeKind::unfinished),
-                        example.headline,
-                        has_fault ? "" : " (no fault)",
-                        finding.seed,
-                        {seeds.begin(), seeds.end()}});
-  }
-  if (!failures.empty() && options.count != 1) {
-    report.text = summarize_failures(failures, report,
-                                     "generated scenarios on " + format_dialect(result.dialect),
-                                     std::bind_front(format_fuzz_command, options));
-  }
-  const std::string summary = summarize_search_without_findings(result);
-  const std::string scope = format_search_extent(result);
-  if (result.findings.empty()) {
-    checks.push_back(result.title);
-    report.text =
-        format_sample_banner(result.status, find_documented_damage(result.tolerated), {summary});
-    report.text += "\n" + format_answer_line("Setting", result.title);
-  }
-  report.text += scope;
-  add_check_cases(report, checks, texts,
-                  {.dialect = result.dialect, .summary = summary, .note = scope});
+  const std::string title = "Random combinations of cluster operations";
+  const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
+  require_dialect(dialect);
+  SearchOptions search;
+  search.budget = options.budget;
+  search.fail_on = options.fail_on.value_or(sim::Severity::permanent);
+  search.sample = {options.runs.value_or(WalkSample().walks),
+                   options.events.value_or(WalkSample().max_events)};
+  const SeedPlan seeds{.first = options.seed.value_or(1),
+                       .count = options.count.value_or(kGeneratedScenarios),
+                       .noun = "scenario",
+                       .workers = {options.threads, context.communicator},
+                       .budget = options.budget};
+  const fuzz::FuzzResult result = fuzz::check_generated_scenarios(dialect, seeds, search, context);
+  const bool is_cut_short = result.stopped_by && (result.stopped_by != sim::StopCause::time ||
+                                                  options.count || options.runs);
+  CommandReport report{
+      .format = "slotlab-fuzz/7",
+      .status = result.decide_status(is_cut_short || result.walks == 0 || !result.gap.empty()),
+      .assumptions = result.assumptions,
+      .details = {
+          {"title", title},
+          {"dialect", dialect},
+          {"stopped_by", result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json()},
+          {"statistics",
+           {{"scenarios", result.runs},
+            {"runs", result.walks},
+            {"unsettled_runs", result.unsettled_walks}}}}};
+  if (!result.gap.empty()) report.unchecked = {result.gap};
+  const std::vector<std::string> doubts = report.unchecked;
+  if (result.unsettled_walks > 0)
+    report.unchecked.push_back(fmt::format("liveness in {}, because no state repeats",
+                                           format_count(result.unsettled_walks, "run")));
+  add_sample_report(
+      result,
+      {.noun = seeds.noun,
+       .server = format_dialect(dialect),
+       .extent = fmt::format("{} of {}{}", format_count(result.walks, "random run"),
+                             format_count(result.runs, "generated scenario"),
+                             format_early_stop(result.stopped_by)),
+       .doubts = doubts,
+       .checks = has_failure(result.endings) ? std::vector<std::string>() : std::vector{title},
+       .lines = format_answer_line("Unchecked", join(report.unchecked, "; ")) +
+                format_answer_line("More", "--json has every failure and the assumptions."),
+       .make_commands = std::bind_front(save_model_finding, std::cref(options))},
+      report);
   return report;
 }
 
@@ -266,11 +154,11 @@ std::string format_run_command(const FuzzOptions& options, const std::string& wo
 }
 
 // Saves the finding if --out is given, and returns the commands that repeat and show its run.
-FindingCommands save_server_finding(const FuzzOptions& options, const run::ShrunkFailure& finding) {
-  if (!options.out) return {format_run_command(options, "fuzz", finding.occurrences.seed)};
-  const std::string stem =
-      save_finding(*options.out, finding.trace.scenario_text, finding.trace, finding.logs);
-  return {format_run_command(options, "check " + quote_path(stem + ".yaml"), *finding.trace.seed),
+FindingCommands save_server_finding(const FuzzOptions& options, const Example& example) {
+  const std::string stem = save_finding(options, example.saved);
+  if (stem.empty()) return {format_run_command(options, "fuzz", example.finding.seed.value())};
+  return {format_run_command(options, "check " + quote_path(stem + ".yaml"),
+                             *example.saved.trace->seed),
           "slotlab show " + quote_path(stem + ".trace")};
 }
 
@@ -290,10 +178,7 @@ CommandReport run_compared_fuzz(const FuzzOptions& options, const AnalysisContex
   const run::DamageOptions builds = load_compared_servers(options.servers, *options.against);
   const run::DamageComparison result =
       compare_campaign(make_campaign(options, builds.new_binaries), builds.old_binaries, context);
-  for (const run::DamageFinding& each : result.worse) {
-    if (options.out && !each.example.scenario.empty())
-      save_finding(*options.out, each.example.scenario, each.example.trace, each.example.logs);
-  }
+  for (const run::DamageFinding& each : result.worse) save_finding(options, each.example.saved);
   return make_damage_report(
       result, describe_compared_servers(options.servers, *options.against, options.fail_on));
 }
@@ -301,20 +186,8 @@ CommandReport run_compared_fuzz(const FuzzOptions& options, const AnalysisContex
 CommandReport run_server_fuzz(const FuzzOptions& options, const AnalysisContext& context) {
   if (options.against) return run_compared_fuzz(options, context);
   const run::CampaignOptions campaign = make_campaign(options, load_servers(options.servers));
-  const run::CampaignResult result = run::fuzz_servers(campaign, context);
-  CommandReport report = make_campaign_report(
-      result, map_to_vector(result.findings, std::bind_front(save_server_finding, options)));
-  if (result.findings.size() < 2 || campaign.runs == 1) return report;
-  const auto failures = map_to_vector(result.findings, [](const run::ShrunkFailure& each) {
-    return FoundFailure{
-        each.violation,        each.violation.outcome(), format_violation(each.violation), "",
-        each.occurrences.seed, {each.occurrences.seed},  each.occurrences.runs - 1};
-  });
-  report.text = summarize_failures(failures, report, describe_campaign(result),
-                                   std::bind_front(format_run_command, options, "fuzz"));
-  if (!report.unchecked.empty())
-    report.text += wrap_list("Unchecked  ", report.unchecked, /*limit=*/3);
-  return report;
+  return make_campaign_report(run::fuzz_servers(campaign, context),
+                              std::bind_front(save_server_finding, std::cref(options)));
 }
 
 ExitStatus run_fuzz(const FuzzOptions& options) {
@@ -325,8 +198,8 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   const auto run = options.servers.empty() ? run_model_fuzz : run_server_fuzz;
   CommandReport report = run(options, progress.make_context());
   progress.clear();
-  // A limit can end the shrinking of a run of --against before it has a scenario.
-  const auto has_scenario = [](const Json& each) { return !each.at("reproduce").is_null(); };
+  // A limit can end the shrinking of a run before it has a scenario.
+  const auto has_scenario = [](const Json& each) { return !each.at("scenario").is_null(); };
   if (options.out && std::ranges::any_of(report.findings, has_scenario))
     report.text +=
         format_answer_line("Saved", "in " + *options.out + ", as scenarios for slotlab check");

@@ -130,8 +130,8 @@ CommandReport compare_case(const Question& question, const ServerCheckOptions& o
                    .note = strip_colours(report.text),
                    .statistics = format_count(result.count_runs(), "run") + " of each build"}};
   if (result.worse.empty()) return report;
-  report.trace = result.worse.front().example.trace;
-  report.logs = result.worse.front().example.logs;
+  report.trace = result.worse.front().example.saved.trace;
+  report.logs = result.worse.front().example.saved.logs;
   return report;
 }
 

@@ -12,7 +12,7 @@
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cluster/cause/chain.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::cli {
 namespace {

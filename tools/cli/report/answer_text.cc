@@ -18,7 +18,7 @@
 #include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/question_text.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::cli {
 namespace {

@@ -35,7 +35,7 @@ std::vector<MergedEnding> merge_columns(std::span<const EndingColumn> columns) {
     }
   }
   std::ranges::stable_sort(rows, {}, [](const MergedEnding& each) {
-    return std::pair(each.ending.runs == 0, each.ending.outcome);
+    return std::tuple(each.ending.is_unknown, each.ending.runs == 0, each.ending.outcome);
   });
   return rows;
 }
@@ -45,6 +45,17 @@ std::string format_run_count(const EndingColumn& column, const Ending* ending) {
   if (ending && ending->runs == 0 && column.result && is_rare(*column.result, *ending))
     return "rare";
   return format_number(ending ? ending->runs : 0);
+}
+
+TableRow describe_row(const Ending& ending, const EndingColumn& column) {
+  static const scenario::Scenario kVarious;
+  std::string text =
+      describe_ending(ending, column.result ? column.result->target().whole() : kVarious);
+  if (column.select && (ending.finding().has_violation() || ending.is_unknown))
+    text += "\nExample: " + column.select(ending);
+  if (ending.is_unknown) return {"unknown", "unknown", text};
+  const char* const other = ending.is_accepted ? "accepted" : "no";
+  return {outcome_name(ending.outcome), ending.is_failure ? "yes" : other, text};
 }
 
 Json example_to_json(const Finding& finding) {
@@ -71,7 +82,7 @@ Json example_to_json(const Finding& finding) {
 std::vector<EndingColumn> list_ending_columns(const CheckResult& check) {
   const Alternative* const other = select_compared(check.alternatives);
   if (!other || other->estimate.is_stopped) return {{"Runs", check.endings, &check}};
-  std::vector<Ending> counted = list_endings(other->estimate, check.names_outcome());
+  std::vector<Ending> counted = other->estimate.endings;
   std::erase_if(counted, [](const Ending& each) { return each.runs == 0; });
   return {{"Yours", check.endings, &check}, {other->title, counted}};
 }
@@ -87,8 +98,7 @@ std::vector<EndingRow> tabulate_endings(std::span<const EndingColumn> columns) {
     for (std::size_t i = 0; has_counts && i < columns.size(); ++i)
       row.cells.push_back(
           fmt::format("{:>{}}", format_run_count(columns[i], parts[i]), columns[i].title.size()));
-    append_range(row.cells, TableRow{outcome_name(ending.outcome), ending.is_failure ? "yes" : "no",
-                                     describe_ending(ending, first.result->target().whole())});
+    append_range(row.cells, describe_row(ending, first));
     if (parts.front()) row.ending = static_cast<std::size_t>(parts.front() - first.endings.data());
   }
   if (rows.size() == 1) rows.clear();

@@ -1,6 +1,7 @@
 // The endings of a check as a table, a story and JSON. The terminal and the page show the same.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,7 +16,9 @@ namespace slotlab::cli {
 struct EndingColumn {
   std::string title;
   std::vector<Ending> endings;
-  const CheckResult* result = nullptr;  // that has them; null if they are only timed runs
+  const CheckResult* result = nullptr;  // that has them; null if they are only a sample
+  // Optional. Returns the options that select its example.
+  std::function<std::string(const Ending&)> select = {};
 };
 
 struct EndingRow {
@@ -26,7 +29,7 @@ struct EndingRow {
 // Returns the column of the check, and one for each alternative that it is compared with.
 std::vector<EndingColumn> list_ending_columns(const CheckResult& check);
 // Returns the titles and a row for each ending of any column, or nothing if there is no ending.
-// REQUIRES: the first column has a result, about a scenario.
+// REQUIRES: a result is about a scenario.
 std::vector<EndingRow> tabulate_endings(std::span<const EndingColumn> columns);
 std::string format_endings(std::span<const EndingColumn> columns);  // after a blank line
 

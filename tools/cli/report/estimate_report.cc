@@ -13,13 +13,13 @@
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "tools/check/counterexample/event_clause.h"
+#include "tools/check/experiment/estimate.h"
 #include "tools/check/explanation/need_text.h"
 #include "tools/check/question/verdict_text.h"
-#include "tools/check/timed/estimate.h"
 #include "tools/cli/report/advice_text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/layout.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::cli {
 namespace {

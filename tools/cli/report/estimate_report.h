@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "tools/check/experiment/estimate.h"
 #include "tools/check/question/check.h"
-#include "tools/check/timed/estimate.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {

@@ -13,7 +13,7 @@
 #include "tools/check/question/verdict_text.h"
 #include "tools/check/target/variation.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "tools/check/answer/claim.h"
-#include "tools/check/timed/estimate.h"
+#include "tools/check/experiment/estimate.h"
 
 namespace slotlab::cli {
 

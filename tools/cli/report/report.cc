@@ -68,19 +68,6 @@ std::string format_sample_banner(AnalysisStatus status,
   return format_banner(status == AnalysisStatus::failed ? red("FAIL") : word, join(clauses, "\n"));
 }
 
-std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases) {
-  constexpr std::size_t kMaxKinds = 12, kMaxAlignedWidth = 48;
-  std::vector<TableRow> rows = {{cases, "outcome and violated property", "example"}};
-  for (const auto& [damage, count, example] : kinds | std::views::take(kMaxKinds)) {
-    rows.push_back({fmt::format("{:>{}}", count, rows[0][0].size()), damage});
-    if (damage.size() > kMaxAlignedWidth) rows.push_back({"", ""});
-    rows.back().push_back(example);
-  }
-  if (kinds.size() > kMaxKinds)
-    rows.push_back({"", fmt::format("and {} more; see --json", kinds.size() - kMaxKinds)});
-  return kinds.empty() ? "" : "\n" + format_table(rows, /*indent=*/2);
-}
-
 void require_writable_logs(const std::string& trace, const std::vector<std::string>& names) {
   if (trace.empty() || sim::is_stream(trace)) return;
   for (const std::string& name : names)
@@ -118,22 +105,6 @@ std::string format_early_stop(std::optional<sim::StopCause> cause) {
   if (!cause) return "";
   if (cause == sim::StopCause::interrupt) return " (interrupted)";
   return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
-}
-
-void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
-                     const std::vector<std::string>& texts, const TestReportCase& common) {
-  for (const std::string& check : checks) {
-    TestReportCase& test_case = report.cases.emplace_back(common);
-    test_case.file = check;  // JUnit shows this as the name of the case.
-    if (report.status == AnalysisStatus::inconclusive) test_case.status = ExitStatus::inconclusive;
-    if (report.status != AnalysisStatus::failed) continue;
-    for (std::size_t i = 0; i < texts.size(); ++i) {
-      if (report.findings[i].at("property") != check) continue;
-      if (test_case.text.empty()) test_case.summary = report.findings[i].at("outcome");
-      test_case.status = ExitStatus::failure;
-      test_case.text += texts[i];
-    }
-  }
 }
 
 std::string join_causes(const Finding& finding) {

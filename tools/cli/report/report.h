@@ -68,16 +68,6 @@ std::string format_sample_banner(AnalysisStatus status,
                                  const std::optional<properties::Violation>& damage,
                                  std::vector<std::string> clauses, const std::string& wording = {});
 
-// A line of the summary of `fuzz` and `test`.
-struct FailureKind {
-  std::string damage;   // It is true of each of its cases.
-  std::size_t count;    // of these
-  std::string example;  // the arguments that select one of them
-};
-
-// Returns a table of at most 12 kinds, in their order. `cases` is the heading of the counts.
-std::string format_failure_kinds(const std::vector<FailureKind>& kinds, const char* cases);
-
 // Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
 // Returns the line that names them below the verdict, or "" if there are none.
 std::string add_unchecked_keys(CommandReport& report, const std::set<std::string>& phrases);
@@ -85,11 +75,6 @@ std::string add_unchecked_keys(CommandReport& report, const std::set<std::string
 std::string describe_unchecked_keys(const std::set<std::string>& phrases);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
-
-// Adds a JUnit case for each property in `checks`, which fails if a finding names the property.
-// Each case starts as a copy of `common`. `texts` has the report of each finding.
-void add_check_cases(CommandReport& report, const std::vector<std::string>& checks,
-                     const std::vector<std::string>& texts, const TestReportCase& common);
 
 // Like require_writable(), for the logs of these nodes. An empty `trace` means that none is saved.
 void require_writable_logs(const std::string& trace, const std::vector<std::string>& names);

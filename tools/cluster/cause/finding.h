@@ -79,7 +79,7 @@ struct OperatorStop {
 };
 
 struct Finding {
-  enum class Source : std::uint8_t { search, timed_run, random_run, program_run };
+  enum class Source : std::uint8_t { search, timed_run, random_run };
   // One sentence of the chain of reasons (see chain.h).
   struct Link {
     std::size_t event = 0;  // 0 is the initial state

@@ -188,6 +188,7 @@ class Judge {
     const bool is_lag = read.origin == FailedRead::Origin::traffic &&
                         (loss.excuse.kind == properties::Excuse::Kind::unreplicated_write ||
                          is_volatile(loss.excuse));
+    if (holder || is_lost) (holder ? result_.unreadable_keys : result_.lost_keys).push_back(key);
     if (holder) {
       (is_initial ? counts.unreadable : counts.unreadable_writes) += read.weight;
       if (!is_initial) outcome_.holder = get_name(*holder);

@@ -80,8 +80,9 @@ struct Judgement {
   properties::Outcome outcome = {};
   std::vector<Damage> damage = {};         // the worst first
   std::vector<KnownKey> lost_writes = {};  // the keys that lack their last acknowledged write
-  std::uint64_t unreplicated_writes = 0;   // of the traffic, which `outcome` does not count
-  bool has_unknown_key = false;            // No node serves it, and it is unknown if one stores it.
+  std::vector<KnownKey> lost_keys = {}, unreadable_keys = {};  // The first include those.
+  std::uint64_t unreplicated_writes = 0;  // of the traffic, which `outcome` does not count
+  bool has_unknown_key = false;           // No node serves it, and it is unknown if one stores it.
 };
 
 // The recorder must have observed the keys of `end.failed_reads` on all nodes, and their roles.

@@ -247,8 +247,6 @@ SimulatedCluster::SimulatedCluster(scenario::Scenario scenario, const ClusterOpt
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
   world_ = options.timing ? make_world_without_start(compiled.system->spec())
                           : std::make_unique<sim::World>(std::move(compiled.system));
-  std::vector<sim::PlannedEvent> plan;  // An event that is never due keeps the clock running.
-  if (options.timing) plan.push_back({sim::Instant{kNever.us}, sim::Fault{}});
   const auto send_time = std::bind_front(sample_send_time, std::cref(options_.timing),
                                          get_node(*world_, nodes().front()).settings().migrations);
   const auto work_time = std::bind_front(compute_work_time, std::cref(options_));
@@ -260,9 +258,8 @@ SimulatedCluster::SimulatedCluster(scenario::Scenario scenario, const ClusterOpt
                                  .send_time = send_time,
                                  .work_time = work_time,
                                  .random_phases = options.timing.has_value(),
-                                 .max_events = UINT64_MAX,
-                                 .auto_recover = false,
-                                 .plan = plan});
+                                 .advances_when_idle = options.timing.has_value(),
+                                 .max_events = UINT64_MAX});
   for (const sim::ActorId actor : nodes()) {
     models_.push_back(&get_node(*world_, actor));
     endpoints_.push_back(roles_->directory[models_.back()->me()]);

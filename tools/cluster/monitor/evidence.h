@@ -66,6 +66,7 @@ struct Evidence {
   std::vector<UnservedSlots> unserved_slots = {};  // These three are as in EndSnapshot.
   std::vector<properties::SlotKeys> keys = {};
   std::vector<FailedRead> failed_reads = {};
+  KnownKeys refused_keys = {};  // Only CLUSTERDOWN keeps a client from reading them.
   std::map<std::string, std::optional<protocol::Reply>> ttls = {};  // to PTTL; unset: unreadable
   std::set<Unchecked> unchecked = {};
 };

@@ -268,6 +268,7 @@ void Monitor::read_batch(const KnownKeys& batch, RoutingClient& reader, FinalRea
       end.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
     if (reply && values.accepts(batch[i], *reply)) {
       if (is_refused && is_initial) ++counts.refused;
+      if (is_refused) end.refused_keys.push_back(batch[i]);
     } else if (!reply && values.has_denied_access()) {
       end.unchecked.emplace(properties::kNoLostWrites, kDeniedAccess);
     } else {

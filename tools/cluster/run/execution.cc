@@ -83,7 +83,7 @@ void Execution::start() {
   for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
   faults_.on_step();
   actors_.update();
-  if (traffic_) traffic_->start();
+  if (traffic_) traffic_->start(context_.request.ordinary->traffic);
 }
 
 // Waits without a limit for the other work and the faults, which always end, but only for `limit`
@@ -160,11 +160,26 @@ cluster::Quiescence Execution::await_quiescence(const cluster::SlotRanges& inter
        .is_provisional = context_.request.is_provisional});
 }
 
+void Execution::start_operator(const oper::Operator& next) {
+  actors_.replace_operators(next);
+  step_times_.clear();
+  phases_.clear();
+  for (const scenario::OperatorSpec& op : context_.scenario.operators) record_phase(op.name.value);
+}
+
+void Execution::abort_operators() {
+  for (const scenario::OperatorSpec& op : context_.scenario.operators) {
+    sim::Actor& actor = *actors_.find_member(op.name.value).actor;
+    if (actor.can_abort()) actor.abort();
+  }
+  actors_.update();
+}
+
 std::size_t Execution::recover(const oper::Operator& recovery) {
   await_quiescence({});
   const std::size_t start = context_.events().size();
   is_recovering_ = true;
-  actors_.replace_operators(recovery);
+  start_operator(recovery);
   finish_work();
   return start;
 }

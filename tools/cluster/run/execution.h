@@ -11,8 +11,8 @@
 #include "sim/system/world.h"
 #include "tools/cluster/monitor/checks.h"
 #include "tools/cluster/run/participants.h"
-#include "tools/cluster/run/random_faults.h"
 #include "tools/cluster/run/run_request.h"
+#include "tools/cluster/run/scenario_faults.h"
 #include "tools/cluster/run/traffic.h"
 
 namespace slotlab::run {
@@ -35,6 +35,9 @@ class Execution {
   // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
   std::optional<cluster::Evidence> observe_end(const cluster::SlotRanges& interrupted_slots = {});
 
+  // Starts `next` in place of the operators, whose times it forgets.
+  void start_operator(const oper::Operator& next);
+  void abort_operators();
   // Waits as observe_end() does, but keeps the traffic, and then runs `recovery` in place of the
   // operators. No further fault occurs. Returns its first index in RunContext::events().
   std::size_t recover(const oper::Operator& recovery);
@@ -46,6 +49,7 @@ class Execution {
 
   const ActorGroup& actors() const { return actors_; }
   const Traffic& traffic() const { return traffic_.value(); }  // REQUIRES: ordinary timing
+  Traffic& traffic() { return traffic_.value(); }
   bool is_permanent(const sim::Fault& fault) const { return faults_.is_permanent(fault); }
 
  private:
@@ -58,7 +62,7 @@ class Execution {
   RunContext& context_;
   cluster::History& history_ = context_.monitor.history();
   ActorGroup actors_;
-  RandomFaults faults_;
+  ScenarioFaults faults_;
   Participants participants_;
   std::optional<Traffic> traffic_;
   bool is_recovering_ = false;

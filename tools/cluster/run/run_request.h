@@ -139,7 +139,7 @@ struct RunOutcome {
   std::set<Goal> achieved;
   std::vector<std::string> operations;    // the kind of each one that has started
   Departure departure = Departure::none;  // the first
-  std::uint64_t fault_count = 0;          // see RandomFaults::count()
+  std::uint64_t fault_count = 0;          // see ScenarioFaults::count()
   std::optional<cluster::Judgement> end;  // unset if the run has not become stable
   sim::Duration duration;                 // virtual time
   // When each operator has reached each phase, since the start of the run. The last element is the
@@ -153,6 +153,11 @@ struct RunOutcome {
   bool has_failed_step = false;  // of the script, although it may not fail and no fault has hit it
   bool is_unstable = false;      // the cluster has not become quiescent
   bool is_complete = false;      // the final state was checked, and every check has a verdict
+
+  auto members() {  // what a sample needs, for serialization
+    return std::tie(violations, unchecked, unchecked_keys, achieved, operations, duration, errors,
+                    ignored_errors, has_failed_step, is_complete);
+  }
 };
 
 }  // namespace slotlab::run

@@ -33,27 +33,25 @@ std::string name_traffic_key(const std::string& prefix, protocol::Slot slot) {
   return fmt::format("{}{{{}}}", prefix, protocol::find_hash_tag({slot, slot}));
 }
 
-Traffic::Traffic(RunContext& context, const ActorGroup& actors)
-    : context_(context), actors_(actors), is_refusing_(context.cluster.endpoints().size()) {
-  const std::uint32_t rate = context.request.ordinary->traffic;
-  const std::string& prefix = context.scenario.timing.traffic_prefix;
+void Traffic::start(std::uint32_t rate) {
+  const std::string& prefix = context_.scenario.timing.traffic_prefix;
   if (rate == 0) return;
   interval_.us = sim::seconds(1).us / rate;
   history_.values.traffic_prefix = prefix;
   const cluster::KeyTable& table = history_.values.keys;
-  const std::set<std::string> client_keys = scenario::list_client_keys(context.scenario);
+  const std::set<std::string> client_keys = scenario::list_client_keys(context_.scenario);
   for (const auto& [slot, keys] : table.by_slot()) {
     const std::optional<cluster::KnownKey> own_key = table.find(name_traffic_key(prefix, slot));
-    if (!own_key) continue;
+    if (!own_key || uses_slot(slot)) continue;
     Target target{*own_key};
     target.readable_keys = filter_to_vector(
         keys, [&](cluster::KnownKey key) { return !client_keys.contains(table.name(key)); });
-    target.node = context.scenario.find_owner(slot)->name.value;
+    if (const auto* const owner = context_.scenario.find_owner(slot))
+      target.node = owner->name.value;
     target_list_.push_back(&(targets_[slot] = std::move(target)));
   }
-}
-
-void Traffic::start() {
+  may_probe_ = true;
+  outage_start_.reset();
   is_running_ = !targets_.empty();
   start_ = counted_until_ = now();
   if (is_running_) schedule_next();
@@ -248,6 +246,7 @@ void Traffic::record_write(const Request& request, const cluster::Exchange& exch
   history_.values.assign(key, valid);
   if (!exchange.reply) return;
   history_.record_write(exchange.node, key, value);
+  report_.acknowledged_writes += std::max<std::uint64_t>(request.weight, 1);
   if (!context_.request.records) return;
   last_writes_[exchange.args[1]] = {
       now(),

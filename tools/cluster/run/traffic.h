@@ -45,6 +45,7 @@ struct CommandSample {
 
 struct ClientReport {
   std::uint64_t commands = 0;
+  std::uint64_t acknowledged_writes = 0;
   std::uint64_t redirected = 0;             // of these, those that succeed after MOVED or ASK
   std::vector<CommandSample> samples = {};  // of all commands; only with RunRequest::records
   std::array<std::uint64_t, kClientErrorCount> errors = {};
@@ -62,10 +63,11 @@ std::string name_traffic_key(const std::string& prefix, protocol::Slot slot);
 class Traffic {
  public:
   // REQUIRES: the run has ordinary timing.
-  Traffic(RunContext& context, const ActorGroup& actors);
+  Traffic(RunContext& context, const ActorGroup& actors)
+      : context_(context), actors_(actors), is_refusing_(context.cluster.endpoints().size()) {}
 
-  void start();
-  void update();  // Call after each step and fault, which may end the thinning.
+  void start(std::uint32_t rate);  // in commands per second. It may start again after stop().
+  void update();                   // Call after each step and fault, which may end the thinning.
   // Waits for the pending commands and their replication. REQUIRES: the loop is not running.
   void stop();
   // Counts a command of the scenario's clients, unless it was redirected.

@@ -1,6 +1,4 @@
-// Fuzzes server binaries: executes random runs, then groups, shrinks and records the failures.
-// Unless a time limit or an interrupt stops it, the result does not depend on the number of threads
-// or MPI ranks. See docs/reference/cli.md.
+// The experiment of runs on binaries with random timing. See docs/reference/cli.md.
 #pragma once
 
 #include <map>
@@ -9,7 +7,7 @@
 #include <vector>
 
 #include "models/scenario/assumptions.h"
-#include "tools/check/context.h"
+#include "tools/check/experiment/experiment.h"
 #include "tools/servers/run/run.h"
 
 namespace slotlab::run {
@@ -43,23 +41,6 @@ struct CampaignOptions {
   }
 };
 
-// Identifies a failure across runs and builds: by its cause (`detail`) or, if that is unknown, by
-// the kinds of operation in its run, as in {"no-key-loss", permanent, "", {"crash", "migration"}}.
-struct Signature {
-  std::string check;
-  sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                        // such as the cause, or a failed assertion
-  std::vector<std::string> operations = {};  // sorted
-
-  // Returns true if `other` is the same violation, with at least these kinds of operation.
-  bool explains(const Signature& other) const {
-    return check == other.check && severity == other.severity && detail == other.detail &&
-           std::ranges::includes(other.operations, operations);
-  }
-  auto operator<=>(const Signature&) const = default;
-  auto members() { return std::tie(check, severity, detail, operations); }
-};
-
 struct Occurrences {
   std::uint64_t runs = 0;
   std::uint64_t seed = 0;  // of the first of these runs
@@ -69,32 +50,12 @@ struct Occurrences {
   }
 };
 
-struct ShrunkFailure {
-  Signature signature;      // identifies the failure across runs and builds
-  Occurrences occurrences;  // its seed is that of the run that was shrunk
-  // The size of the scenario before and after shrinking.
-  std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
-  // The remaining members describe the shrunk run, which trace.seed repeats.
-  scenario::Scenario scenario;
-  RunViolation violation;
-  bool has_recurred = true;                 // false if the run was repeated without the violation
-  sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
-  std::map<std::string, std::string> logs;  // by node or tool; untrusted
-};
-
-// Describes the violation, with a note if ShrunkFailure::has_recurred is false.
-std::string format_with_excuse(const ShrunkFailure& finding);
-
-struct CampaignResult {
+// The runs that have the same violation for the same cause are one ending.
+struct CampaignResult : Sample {
   AnalysisStatus status = AnalysisStatus::inconclusive;
   std::string title;
-  std::string server;        // "redis 8.8.0"
-  std::string coverage_gap;  // why runs without a finding do not pass, or ""
-  std::optional<sim::StopCause> stopped_by;
-  std::vector<ShrunkFailure> findings;         // crashes and hangs, then undocumented causes
-  std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
-  std::map<Signature, properties::Violation> tolerated_outcomes;  // an example of each
-  std::uint64_t runs = 0;
+  std::string server;                       // "redis 8.8.0"
+  std::string coverage_gap;                 // why runs without a finding do not pass, or ""
   std::uint64_t runs_without_verdict = 0;   // incomplete, with at most tolerated violations
   std::uint64_t runs_with_failed_step = 0;  // see RunOutcome::has_failed_step
   std::set<Goal> achieved;                  // by any run
@@ -110,5 +71,12 @@ struct CampaignResult {
 // ERRORS: throws InputError if the scenario names an unknown binary, a server cannot be
 // simulated, or the run ends before the breakpoint.
 CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context = {});
+
+// Returns the files of a recorded run. It has a trace if it has `violation`, which may be null.
+SavedRun save_random_run(const scenario::Scenario& scenario, std::uint64_t seed,
+                         const std::string& server, RunOutcome outcome,
+                         const RunViolation* violation);
+// Sets the story of `finding`, its mechanism and its entry.
+void add_cause(const RunViolation& violation, Finding& finding);
 
 }  // namespace slotlab::run

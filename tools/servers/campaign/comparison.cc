@@ -10,7 +10,6 @@
 
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
-#include "sim/parallel/task_result.h"
 
 namespace slotlab::run {
 namespace {
@@ -29,7 +28,7 @@ constexpr std::uint64_t kMaxTestRuns = 640, kMaxRunsPerSample = 8, kExpectedDiff
 std::uint64_t get_group(std::uint64_t seed) { return seed / kSeedsPerGroup; }
 
 // Returns the first seed of the group that lies `distance` groups after the planned runs.
-std::uint64_t get_later_seed(const Experiment::Plan& plan, std::uint64_t distance) {
+std::uint64_t get_later_seed(const ComparedExperiment::Plan& plan, std::uint64_t distance) {
   return (get_group(plan.seed + plan.runs - 1) + 1 + distance) * kSeedsPerGroup;
 }
 
@@ -54,7 +53,7 @@ class BinaryRunner {
       : binaries_(is_new ? options.new_binaries : options.old_binaries),
         accepted_(is_new ? options.accepted : std::set<std::string>()) {}
 
-  Observation run(const Experiment& experiment, std::uint64_t seed) try {
+  Observation run(const ComparedExperiment& experiment, std::uint64_t seed) try {
     sim::BudgetScope::check();
     if (std::exchange(group_, get_group(seed)) != get_group(seed)) servers_.reset();
     return accept_damage(experiment.run(binaries_, seed, servers_), experiment.plan.family,
@@ -71,6 +70,30 @@ class BinaryRunner {
   std::any servers_;
 };
 
+struct TestSample {
+  Observation sum;
+  std::uint64_t damaged_runs = 0;
+  auto members() { return std::tie(sum, damaged_runs); }
+};
+
+// Makes `size` runs for stage 3. The samples with odd numbers are those of the new binary.
+TestSample make_test_sample(const DamageOptions& options, const ComparedExperiment& experiment,
+                            const DamageKind& kind, std::uint64_t size, std::uint64_t number) {
+  const std::uint64_t distance = kMaxRepetitionsOfNewKind + number;
+  BinaryRunner runner(options, /*is_new=*/number % 2 == 1);
+  TestSample own;
+  for (std::uint64_t run = 0; run < size; ++run) {
+    const Observation seen = runner.run(experiment, get_later_seed(experiment.plan, distance) +
+                                                        (distance / 2 + run) % kSeedsPerGroup);
+    own.sum.damage.add(seen.damage);
+    own.sum.excused.add(seen.excused);
+    own.sum.accepted.add(seen.accepted);
+    own.sum.unchecked += seen.unchecked;
+    own.damaged_runs += seen.damage.get(kind) + seen.excused.get(kind) > 0;
+  }
+  return own;
+}
+
 // Partitions the indices of `experiments`, so that each part needs only one start of the servers.
 std::vector<std::vector<std::size_t>> partition_by_start(
     std::span<const ExperimentPtr> experiments) {
@@ -84,6 +107,29 @@ std::vector<std::vector<std::size_t>> partition_by_start(
     (part ? *part : parts.emplace_back()).push_back(i);
   }
   return parts;
+}
+
+Ending make_damage_ending(const Observation& seen) {
+  using enum DamageKind::Rank;
+  DamageSummary all = seen.damage.entries.empty() ? seen.accepted : seen.damage;
+  if (all.entries.empty()) all = seen.excused;
+  Finding finding = make_sampled_finding({}, /*is_failure=*/false, seen.outcome);
+  const bool is_judged = seen.unchecked.empty() && !seen.has_unjudged_part;
+  finding.headline = is_judged ? "no damage" : "the run has no verdict";
+  DamageKind worst;
+  if (!all.entries.empty()) {
+    worst = std::ranges::max(all.entries, {}, &DamageSummary::Entry::kind).kind;
+    finding.headline = describe_damage_kind(worst);
+    const bool is_outage = worst.rank == unserved_keys || worst.rank == unowned_slots;
+    finding.outcome.permanent =
+        std::max(seen.outcome, worst.rank == lost_keys ? OutcomeKind::data_loss
+                               : is_outage             ? OutcomeKind::outage
+                                                       : OutcomeKind::unfinished);
+  }
+  Ending ending = make_sampled_ending({finding}, finding.headline);
+  ending.is_unknown = all.entries.empty() ? !is_judged : worst.rank <= open_check;
+  ending.is_accepted = seen.damage.entries.empty() && !seen.accepted.entries.empty();
+  return ending;
 }
 
 }  // namespace
@@ -105,21 +151,28 @@ struct DamageComparer::Tally {
   std::int64_t score(bool is_new) const {
     return static_cast<std::int64_t>(worse[is_new]) - 2 * static_cast<std::int64_t>(worse[!is_new]);
   }
-  auto members() { return std::tie(kind, damaged, worse, seed, shared); }
+};
+
+// One seed on both binaries, of which one may have been left out.
+struct DamageComparer::RunPair {
+  std::uint64_t experiment = 0, seed = 0;
+  std::array<Observation, 2> seen = {};
+  bool lacks_old_run = false;
+  auto members() { return std::tie(experiment, seed, seen[0], seen[1], lacks_old_run); }
 };
 
 // The runs of one experiment in stages 1 and 2.
-struct DamageComparer::Sample {
+struct DamageComparer::Tallies {
   std::uint64_t runs = 0;
   std::vector<Tally> tallies = {};  // the worst kind first
   std::string unchecked = {};
-  std::vector<Observation> planned = {};  // of the new binary
-  bool lacks_old_run = false;
+  bool lacks_old_run = false;  // although the new one is complete
 
-  void add(std::uint64_t seed, const std::array<Observation, 2>& pair) {
+  void add(const RunPair& pair) {
     ++runs;
+    lacks_old_run = pair.lacks_old_run && pair.seen[1].is_complete();
     for (const bool is_new : {true, false}) {
-      const Observation &own = pair[is_new], &other = pair[!is_new];
+      const Observation &own = pair.seen[is_new], &other = pair.seen[!is_new];
       // How the old binary ends does not matter if the new one does no damage.
       if (unchecked.empty() && !own.unchecked.empty() && (is_new || !other.damage.entries.empty()))
         unchecked = fmt::format("on the {} build, {}", is_new ? "new" : "old", own.unchecked);
@@ -129,7 +182,7 @@ struct DamageComparer::Sample {
         ++tally.damaged[is_new];
         tally.shared += is_new && other.damage.get(kind) > 0;
         if (!own.is_worse_than(other, kind)) continue;
-        if (tally.worse[is_new]++ == 0) tally.seed[is_new] = seed;
+        if (tally.worse[is_new]++ == 0) tally.seed[is_new] = pair.seed;
       }
     }
     std::ranges::sort(tallies, std::greater(), &Tally::kind);
@@ -138,12 +191,11 @@ struct DamageComparer::Sample {
   const Tally* find(bool is_new, std::int64_t score) const {
     return find_first_if(tallies, [&](const Tally& each) { return each.score(is_new) >= score; });
   }
-  auto members() { return std::tie(runs, tallies, unchecked, planned, lacks_old_run); }
 };
 
 struct DamageComparer::Candidate {
   ExperimentPtr experiment;
-  Sample sample;
+  Tallies sample = {};
   Tally tally = {};  // of the damage in question
 
   DamageRates rates() const {
@@ -156,44 +208,43 @@ struct DamageComparer::Candidate {
   }
 };
 
-template <class Value>
-std::vector<Value> DamageComparer::run_tasks(std::size_t count, const sim::Budget& budget,
-                                             const auto& task) {
+SeedPlan DamageComparer::plan_seeds(std::uint64_t count, const sim::Budget& budget) const {
   const sim::Workers workers{options_.threads, context_.communicator, /*is_pinned=*/true};
-  return map_to_vector(sim::run_tasks<Value>(workers, count, budget, task), [&](const auto& each) {
-    if (!each.error.empty()) throw InputError(each.error);
-    if (each.stopped_by && result_.stopped_by != sim::StopCause::interrupt)
-      result_.stopped_by = each.stopped_by;
-    return each.value;
-  });
+  return {.first = 0, .count = count, .workers = workers, .budget = budget};
 }
 
-// Calls continue_sample(index, sample, run) for each experiment. That calls run(is_new, seed) to
-// execute one of the binaries.
-std::vector<DamageComparer::Sample> DamageComparer::sample(
-    std::span<const ExperimentPtr> experiments, const sim::Budget& budget,
-    const auto& continue_sample) {
+template <class Run>
+void DamageComparer::run_seeds(Experiment<Run>& experiment) {
+  Sample sample;
+  run_experiment(experiment, {}, sample);  // The runs themselves show the progress.
+  if (sample.stopped_by && result_.stopped_by != sim::StopCause::interrupt)
+    result_.stopped_by = sample.stopped_by;
+}
+
+// Calls make(index, run, pairs) for each experiment. That calls run(is_new, seed) to execute one of
+// the binaries.
+std::vector<DamageComparer::RunPair> DamageComparer::make_pairs(
+    std::span<const ExperimentPtr> experiments, const sim::Budget& budget, const auto& make) {
   const std::vector<std::vector<std::size_t>> parts = partition_by_start(experiments);
-  const auto run_part = [&](std::size_t part, std::vector<Sample>& samples) {
+  Experiment<RunPair> both{plan_seeds(parts.size(), budget)};
+  both.make = [&](std::uint64_t part, std::uint64_t, std::vector<RunPair>& made) {
     BinaryRunner old_runner(options_, /*is_new=*/false), new_runner(options_, /*is_new=*/true);
     for (const std::size_t i : parts[part]) {
-      continue_sample(i, samples.emplace_back(), [&](bool is_new, std::uint64_t seed) {
+      const auto run = [&](bool is_new, std::uint64_t seed) {
         return (is_new ? new_runner : old_runner).run(*experiments[i], seed);
-      });
+      };
+      make(i, run, made);
     }
   };
-  const auto results = run_tasks<std::vector<Sample>>(parts.size(), budget, run_part);
-  std::vector<Sample> samples(experiments.size());
-  for (std::size_t part = 0; part < parts.size(); ++part) {
-    for (std::size_t i = 0; i < results[part].size(); ++i)
-      samples[parts[part][i]] = results[part][i];
-  }
-  for (const Sample& each : samples) {
-    for (const Tally& tally : each.tallies) {
-      if (tally.damaged[0] > 0) old_kinds_.insert(tally.kind);
-    }
-  }
-  return samples;
+  std::vector<RunPair> pairs;
+  both.add = [&](RunPair pair) {
+    for (const DamageSummary::Entry& each : pair.seen[0].damage.entries)
+      old_kinds_.insert(each.kind);
+    pairs.push_back(std::move(pair));
+    return std::vector<Ending>();
+  };
+  run_seeds(both);
+  return pairs;
 }
 
 void DamageComparer::add_experiments(std::span<const ExperimentPtr> experiments) {
@@ -201,30 +252,29 @@ void DamageComparer::add_experiments(std::span<const ExperimentPtr> experiments)
   std::uint64_t total = result_.count_runs();
   std::atomic<std::uint64_t> done = total;
   for (const ExperimentPtr& each : experiments) total += each->plan.runs;
-  const auto make_planned_runs = [&](std::size_t i, Sample& own, const auto& run) {
-    const Experiment::Plan& plan = experiments[i]->plan;
-    while (own.runs < plan.runs) {
+  const auto make_planned_runs = [&](std::size_t i, const auto& run, std::vector<RunPair>& made) {
+    const ComparedExperiment::Plan& plan = experiments[i]->plan;
+    for (std::uint64_t seed = plan.seed; seed - plan.seed < plan.runs; ++seed) {
       show_progress(fmt::format("looking for damage, run {} of {}: {}", format_number(++done),
                                 format_number(total), plan.name));
-      const std::uint64_t seed = plan.seed + own.runs;
       const Observation after = run(/*is_new=*/true, seed);
       // A single run without damage cannot be worse, whatever the old binary does.
-      own.lacks_old_run =
+      const bool skips_old =
           plan.runs == 1 && after.damage.entries.empty() && after.excused.entries.empty();
-      own.add(seed, {own.lacks_old_run ? Observation() : run(/*is_new=*/false, seed), after});
-      own.planned.push_back(after);
+      made.push_back(
+          {i, seed, {skips_old ? Observation() : run(/*is_new=*/false, seed), after}, skips_old});
     }
   };
-  const std::vector<Sample> samples =
-      sample(experiments, options_.budget.scale_time(kSearchShare), make_planned_runs);
+  auto candidates = map_to_vector(experiments, [](const auto& each) { return Candidate{each}; });
+  for (const RunPair& pair :
+       make_pairs(experiments, options_.budget.scale_time(kSearchShare), make_planned_runs)) {
+    candidates[pair.experiment].sample.add(pair);
+    record_planned_run(pair, experiments[pair.experiment]->plan.family);
+  }
+  for (const Candidate& each : candidates) record_planned_runs(each);
   // The rest of a time limit is for the candidates.
   const std::optional<sim::StopCause> stop = result_.stopped_by;
   if (stop == sim::StopCause::time) result_.stopped_by.reset();
-  std::vector<Candidate> candidates;
-  for (std::size_t i = 0; i < samples.size(); ++i) {
-    record_planned_runs(*experiments[i], samples[i]);
-    candidates.push_back({experiments[i], samples[i]});
-  }
   examine(candidates, /*is_worse=*/true);
   // Once the new binary is worse, it does not matter where it is better.
   if (options_.seeks_improvements && !is_worse())
@@ -233,45 +283,51 @@ void DamageComparer::add_experiments(std::span<const ExperimentPtr> experiments)
 }
 
 std::vector<DamageComparer::Candidate> DamageComparer::add_old_runs(std::vector<Candidate> all) {
-  const auto lacks_run = [](const Candidate& each) {
-    return each.sample.lacks_old_run && each.sample.planned.front().is_complete();
-  };
-  std::vector<Candidate> lacking = filter_to_vector(all, lacks_run);
+  const auto lacks_run = [](const Candidate& each) { return each.sample.lacks_old_run; };
+  const auto lacking = map_to_vector(filter_to_vector(all, lacks_run), &Candidate::experiment);
   std::erase_if(all, lacks_run);
   std::atomic<std::size_t> done = 0;
-  const auto make_old_run = [&](std::size_t i, Sample& own, const auto& run) {
-    const Experiment::Plan& plan = lacking[i].experiment->plan;
+  const auto make_old_run = [&](std::size_t i, const auto& run, std::vector<RunPair>& made) {
+    const ComparedExperiment::Plan& plan = lacking[i]->plan;
     show_progress(fmt::format("looking for improvements, run {} of {}: {}", format_number(++done),
                               format_number(lacking.size()), plan.name));
-    own.add(plan.seed, {run(/*is_new=*/false, plan.seed), Observation()});
+    made.push_back({i, plan.seed, {run(/*is_new=*/false, plan.seed), Observation()}});
   };
-  const std::vector<Sample> samples =
-      sample(map_to_vector(lacking, &Candidate::experiment), options_.budget, make_old_run);
-  for (std::size_t i = 0; i < samples.size(); ++i)
-    all.push_back({lacking[i].experiment, samples[i]});
+  for (const RunPair& pair : make_pairs(lacking, options_.budget, make_old_run)) {
+    all.emplace_back(Candidate{lacking[pair.experiment]}).sample.add(pair);
+    count_run(make_damage_ending(pair.seen[0]), result_.endings[0]);
+  }
   return all;
 }
 
-void DamageComparer::record_planned_runs(const Experiment& experiment, const Sample& sample) {
-  const Experiment::Plan& plan = experiment.plan;
-  if (sample.runs > 0) result_.runs[plan.family] += sample.runs;
-  if (!sample.unchecked.empty() && options_.accepted.contains(plan.name)) {
-    result_.accepted_runs.insert(plan.name);
-  } else if (!sample.unchecked.empty()) {
-    result_.unchecked[plan.name] = sample.unchecked;
+void DamageComparer::record_planned_runs(const Candidate& candidate) {
+  const std::string &name = candidate.experiment->plan.name,
+                    &unchecked = candidate.sample.unchecked;
+  if (!unchecked.empty() && options_.accepted.contains(name)) {
+    result_.accepted_runs.insert(name);
+  } else if (!unchecked.empty()) {
+    result_.unchecked[name] = unchecked;
   }
-  for (const Tally& each : sample.tallies) {
+  for (const Tally& each : candidate.sample.tallies) {
     if (each.shared > 0) result_.shared[each.kind] += each.shared;
   }
+}
+
+void DamageComparer::record_planned_run(const RunPair& pair, const std::string& family) {
+  const auto& [before, after] = pair.seen;
+  ++result_.runs[family];
+  if (!pair.lacks_old_run) count_run(make_damage_ending(before), result_.endings[0]);
+  const Ending ending = make_damage_ending(after);
+  count_run(ending, result_.endings[1]);
+  for (const DamageSummary::Entry& entry : after.damage.entries)
+    kinds_by_ending_[ending.cause].insert(entry.kind);
+  for (const DamageSummary::Entry& entry : after.accepted.entries)
+    ++result_.accepted[name_damage(entry.kind, family)];
   CampaignResult& coverage = result_.coverage;
-  for (const Observation& each : sample.planned) {
-    for (const DamageSummary::Entry& entry : each.accepted.entries)
-      ++result_.accepted[name_damage(entry.kind, plan.family)];
-    ++coverage.runs;
-    coverage.runs_with_failed_step += each.has_failed_step;
-    coverage.achieved.insert(each.achieved.begin(), each.achieved.end());
-    for (const std::string& kind : each.operations) ++coverage.operations[kind];
-  }
+  ++coverage.runs;
+  coverage.runs_with_failed_step += after.has_failed_step;
+  coverage.achieved.insert(after.achieved.begin(), after.achieved.end());
+  for (const std::string& kind : after.operations) ++coverage.operations[kind];
 }
 
 // Returns whether the candidate needs no further runs, and then records it where it belongs.
@@ -302,9 +358,10 @@ void DamageComparer::examine(std::vector<Candidate> candidates, bool is_worse) {
     for (; next != candidates.end() && batch.size() < kCandidatesPerBatch; ++next) {
       if (!skip(*next, is_worse)) batch.push_back(*next);
     }
-    const auto repeat = [&, old_kinds = old_kinds_](std::size_t i, Sample& own, const auto& run) {
-      own = batch[i].sample;
-      const Experiment::Plan& plan = batch[i].experiment->plan;
+    const auto repeat = [&, old_kinds = old_kinds_](std::size_t i, const auto& run,
+                                                    std::vector<RunPair>& made) {
+      Tallies own = batch[i].sample;
+      const ComparedExperiment::Plan& plan = batch[i].experiment->plan;
       show_progress("repeating " + plan.name);
       for (std::uint64_t count = 0; !own.find(is_worse, kDecisiveScore); ++count) {
         const Tally* const open = own.find(is_worse, /*score=*/1);
@@ -312,15 +369,18 @@ void DamageComparer::examine(std::vector<Candidate> candidates, bool is_worse) {
         const bool is_new_kind = open->damaged[0] == 0 && !old_kinds.contains(open->kind);
         if (count >= (is_new_kind ? kMaxRepetitionsOfNewKind : kMaxRepetitions[is_worse])) return;
         const std::uint64_t seed = get_later_seed(plan, 0) + count;
-        own.add(seed, {run(/*is_new=*/false, seed), run(/*is_new=*/true, seed)});
+        made.push_back({i, seed, {run(/*is_new=*/false, seed), run(/*is_new=*/true, seed)}});
+        own.add(made.back());
       }
     };
-    const std::vector<Sample> samples =
-        sample(map_to_vector(batch, &Candidate::experiment), options_.budget, repeat);
+    for (const RunPair& pair :
+         make_pairs(map_to_vector(batch, &Candidate::experiment), options_.budget, repeat)) {
+      batch[pair.experiment].sample.add(pair);
+      ++result_.further_runs;
+    }
     std::vector<Candidate> remaining;
     for (std::size_t i = 0; i < batch.size(); ++i) {
-      const Sample& own = samples[i].runs > 0 ? samples[i] : batch[i].sample;
-      result_.further_runs += own.runs - batch[i].sample.runs;
+      const Tallies& own = batch[i].sample;
       const Tally* tally = own.find(is_worse, kDecisiveScore);
       if (tally == nullptr) tally = own.find(is_worse, /*score=*/2);
       const Tally* const once = own.find(is_worse, /*score=*/1);
@@ -341,12 +401,7 @@ void DamageComparer::examine(std::vector<Candidate> candidates, bool is_worse) {
 
 // Stage 3. The Nth test may err with a probability of 1 / (N (N + 1)) of the total.
 void DamageComparer::test(const Candidate& candidate, bool is_worse) {
-  struct TestSample {
-    Observation sum;
-    std::uint64_t damaged_runs = 0;
-    auto members() { return std::tie(sum, damaged_runs); }
-  };
-  const Experiment& experiment = *candidate.experiment;
+  const ComparedExperiment& experiment = *candidate.experiment;
   const DamageKind& kind = candidate.tally.kind;
   const std::array binaries = {&options_.old_binaries, &options_.new_binaries};
   const std::uint64_t number = ++tests_[is_worse];
@@ -359,34 +414,32 @@ void DamageComparer::test(const Candidate& candidate, bool is_worse) {
   rates.runs = rates.new_runs = rates.old_runs = 0;
   std::array<std::uint64_t, 2> worse = {};
   double evidence = 1;
-  while (evidence < needed && evidence >= kFutileEvidence && rates.runs < max_runs) {
+  Experiment<TestSample> samples{plan_seeds(UINT64_MAX, options_.budget)};
+  samples.seeds.max_batch =
+      std::max<std::size_t>(1, 2 * kSamplesPerBatch / samples.seeds.workers.count());
+  samples.seeds.is_counted_in_order = true;
+  samples.make = [&](std::uint64_t i, std::uint64_t, std::vector<TestSample>& made) {
+    made.push_back(make_test_sample(options_, experiment, kind, size, i));
+  };
+  std::optional<TestSample> of_old;
+  samples.add = [&](const TestSample& after) {
+    const std::optional<TestSample> before =
+        std::exchange(of_old, of_old ? std::nullopt : std::optional(after));
+    if (!before) return std::vector<Ending>();
+    worse[0] += before->sum.is_worse_than(after.sum, kind);
+    worse[1] += after.sum.is_worse_than(before->sum, kind);
+    rates.runs += size;
+    rates.old_runs += before->damaged_runs;
+    rates.new_runs += after.damaged_runs;
     show_progress(
         fmt::format("testing {}, {}", experiment.plan.name, format_count(rates.runs, "run")));
-    const auto make_sample = [&](std::size_t i, TestSample& own) {  // The odd ones are new.
-      const std::uint64_t distance = kMaxRepetitionsOfNewKind + 2 * (rates.runs / size) + i;
-      BinaryRunner runner(options_, /*is_new=*/i % 2 == 1);
-      for (std::uint64_t run = 0; run < size; ++run) {
-        const Observation seen = runner.run(experiment, get_later_seed(experiment.plan, distance) +
-                                                            (distance / 2 + run) % kSeedsPerGroup);
-        own.sum.damage.add(seen.damage);
-        own.sum.excused.add(seen.excused);
-        own.sum.accepted.add(seen.accepted);
-        own.sum.unchecked += seen.unchecked;
-        own.damaged_runs += seen.damage.get(kind) + seen.excused.get(kind) > 0;
-      }
-    };
-    const auto samples = run_tasks<TestSample>(2 * kSamplesPerBatch, options_.budget, make_sample);
-    if (has_stopped()) break;
-    for (std::size_t i = 0; i < samples.size(); i += 2) {
-      const TestSample &before = samples[i], &after = samples[i + 1];
-      worse[0] += before.sum.is_worse_than(after.sum, kind);
-      worse[1] += after.sum.is_worse_than(before.sum, kind);
-      rates.runs += size;
-      rates.old_runs += before.damaged_runs;
-      rates.new_runs += after.damaged_runs;
-    }
+    if (rates.runs / size % kSamplesPerBatch != 0) return std::vector<Ending>();
     evidence = compute_evidence(worse[is_worse], worse[!is_worse]);
-  }
+    if (evidence >= needed || evidence < kFutileEvidence || rates.runs >= max_runs)
+      samples.seeds.count = 0;
+    return std::vector<Ending>();
+  };
+  run_seeds(samples);
   result_.further_runs += rates.runs;
   if (rates.old_runs > 0) old_kinds_.insert(kind);
   if (evidence < needed) {
@@ -422,6 +475,14 @@ DamageComparison DamageComparer::finish() {
   for (auto* findings : {&result_.worse, &result_.better}) {
     std::ranges::stable_sort(*findings, std::greater(),
                              [](const DamageFinding& each) { return each.rates.kind; });
+  }
+  for (Ending& each : std::views::join(result_.endings)) {
+    const auto has_kind = [&](const DamageRates& rates) {
+      return kinds_by_ending_[each.cause].contains(rates.kind);
+    };
+    each.is_failure =
+        !each.is_accepted && std::ranges::any_of(result_.worse, has_kind, &DamageFinding::rates);
+    each.is_unknown |= !each.is_failure && std::ranges::any_of(result_.undecided, has_kind);
   }
   return std::move(result_);
 }

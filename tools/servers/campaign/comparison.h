@@ -32,12 +32,15 @@ struct Observation {
   bool has_failed_step = false;
   DamageSummary excused = {};   // It is not held against the binary, but the other may have it too.
   DamageSummary accepted = {};  // The comparison moves it here from `damage`.
+  OutcomeKind outcome = OutcomeKind::done;  // unless the damage says that it is worse
+  bool has_unjudged_part = false;           // which does not keep it from being compared
 
   // Whether all its damage is known, so that another run can be worse than this one.
   bool is_complete() const { return unchecked.empty() && accepted.entries.empty(); }
   bool is_worse_than(const Observation& other, const DamageKind& kind) const;
   auto members() {
-    return std::tie(damage, unchecked, achieved, operations, has_failed_step, excused, accepted);
+    return std::tie(damage, unchecked, achieved, operations, has_failed_step, excused, accepted,
+                    outcome, has_unjudged_part);
   }
 };
 
@@ -46,11 +49,9 @@ struct DamageExample {
   Finding finding = {};                 // its headline, its causes as the story, and its seed
   std::string other_end = {};           // how the run ends on the other binary, as a clause
   std::vector<std::string> steps = {};  // what happens in the run, unless `scenario` says it
-  std::string scenario = {};  // YAML with which `check --server` repeats it from the seed, or ""
-  bool has_script = false;    // Without one, that `check` also searches the scenario.
-  std::string run = {};       // of `compare`, if this one continues from a difference in it
-  std::optional<sim::Trace> trace = {};
-  std::map<std::string, std::string> logs = {};  // by node; untrusted
+  SavedRun saved = {};
+  bool has_script = false;  // Without one, `check --server` also searches the saved scenario.
+  std::string run = {};     // of `compare`, if this one continues from a difference in it
 };
 
 // The first part of the family of the runs that continue from a difference between the binaries.
@@ -58,7 +59,7 @@ inline const std::string kContinuations = "after";
 
 // A source of runs that both binaries can execute. A seed selects the timing.
 // ERRORS: the functions throw InputError or sim::BudgetExceeded.
-class Experiment {
+class ComparedExperiment {
  public:
   struct Plan {
     std::string name = {};             // "damage/manual/wait/..."
@@ -68,8 +69,8 @@ class Experiment {
     // experiments with the same value here. If it is empty, each run has a start of its own.
     std::string start = {};
   };
-  explicit Experiment(Plan given) : plan(std::move(given)) {}
-  virtual ~Experiment() = default;
+  explicit ComparedExperiment(Plan given) : plan(std::move(given)) {}
+  virtual ~ComparedExperiment() = default;
 
   // `servers` is empty, or has what an earlier run with this start and these binaries has put
   // there.
@@ -81,7 +82,7 @@ class Experiment {
                                      const DamageKind& kind) const = 0;
   const Plan plan;
 };
-using ExperimentPtr = std::shared_ptr<const Experiment>;
+using ExperimentPtr = std::shared_ptr<const ComparedExperiment>;
 
 // How often each binary has had a kind of damage in an experiment.
 struct DamageRates {
@@ -110,6 +111,7 @@ struct DamageComparison {
   std::set<std::string> accepted_runs = {};           // such experiments that are accepted
   std::vector<std::string> doubts = {};  // what else the caller has left unchecked, as clauses
   std::map<std::string, std::uint64_t> runs = {};   // the planned ones, by the experiments' family
+  std::array<std::vector<Ending>, 2> endings = {};  // of those, on the old and the new binary
   std::map<DamageKind, std::uint64_t> shared = {};  // how many of them have it on both binaries
   std::uint64_t further_runs = 0;                   // of each binary, for the candidates
   CampaignResult coverage = {};  // of the new binary's planned runs, for find_coverage_gap()
@@ -134,8 +136,8 @@ class DamageComparer {
   DamageComparer(DamageOptions options, const AnalysisContext& context)
       : options_(std::move(options)), context_(context) {}
 
-  // Makes the planned runs, and tests their candidates. ERRORS: as an Experiment, but a limit only
-  // sets DamageComparison::stopped_by.
+  // Makes the planned runs, and tests their candidates. ERRORS: as an ComparedExperiment, but a
+  // limit only sets DamageComparison::stopped_by.
   void add_experiments(std::span<const ExperimentPtr> experiments);
   bool is_worse() const { return !result_.worse.empty(); }
   bool is_worse(DamageKind::Rank rank) const {
@@ -147,13 +149,16 @@ class DamageComparer {
 
  private:
   struct Tally;
-  struct Sample;
+  struct Tallies;
+  struct RunPair;
   struct Candidate;
-  template <class Value>
-  std::vector<Value> run_tasks(std::size_t count, const sim::Budget& budget, const auto& task);
-  std::vector<Sample> sample(std::span<const ExperimentPtr> experiments, const sim::Budget& budget,
-                             const auto& continue_sample);
-  void record_planned_runs(const Experiment& experiment, const Sample& sample);
+  SeedPlan plan_seeds(std::uint64_t count, const sim::Budget& budget) const;
+  template <class Run>
+  void run_seeds(Experiment<Run>& experiment);
+  std::vector<RunPair> make_pairs(std::span<const ExperimentPtr> experiments,
+                                  const sim::Budget& budget, const auto& make);
+  void record_planned_runs(const Candidate& candidate);
+  void record_planned_run(const RunPair& pair, const std::string& family);
   std::vector<Candidate> add_old_runs(std::vector<Candidate> all);
   void examine(std::vector<Candidate> candidates, bool is_worse);
   bool skip(const Candidate& candidate, bool is_worse);
@@ -167,6 +172,8 @@ class DamageComparer {
   const DamageOptions options_;
   const AnalysisContext context_;
   DamageComparison result_;
+  // What the new binary's runs have, by the Ending::cause of their worst damage.
+  std::map<std::string, std::set<DamageKind>> kinds_by_ending_;
   std::set<DamageKind> old_kinds_;           // that the old binary has had in any run
   std::vector<DamageRates> unrepeated_;      // candidates for being worse that have not recurred
   std::array<std::uint64_t, 2> tests_ = {};  // so far, for being better and worse

@@ -13,7 +13,7 @@
 #include "models/scenario/server_options.h"
 #include "sim/base/quantities.h"
 #include "tools/check/target/target.h"
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::run {
 namespace {
@@ -24,7 +24,7 @@ std::string describe_ignored_features(const scenario::Scenario& scenario) {
                                         fault_groups};
   std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
   using enum sim::FaultKind;
-  faults.insert(faults.end(), {abort, failover, out_of_memory});  // RandomFaults applies these.
+  faults.insert(faults.end(), {abort, failover, out_of_memory});  // ScenarioFaults applies these.
   const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
   if (ignored.empty()) return "";
   return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));

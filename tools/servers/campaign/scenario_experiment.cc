@@ -1,9 +1,7 @@
 #include "tools/servers/campaign/scenario_experiment.h"
 
-#include "models/scenario/write.h"
 #include "tools/check/counterexample/violation.h"
 #include "tools/servers/campaign/coverage.h"
-#include "tools/servers/campaign/failure.h"
 #include "tools/servers/campaign/reduction.h"
 
 namespace slotlab::run {
@@ -42,7 +40,10 @@ DamageExample ScenarioExperiment::make_example(const cluster::ServerBinaries& da
     return measure_damage(scenario, own.run(scenario, {own_seed, options_.fail_on}),
                           options_.fail_on);
   };
-  const auto differs = [&](const scenario::Scenario& candidate, std::uint64_t own_seed) {
+  std::uint64_t candidates = 0;
+  const auto differs = [&](const SeededScenario& run) {
+    if (++candidates > kMaxShrinkCandidates) return false;
+    const auto& [candidate, own_seed] = run;
     const DamageSummary damage = measure(runner, candidate, own_seed);
     for (std::uint64_t i = 0; i < kControlSeeds; ++i) {
       const std::uint64_t next = group * kSeedsPerGroup + (own_seed + i) % kSeedsPerGroup;
@@ -51,22 +52,16 @@ DamageExample ScenarioExperiment::make_example(const cluster::ServerBinaries& da
     }
     return true;
   };
-  const Reduction reduction = reduce_scenario(
-      original, seed, {.keeps_script = options_.keeps_script, .max_runs = kMaxShrinkCandidates},
-      differs);
-  const scenario::Scenario shrunk = apply_reduction(original, reduction);
-  const RunRequest request{reduction.seed, options_.fail_on, /*records=*/true};
-  const RunOutcome outcome = runner.run(shrunk, request);
-  DamageExample example{
-      .finding = describe_run(outcome, reduction.seed),
-      .other_end = describe_run(control.run(shrunk, request), reduction.seed).headline,
-      .scenario = scenario::to_yaml(shrunk),
-      .has_script = shrunk.script != nullptr,
-      .logs = outcome.logs};
-  if (outcome.violations.empty()) return example;
-  example.trace = make_server_trace(shrunk, reduction.seed, damaged.at("").description(),
-                                    outcome.events, outcome.violations.front());
-  return example;
+  SeededScenario shrunk{original, seed};
+  reduce_scenario(shrunk, options_.keeps_script, differs);
+  const RunRequest request{shrunk.seed, options_.fail_on, /*records=*/true};
+  const RunOutcome outcome = runner.run(shrunk.scenario, request);
+  return {
+      .finding = describe_run(outcome, shrunk.seed),
+      .other_end = describe_run(control.run(shrunk.scenario, request), shrunk.seed).headline,
+      .saved = save_random_run(shrunk.scenario, shrunk.seed, damaged.at("").description(), outcome,
+                               outcome.violations.empty() ? nullptr : outcome.violations.data()),
+      .has_script = shrunk.scenario.script != nullptr};
 }
 
 DamageComparison compare_campaign(const CampaignOptions& campaign,
@@ -107,6 +102,7 @@ Observation observe_run(const scenario::Scenario& scenario, const RunOutcome& ou
                    .achieved = {outcome.achieved.begin(), outcome.achieved.end()},
                    .operations = outcome.operations,
                    .has_failed_step = outcome.has_failed_step};
+  if (outcome.end) seen.outcome = outcome.end->outcome.kind();
   if (std::ranges::any_of(outcome.violations, &RunViolation::is_server_failure) ||
       (outcome.end && outcome.is_complete))
     return seen;

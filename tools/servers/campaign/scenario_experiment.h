@@ -11,17 +11,17 @@ struct ScenarioExperimentOptions {
   // The scenarios of all experiments with the same start differ only in their scripts and faults.
   std::function<scenario::Scenario(std::uint64_t seed)> make_scenario;
   std::optional<sim::Severity> fail_on = {};  // see select_fail_on()
-  bool keeps_script = false;                  // see ReductionOptions
+  bool keeps_script = false;                  // see reduce_scenario()
   // Otherwise, an auxiliary check without a result is only compared, like damage. Every release has
   // that in some runs, such as one that leaves the replica of a replica.
   bool needs_all_checks = true;
   bool needs_all_steps = false;  // A run has no verdict unless each of its steps succeeds.
 };
 
-class ScenarioExperiment final : public Experiment {
+class ScenarioExperiment final : public ComparedExperiment {
  public:
   ScenarioExperiment(Plan given, ScenarioExperimentOptions options)
-      : Experiment(std::move(given)), options_(std::move(options)) {}
+      : ComparedExperiment(std::move(given)), options_(std::move(options)) {}
 
   scenario::Scenario make_scenario(std::uint64_t seed) const {
     return options_.make_scenario(seed);
@@ -37,7 +37,7 @@ class ScenarioExperiment final : public Experiment {
   const ScenarioExperimentOptions options_;
 };
 
-inline ExperimentPtr make_scenario_experiment(Experiment::Plan plan,
+inline ExperimentPtr make_scenario_experiment(ComparedExperiment::Plan plan,
                                               ScenarioExperimentOptions options) {
   return std::make_shared<ScenarioExperiment>(std::move(plan), std::move(options));
 }

@@ -16,7 +16,7 @@
 namespace slotlab::fuzz {
 namespace {
 
-using run::has_atomic_migration, run::kSeedsPerGroup, run::sample, run::sample_duration;
+using run::has_atomic_migration, run::kSeedsPerGroup, run::sample, sim::sample_duration;
 
 using scenario::StepAction;
 using Shard = std::vector<std::string>;  // node names, the master first

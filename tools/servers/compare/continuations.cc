@@ -99,10 +99,10 @@ void end_faults(cluster::ProcessCluster& servers) {
   }
 }
 
-class ContinuedRun final : public run::Experiment {
+class ContinuedRun final : public run::ComparedExperiment {
  public:
   ContinuedRun(Plan given, TestCasePtr run, std::size_t last_event, Continuation continuation)
-      : Experiment(std::move(given)), run_(std::move(run)), last_event_(last_event) {
+      : ComparedExperiment(std::move(given)), run_(std::move(run)), last_event_(last_event) {
     for (scenario::Step& step : continuation.steps) {
       step.is_optional = true;
       step.after = kTimeToCatchUp;
@@ -211,7 +211,7 @@ std::vector<run::ExperimentPtr> make_continuations(const std::deque<ChangeGroup>
       const auto has_name = [&](const run::ExperimentPtr& each) { return each->plan.name == name; };
       if (std::ranges::any_of(experiments, has_name)) return;
       experiments.push_back(std::make_shared<ContinuedRun>(
-          run::Experiment::Plan{
+          run::ComparedExperiment::Plan{
               name, run::kContinuations + "/" + group.primaries().front().mismatch.name(),
               runner.options().seed, /*runs=*/1, /*start=*/run->name},
           run, event, continuation));

@@ -90,7 +90,7 @@ class ScriptWriter {
   void wait(sim::Duration time) { wait_ = wait_ + time; }
   // From a fraction of a round trip to a tick of the servers' timer.
   void hesitate() {
-    wait(run::sample_duration(random_, sim::microseconds(20), sim::milliseconds(100)));
+    wait(sim::sample_duration(random_, sim::microseconds(20), sim::milliseconds(100)));
   }
   Step& add(scenario::StepAction action) {
     return steps_.emplace_back(Step{std::move(action), std::exchange(wait_, {})});

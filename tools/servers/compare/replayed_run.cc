@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "models/node/persistence/nodes_format.h"
@@ -12,6 +13,7 @@
 #include "models/protocol/packet.h"
 #include "models/scenario/build.h"
 #include "models/scenario/ranges.h"
+#include "sim/base/shrink_list.h"
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/parallel/budget.h"
@@ -72,6 +74,20 @@ void observe_model_outputs(const replay::ModelExecutor& model, const Activation&
     const std::string if_not_sent = "none";  // the value for a side without such an output
     log.add({event, model.name(activation.node), field, text, if_not_sent});
   }
+}
+
+// Removes the actions that are not enabled on their turn, and describes the others.
+std::vector<sim::EventLabel> keep_enabled_actions(const std::shared_ptr<const sim::System>& system,
+                                                  std::vector<sim::Action>& actions) {
+  std::vector<sim::EventLabel> events;
+  sim::World world(system);
+  for (const sim::Action action : std::exchange(actions, {})) {
+    if (!world.is_enabled(action)) continue;
+    actions.push_back(action);
+    events.push_back(world.describe(action));
+    world.take(action, sim::TraceLevel::none);
+  }
+  return events;
 }
 
 }  // namespace
@@ -261,6 +277,51 @@ std::string ReplayedRun::format_trace() const {
     trace.events.push_back(sim::make_trace_event(step.event.label));
   }
   return format_trace_file(trace);
+}
+
+// Removes the events after the difference, then lines of the script, and then single events.
+TestCasePtr ReplayedRun::shrink(std::size_t differing_event,
+                                const std::function<bool(const TestCase&)>& accept) const {
+  auto best = std::make_shared<ReplayedRun>(*this);
+  if (differing_event < actions_.size()) {
+    best->actions_.resize(differing_event);
+    // A replay plans the servers' clocks from the whole run, so even later events can matter.
+    if (!accept(*best)) best->actions_ = actions_;
+  }
+  if (best->actions_.empty()) return best;
+  // After its actions, a replay of two binaries lets the servers idle. A difference before that
+  // needs an event like the last one.
+  const bool differs_while_idle = differing_event > actions_.size();
+  const auto identify = [](const sim::EventLabel& label) {
+    return std::tuple(label.from, label.to, classify_label(label));
+  };
+  const auto last = identify(keep_enabled_actions(system_, best->actions_).back());
+  std::set<std::vector<std::string>> tried;
+  const auto keep_if_better = [&](ReplayedRun run) {
+    std::vector<sim::EventLabel> events = keep_enabled_actions(run.system_, run.actions_);
+    while (!differs_while_idle && !events.empty() && identify(events.back()) != last)
+      events.pop_back();
+    run.actions_.resize(events.size());
+    if (events.empty() || events.size() >= best->actions_.size() ||
+        !tried.insert(map_to_vector(events, &sim::EventLabel::text)).second || !accept(run))
+      return false;
+    best = std::make_shared<ReplayedRun>(std::move(run));
+    return true;
+  };
+  // An operator cannot skip a command, so only a change of the script can remove one.
+  scenario::Scenario cluster = scenario_;
+  cluster.operators.clear();  // The constructor makes new ones from the script.
+  sim::shrink_list(script_, [&](const std::vector<scenario::Step>& fewer) {
+    return keep_if_better(ReplayedRun(name, dialect, cluster, steps::make_optional(fewer)));
+  });
+  const auto remove_actions = [&](std::size_t first, std::size_t count) {
+    ReplayedRun candidate = *best;
+    candidate.actions_ = sim::omit_items(best->actions_, first, count);
+    return keep_if_better(std::move(candidate));
+  };
+  while (sim::remove_chunks([&] { return best->actions_.size(); }, remove_actions)) {
+  }
+  return best;
 }
 
 }  // namespace slotlab::compare

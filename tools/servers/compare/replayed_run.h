@@ -37,7 +37,6 @@ class ReplayedRun final : public TestCase {
   const std::vector<sim::Action>& actions() const { return actions_; }
 
  private:
-  class Shrinker;
   RecordedEvent record_label(sim::EventLabel label) const;
 
   scenario::Scenario scenario_;

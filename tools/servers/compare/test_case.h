@@ -120,15 +120,4 @@ class TestCase {
   std::optional<protocol::Rule> probed_rule;  // set if the run is designed to test one rule
 };
 
-// For shrink(): removes each item, from the last to the first, and keeps the removal if `accept`
-// holds for the remaining items.
-template <class Item, class Predicate>
-void remove_items(std::vector<Item>& items, const Predicate& accept) {
-  for (std::size_t i = items.size(); i-- > 0;) {
-    std::vector<Item> fewer = items;
-    fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-    if (accept(fewer)) items = std::move(fewer);
-  }
-}
-
 }  // namespace slotlab::compare

@@ -12,6 +12,7 @@
 
 #include "models/protocol/reply_reader.h"
 #include "models/scenario/script.h"
+#include "sim/base/shrink_list.h"
 #include "sim/base/text.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/servers/compare/runner.h"
@@ -417,7 +418,7 @@ TestCasePtr TimedRun::shrink(std::size_t event,
   };
   std::vector<RecordedStep> steps = transcript_.steps;
   steps.resize(event - 1);
-  remove_items(steps, [&](const auto& fewer) { return accept(*make_run(fewer)); });
+  steps = sim::shrink_list(steps, [&](const auto& fewer) { return accept(*make_run(fewer)); });
   return make_run(steps);
 }
 

@@ -29,7 +29,7 @@ constexpr std::uint64_t kMinRunsPerOrder = 24, kComparedTimedRuns = 20;
 
 // The replays of counterexamples. If the binaries' models differ, all of them are one run, because
 // a failure is not new if the old binary has it too, after other events.
-class ReplayExperiment final : public run::Experiment {
+class ReplayExperiment final : public run::ComparedExperiment {
  public:
   struct Entry {
     CheckTarget target;
@@ -39,7 +39,7 @@ class ReplayExperiment final : public run::Experiment {
         servers;  // the paths of the binaries that have no verdict if they diverge
   };
   ReplayExperiment(Plan given, std::vector<Entry> entries)
-      : Experiment(std::move(given)), entries_(std::move(entries)) {}
+      : ComparedExperiment(std::move(given)), entries_(std::move(entries)) {}
 
   run::Observation run(const ServerBinaries& binaries, std::uint64_t seed,
                        std::any&) const override {
@@ -48,6 +48,8 @@ class ReplayExperiment final : public run::Experiment {
       const run::Observation seen = replay(entry, binaries, seed).first;
       for (const auto& [kind, extent] : seen.damage.entries)
         all.damage.add(kind, extent - std::min(extent, all.damage.get(kind)));
+      all.outcome = std::max(all.outcome, seen.outcome);
+      all.has_unjudged_part |= !seen.unchecked.empty();
       if (all.unchecked.empty() && entry.servers.contains(binaries.at("").path))
         all.unchecked = seen.unchecked;
     }
@@ -101,7 +103,10 @@ class ReplayExperiment final : public run::Experiment {
       const bool is_alike = result.status == replay::ReplayStatus::confirmed ||
                             finding.outcome.extent() == entry.finding.outcome.extent();
       finding.story = is_alike ? entry.finding.story : std::vector<StoryLine>();
-      return {{damage, end->end ? "" : "the end of a counterexample was not judged"}, finding};
+      return {{.damage = damage,
+               .unchecked = end->end ? "" : "the end of a counterexample was not judged",
+               .outcome = finding.kind()},
+              finding};
     } else if (!end && result.status == replay::ReplayStatus::confirmed) {
       return {{run::measure_damage(*counterexample.violation)}, entry.finding};
     }
@@ -119,10 +124,12 @@ class ReplayExperiment final : public run::Experiment {
   const std::vector<Entry> entries_;
 };
 
-class TimedExperiment final : public run::Experiment {
+class TimedExperiment final : public run::ComparedExperiment {
  public:
   TimedExperiment(Plan given, const Question& question, const run::DamageOptions& options)
-      : Experiment(std::move(given)), target_(*question.target), fail_on_(question.search.fail_on) {
+      : ComparedExperiment(std::move(given)),
+        target_(*question.target),
+        fail_on_(question.search.fail_on) {
     for (const ServerBinaries* binaries : {&options.old_binaries, &options.new_binaries})
       pilots_[binaries->at("").path] = make_pilot(timed_, make_server_backend(*binaries));
   }
@@ -130,7 +137,7 @@ class TimedExperiment final : public run::Experiment {
   run::Observation run(const ServerBinaries& binaries, std::uint64_t seed,
                        std::any&) const override {
     const timed::OrdinaryRun run = execute(binaries, seed);
-    run::Observation seen{.unchecked = run.unchecked};
+    run::Observation seen{.unchecked = run.unchecked, .outcome = run.outcome.kind()};
     if (is_failed_run(run, timed_.scenario(), fail_on_))
       seen.damage = run::measure_damage(*run.violation);
     seen.damage.add(run::measure_damage(run.outcome));
@@ -147,8 +154,8 @@ class TimedExperiment final : public run::Experiment {
         .finding = make_timed_finding(run),
         .other_end = control.violation ? make_timed_finding(control).headline
                                        : "everything is served, and nothing is lost",
-        .scenario = scenario::to_yaml(target_.whole()),
-        .trace = make_timed_trace(target_, run, damaged.at("").description(), fail_on_)};
+        .saved = {scenario::to_yaml(target_.whole()),
+                  make_timed_trace(target_, run, damaged.at("").description(), fail_on_)}};
     example.finding.is_failure = true;
     example.finding.story = run.told.story;
     return example;
@@ -310,7 +317,8 @@ run::DamageComparison compare_question(const Question& given, run::DamageOptions
   std::optional<sim::StopCause> stop = sim::run_within(options.budget, [&] {
     if (!needs_timed_runs(question)) return;
     experiments.push_back(std::make_shared<TimedExperiment>(
-        run::Experiment::Plan{"timed", "timed", seed, question.runs.value_or(kComparedTimedRuns)},
+        run::ComparedExperiment::Plan{"timed", "timed", seed,
+                                      question.runs.value_or(kComparedTimedRuns)},
         question, options));
   });
   comparer.add_experiments(std::exchange(experiments, {}));
@@ -323,7 +331,7 @@ run::DamageComparison compare_question(const Question& given, run::DamageOptions
   for (std::size_t i = 0; i < found.entries.size(); i += size) {
     const auto part = std::span(found.entries).subspan(i, size);
     experiments.push_back(std::make_shared<ReplayExperiment>(
-        run::Experiment::Plan{fmt::format("replay/{}", i + 1), "replay", seed},
+        run::ComparedExperiment::Plan{fmt::format("replay/{}", i + 1), "replay", seed},
         std::vector(part.begin(), part.end())));
   }
   comparer.add_experiments(experiments);

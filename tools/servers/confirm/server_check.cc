@@ -7,13 +7,11 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/server_options.h"
-#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/shrink.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/saved/trace_file.h"
-#include "tools/servers/campaign/failure.h"
 #include "tools/servers/confirm/counterexample.h"
 #include "tools/servers/replay/probes.h"
 #include "tools/servers/run/reason_recorder.h"
@@ -193,8 +191,8 @@ ServerEvidence confirm_trace(const std::string& path, ServerCheckOptions options
 const Confirmation* select_shown_replay(const ServerEvidence& result, const CheckResult* model,
                                         bool prefers_run) {
   const Confirmation* const failure = result.find_failure();
-  if (result.runs && !result.runs->findings.empty()) {
-    const sim::Severity severity = result.runs->findings.front().signature.severity;
+  if (result.runs && has_failure(result.runs->endings)) {
+    const sim::Severity severity = list_worst_first(result.runs->endings).front()->severity;
     const bool is_worse =
         failure && std::pair(failure->outcome->severity, !prefers_run) > std::pair(severity, false);
     return is_worse ? failure : nullptr;
@@ -204,38 +202,6 @@ const Confirmation* select_shown_replay(const ServerEvidence& result, const Chec
   const Confirmation& first = result.replays.front();
   const bool is_wanted = !model || model->decision.status == AnalysisStatus::passed;
   return is_wanted && first.verdict == ReplayVerdict::confirmed ? &first : nullptr;
-}
-
-// A random run has no extent, but its violation says what kind of damage it has.
-Finding make_random_finding(const properties::Violation& violation,
-                            const run::Occurrences& occurrences, const std::string& server,
-                            bool names_outcome) {
-  Finding finding{.source = Finding::Source::random_run,
-                  .violation = violation,
-                  .outcome = {.is_unfinished = true, .permanent = violation.outcome()},
-                  .headline = format_with_excuse(violation),
-                  .names_outcome = names_outcome,
-                  .runs = occurrences.runs,
-                  .seed = occurrences.seed,
-                  .server = server};
-  finding.reason = finding.headline;
-  return finding;
-}
-
-Finding make_random_finding(const run::ShrunkFailure& failure, const std::string& server) {
-  constexpr std::size_t kMaxEvents = 10;
-  Finding finding = make_random_finding(failure.violation, failure.occurrences, server,
-                                        scenario::has_default_checks(failure.scenario));
-  finding.violation.report_as(failure.signature.check);
-  finding.headline = format_with_excuse(failure);
-  add_cause(failure.violation, finding);
-  const std::vector<sim::TraceEvent>& events = failure.trace.events;
-  for (std::size_t i = events.size() - std::min(events.size(), kMaxEvents);
-       i < events.size() && finding.mechanism.empty(); ++i) {
-    finding.story.push_back(
-        {sim::Duration{events[i].at.value_or(sim::Instant{}).us}, printable(events[i].text())});
-  }
-  return finding;
 }
 
 // A run of the model that was not replayed stands only beside a failure that is confirmed.
@@ -265,15 +231,14 @@ std::vector<Example> list_server_examples(const ServerEvidence& found, const Che
     examples = {
         {{.violation = *failure->outcome, .headline = format_with_excuse(*failure->outcome)}}};
   if (!found.runs) return examples;
-  const std::string server = describe_binaries(found.binaries);
-  for (const run::ShrunkFailure& each : found.runs->findings)
-    examples.push_back({make_random_finding(each, server)});
-  const auto damage = find_documented_damage(std::views::values(found.runs->tolerated_outcomes));
-  for (const auto& [signature, violation] : found.runs->tolerated_outcomes) {
-    if (violation != damage || !found.shows_runs || !examples.empty()) continue;
-    examples = {{make_random_finding(violation, found.runs->tolerated.at(signature), server,
-                                     model && model->names_outcome())}};
-    examples.front().finding.is_failure = false;
+  std::vector<const Ending*> endings = list_worst_first(found.runs->endings);
+  const Ending* const documented =
+      find_last_if(found.runs->endings, &Ending::has_documented_damage);
+  if (documented && found.shows_runs && examples.empty() && endings.empty()) endings = {documented};
+  for (const Ending* ending : endings) {
+    Finding& finding = examples.emplace_back(ending->examples.front()).finding;
+    finding.server = describe_binaries(found.binaries);
+    finding.names_outcome = model && model->names_outcome();
   }
   return examples;
 }
@@ -340,7 +305,7 @@ class SimulatedServers final : public Servers {
     if (const auto* shown = select_shown_replay(found, search, question.seed.has_value())) {
       found.shown_replay = static_cast<std::size_t>(shown - found.replays.data());
     } else if (found.runs) {
-      found.shows_runs = !found.has_unexpected_goal || !found.runs->findings.empty();
+      found.shows_runs = !found.has_unexpected_goal || has_failure(found.runs->endings);
     }
     return {list_server_examples(found, search),
             std::make_shared<const ServerEvidence>(found),

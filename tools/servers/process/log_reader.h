@@ -7,6 +7,7 @@
 
 #include "sim/base/text.h"
 #include "sim/process/simulation.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::cluster {
 
@@ -19,6 +20,10 @@ inline std::vector<std::string> parse_log_messages(std::string_view lines) {
   }
   return messages;
 }
+
+// Returns what a message of `node` says about its starts, elections and role.
+std::vector<NodeEvent> parse_log_events(const Cluster& cluster, const std::string& node,
+                                        std::string_view text);
 
 // A position in a log. It becomes invalid if the simulation restores an earlier state.
 class LogReader {

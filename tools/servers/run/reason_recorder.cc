@@ -398,7 +398,10 @@ void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
   };
   read_evidence(line, server.evidence);
   ++event_;
-  if (has("Ready to accept connections")) {
+  using Logged = cluster::NodeEvent::Kind;
+  const std::vector<cluster::NodeEvent> events = parse_log_events(cluster_, node.name, line);
+  const auto is = [&](Logged kind) { return !events.empty() && events.front().kind == kind; };
+  if (is(Logged::start)) {
     record_restart(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
     const std::string master = node.view ? find_name(node.view->myself().master_id) : "";
@@ -418,7 +421,7 @@ void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
         {.effect = Effect::skip_election,
          .message =
              "it has been disconnected for longer than cluster-replica-validity-factor allows"});
-  } else if (has("Starting a failover election")) {
+  } else if (is(Logged::candidacy)) {
     server.failover.record_election_start();
     // Its keys are read now, so that a deletion at its promotion shows.
     observe_keys(node, protocol::kEverySlot, {.trigger = Trigger::replication});
@@ -426,9 +429,9 @@ void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
     add(node, {.effect = Effect::request_votes,
                .peer = node.view ? find_name(node.view->myself().master_id) : "",
                .message = std::string(line)});
-  } else if (has("Failover election won")) {
+  } else if (is(Logged::victory)) {
     server.failover.record_victory();
-  } else if (has("Taking over the ")) {
+  } else if (is(Logged::promotion)) {
     server.failover.record_takeover();
   } else if (has("New slot import job created")) {
     add(node, {Effect::start_job});
@@ -444,8 +447,8 @@ void ReasonRecorder::read_log_line(Node& node, std::string_view line) {
       add_line(Effect::reject_key, Trigger::no_replica);
   } else if (has("== CRITICAL ==")) {
     add_line(Effect::log, Trigger::command);
-  } else if (has("Failover auth granted") || has("Clear my importing source") ||
-             has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
+  } else if (is(Logged::vote) || has("Clear my importing source") || has("as failing (quorum") ||
+             has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
     add_line(Effect::log);  // shown in the trace
   }

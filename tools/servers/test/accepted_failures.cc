@@ -83,23 +83,19 @@ std::string name_fault(std::span<const serve::FaultTrigger> triggers,
   return join(parts, "+") + "/" + (next ? name_command(*next) : "end");
 }
 
-std::vector<TestRun> accept_failures(std::vector<TestRun> runs, const ToolTestOptions& options) {
-  std::set<std::string> names;
-  for (TestRun& run : runs) {
-    SIM_ASSERT(!run.plan.faults.empty());
-    if (run.plan.faults.size() == 1 && !run.inapplicable.empty()) continue;  // It has had no fault.
-    for (run::RunViolation& each : std::exchange(run.outcome.violations, {})) {
-      bool is_accepted = false;
-      if (each.severity >= options.fail_on) {
-        const std::string name = name_failure(each, run, names);
-        names.insert(name);
-        run.names[each.property] = name;
-        is_accepted = contains(options.accepted, name);
-      }
-      (is_accepted ? run.accepted : run.outcome.violations).push_back(std::move(each));
+void accept_failures(const ToolTestOptions& options, std::set<std::string>& names, TestRun& run) {
+  SIM_ASSERT(!run.plan.faults.empty());
+  if (run.plan.faults.size() == 1 && !run.inapplicable.empty()) return;  // It has had no fault.
+  for (run::RunViolation& each : std::exchange(run.outcome.violations, {})) {
+    bool is_accepted = false;
+    if (each.severity >= options.fail_on) {
+      const std::string name = name_failure(each, run, names);
+      names.insert(name);
+      run.names[each.property] = name;
+      is_accepted = contains(options.accepted, name);
     }
+    (is_accepted ? run.accepted : run.outcome.violations).push_back(std::move(each));
   }
-  return runs;
 }
 
 }  // namespace slotlab::test

@@ -4,6 +4,7 @@
 // unless the documented steps share the failure.
 #pragma once
 
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ std::string name_fault(std::span<const serve::FaultTrigger> triggers,
 
 // Names each failing violation, and moves those that the options accept to TestRun::accepted.
 // A failure with two faults has the name of one, if that alone violates the same property.
-// REQUIRES: each run has a fault, and those with one fault come first.
-std::vector<TestRun> accept_failures(std::vector<TestRun> runs, const ToolTestOptions& options);
+// `names` has those of the earlier runs, among them all with fewer faults.
+void accept_failures(const ToolTestOptions& options, std::set<std::string>& names, TestRun& run);
 
 }  // namespace slotlab::test

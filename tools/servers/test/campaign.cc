@@ -18,10 +18,7 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
 constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
-
-using OptionalRun = std::optional<TestRun>;  // nullopt if the run was interrupted
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
@@ -78,6 +75,50 @@ std::vector<TestFault> name_requested_faults(std::vector<TestFault> faults,
   return faults;
 }
 
+const char* describe_clean_run(const TestRun& run, bool is_known) {
+  if (!is_known) return run.timed_out ? "the program times out" : "a check has no result";
+  if (!run.inapplicable.empty()) return "a fault could not be injected, and nothing is lost";
+  if (run.stopped_at != 0) return "the test ends the program early, and nothing is lost";
+  return run.has_finished ? "nothing is lost, and no slot is left open"
+                          : "the program stops, but nothing is lost or left open";
+}
+
+// A run counts for its worst violation. Its other failures are endings too.
+std::vector<Ending> list_run_endings(const TestRun& run, std::size_t number,
+                                     sim::Severity fail_on) {
+  const OutcomeKind end = run.has_finished ? OutcomeKind::done : OutcomeKind::unfinished;
+  std::vector<Ending> endings;
+  const auto add = [&](Finding finding) -> Ending& {
+    finding.story = map_to_vector(run.causes, [](auto& text) { return StoryLine{{}, text}; });
+    finding.seed = run.plan.seed;
+    return endings.emplace_back(make_sampled_ending(
+        {.finding = std::move(finding), .size = run.plan.faults.size(), .number = number}));
+  };
+  for (const auto* violations : {&run.outcome.violations, &run.accepted}) {
+    const bool is_accepted = violations == &run.accepted;
+    for (const run::RunViolation& each : *violations) {
+      Finding finding = make_sampled_finding(each, !is_accepted && each.severity >= fail_on, end);
+      if (finding.is_failure || each.severity != sim::Severity::transient)
+        finding.headline = describe_failure(run, each);
+      add(std::move(finding)).is_accepted = is_accepted;
+    }
+  }
+  const bool is_known = run.outcome.is_complete || has_failure(endings);
+  if (endings.empty() || !is_known) {
+    endings.clear();
+    Finding plain = make_sampled_finding({}, false, is_known ? end : OutcomeKind::done);
+    plain.headline = describe_clean_run(run, is_known);
+    add(plain).is_unknown = !is_known;
+    endings.back().cause = plain.headline;
+  }
+  std::ranges::stable_sort(endings, std::greater(), [](const Ending& each) {
+    return std::tuple(each.is_failure, each.is_accepted, each.severity, each.outcome);
+  });
+  for (Ending& each : endings | std::views::drop(1)) each.runs = 0;
+  std::erase_if(endings, [](const Ending& each) { return each.runs == 0 && !each.is_failure; });
+  return endings;
+}
+
 class Campaign {
  public:
   Campaign(const ToolTestOptions& options, const AnalysisContext& context)
@@ -86,37 +127,38 @@ class Campaign {
   TestAnswer run_all() {
     result_.assumptions = list_assumptions(options_);
     const double cpu_before = os::cpu_seconds_with_children();
-    if (run_baselines()) {
-      workers_ =
-          count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
-      run_faults();
-      result_.runs = accept_failures(std::move(result_.runs), options_);
-    }
+    const bool may_inject = run_baselines();
     if (const auto ignored = list_untested(options_); !ignored.empty()) {
       run::RunOutcome& first = result_.baselines.front().outcome;
       first.is_complete = false;
       first.unchecked.insert(
           fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
     }
-    for (const TestRun* run : result_.list_all_runs()) add_findings(*run);
-    result_.status = compute_status();
+    Sample& sample = result_.sample;
+    for (const TestRun& run : result_.baselines) {
+      for (Ending& each : list_run_endings(run, sample.runs++, options_.fail_on))
+        count_run(std::move(each), sample.endings);
+    }
+    workers_ =
+        count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
+    if (may_inject) run_faults();
+    result_.status = sample.decide_status(result_.missing > 0 || result_.exceeds_budget ||
+                                          contains(sample.endings, true, &Ending::is_unknown));
     return std::move(result_);
   }
 
  private:
   std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
 
-  OptionalRun run_one(TestRunner& runner, const PlannedRun& plan) const {
+  TestRun run_one(TestRunner& runner, const PlannedRun& plan) const {
     const bool has_faults = !plan.faults.empty();
     const TestRun* baseline = has_faults ? &result_.baselines[plan.seed - options_.seed] : nullptr;
-    OptionalRun result;
-    sim::run_within({.interrupt = options_.interrupt},
-                    [&] { result = runner.run(plan, baseline); });
-    if (options_.is_interrupted()) return {};  // the signal may have ended this run
+    TestRun result = runner.run(plan, baseline);
+    sim::BudgetScope::check();  // The signal may have ended this run.
     // A run with the maximum number of faults is not used to plan more, so free its largest parts.
     if (has_faults && options_.requested.empty() && plan.faults.size() == options_.max_faults) {
-      result->commands = std::vector<ToolCommand>();
-      result->resolved = std::vector<ViolationPeriod>();
+      result.commands = std::vector<ToolCommand>();
+      result.resolved = std::vector<ViolationPeriod>();
     }
     return result;
   }
@@ -125,13 +167,14 @@ class Campaign {
   // result of rank 0, so that they derive the same plan even from a nondeterministic program.
   TestRun run_baseline(std::uint64_t seed) {
     context_.on_progress("fault-free run with seed " + std::to_string(seed));
-    std::vector<OptionalRun> results =
-        sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
-          TestRunner runner(options_, search_);
-          return run_one(runner, {.seed = seed});
-        });
+    std::vector<std::optional<TestRun>> results(1);
+    std::optional<TestRun>& run = results.front();
+    sim::run_pinned([&] {
+      TestRunner runner(options_, search_);
+      sim::run_within({.interrupt = options_.interrupt},
+                      [&] { run = run_one(runner, {.seed = seed}); });
+    });
     sim::share_results(context_.communicator, results);
-    OptionalRun& run = results.front();
     if (!run) throw sim::BudgetExceeded{sim::StopCause::interrupt};
     run->plan.seed = seed;  // ranks do not exchange the plan
     return std::move(*run);
@@ -152,41 +195,33 @@ class Campaign {
     return true;
   }
 
-  std::vector<OptionalRun> run_batch(std::span<const PlannedRun> batch) {
-    const sim::Workers workers{.threads = workers_,
-                               .ranks = context_.communicator,
-                               .is_pinned = true,  // to one core, as simulated binaries require
-                               .threads_per_rank = true};
-    // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
-    std::shared_ptr<TestRunner> runner;
-    return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
-      if (options_.is_interrupted()) return OptionalRun();
-      if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
-      return run_one(*runner, batch[i]);
-    });
-  }
-
-  // Works in batches, because only the calling thread may report progress. Ranks may have different
-  // numbers of threads, so they use a single batch.
   void run_plan(const FaultPlan& plan) {
-    const std::size_t count = plan.runs.size();
-    const std::size_t size =
-        context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
+    const std::size_t count = plan.runs.size(), earlier = result_.runs.size();
+    Experiment<TestRun> experiment{{.first = 0,
+                                    .count = count,
+                                    .workers = {.threads = workers_,
+                                                .ranks = context_.communicator,
+                                                .is_pinned = true,
+                                                .threads_per_rank = true},
+                                    .budget = {.interrupt = options_.interrupt},
+                                    .max_batch = 64}};
+    // Each thread has a copy of the function, and so its own runner, which serves all its runs.
+    experiment.make = [&, runner = std::shared_ptr<TestRunner>()](
+                          std::uint64_t i, std::uint64_t, std::vector<TestRun>& made) mutable {
+      sim::BudgetScope::check();
+      if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+      made.emplace_back(run_one(*runner, plan.runs[i])).number = i;
+    };
     std::set<std::size_t> groups;
-    for (std::size_t first = 0; first < count; first += size) {
-      context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
-      const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
-      std::vector<OptionalRun> results = run_batch(batch);
-      for (std::size_t i = 0; i < batch.size(); ++i) {
-        if (!results[i]) {
-          ++result_.missing;
-          continue;
-        }
-        result_.runs.push_back(std::move(*results[i]));
-        result_.runs.back().plan = batch[i];  // ranks do not exchange the plan
-        groups.insert(batch[i].group);
-      }
-    }
+    experiment.add = [&](TestRun made) {
+      TestRun& run = result_.runs.emplace_back(std::move(made));
+      run.plan = plan.runs[run.number];  // Ranks do not exchange the plan.
+      groups.insert(run.plan.group);
+      accept_failures(options_, failure_names_, run);
+      return list_run_endings(run, result_.sample.runs - 1, options_.fail_on);
+    };
+    run_experiment(experiment, context_, result_.sample);
+    result_.missing += count - (result_.runs.size() - earlier);
     result_.points += plan.point_count;
     result_.groups += plan.group_count;
     result_.groups_run += groups.size();
@@ -207,39 +242,11 @@ class Campaign {
     }
   }
 
-  void add_findings(const TestRun& run) {
-    for (const run::RunViolation& each : run.outcome.violations) {
-      if (each.severity < options_.fail_on) continue;
-      auto known = std::ranges::find_if(result_.findings, [&](const Finding& other) {
-        return other.violation.property == each.property &&
-               other.violation.severity == each.severity;
-      });
-      if (known == result_.findings.end()) known = result_.findings.emplace(known);
-      if (++known->runs > 1 && each.rank() <= known->violation.rank()) continue;
-      *known = {.source = Finding::Source::program_run,
-                .violation = each,
-                .outcome = {.is_unfinished = true, .permanent = each.outcome()},
-                .headline = describe_failure(run, each),
-                .story = map_to_vector(run.causes, [](auto& text) { return StoryLine{{}, text}; }),
-                .runs = known->runs,
-                .faults = run.plan.faults.size(),
-                .seed = run.plan.seed};
-    }
-  }
-
-  AnalysisStatus compute_status() const {
-    if (!result_.findings.empty()) return AnalysisStatus::failed;
-    const auto is_complete = [](const TestRun* run) { return run->outcome.is_complete; };
-    const bool has_all_runs = result_.missing == 0 && !result_.exceeds_budget;
-    return has_all_runs && std::ranges::all_of(result_.list_all_runs(), is_complete)
-               ? AnalysisStatus::passed
-               : AnalysisStatus::inconclusive;
-  }
-
   const ToolTestOptions& options_;
   const AnalysisContext& context_;
   GossipSearch search_;
   TestAnswer result_;
+  std::set<std::string> failure_names_;
   unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
 };
 
@@ -250,15 +257,6 @@ std::vector<const TestRun*> TestAnswer::list_all_runs() const {
   for (const TestRun& run : baselines) all.push_back(&run);
   for (const TestRun& run : runs) all.push_back(&run);
   return all;
-}
-
-const TestRun& TestAnswer::find_run(const Finding& finding) const {
-  const std::vector<const TestRun*> all = list_all_runs();
-  return **std::ranges::find_if(all, [&](const TestRun* run) {
-    return std::ranges::any_of(run->outcome.violations, [&](const properties::Violation& each) {
-      return each == finding.violation;
-    });
-  });
 }
 
 std::string describe_failure(const TestRun& run, const run::RunViolation& violation) {

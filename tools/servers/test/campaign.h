@@ -5,16 +5,14 @@
 #include <vector>
 
 #include "models/scenario/assumptions.h"
-#include "tools/cluster/cause/finding.h"
+#include "tools/check/experiment/experiment.h"
 #include "tools/servers/test/options.h"
 
 namespace slotlab::test {
 
 struct TestAnswer {
-  AnalysisStatus status =
-      AnalysisStatus::inconclusive;  // a violation takes precedence over an incomplete check
-  // One for each property and severity that fails, with the first of its worst violations.
-  std::vector<Finding> findings;
+  AnalysisStatus status = AnalysisStatus::inconclusive;
+  Sample sample;                   // of all runs. Example::number is an index of list_all_runs().
   std::vector<TestRun> baselines;  // the fault-free runs, one per seed; never empty
   std::vector<TestRun> runs;       // the runs with faults, each of which tries one fault point
   std::size_t missing = 0;         // runs that were planned but interrupted
@@ -23,7 +21,7 @@ struct TestAnswer {
   std::vector<scenario::Assumption> assumptions;
 
   std::vector<const TestRun*> list_all_runs() const;
-  const TestRun& find_run(const Finding& finding) const;  // REQUIRES: it is one of `findings`
+  const TestRun& get_run(const Example& example) const { return *list_all_runs()[example.number]; }
 };
 
 // Returns a clause such as "120 keys are lost, such as k1" for a violation of `run`.

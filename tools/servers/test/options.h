@@ -42,7 +42,6 @@ struct ToolTestOptions {
   bool adds_threads = false;          // exceed `threads` if the program mostly waits in real time
   const std::atomic<bool>* interrupt = nullptr;  // cancels the test; may be null
 
-  bool is_interrupted() const { return interrupt != nullptr && *interrupt; }
   // Whether the program must complete its task in spite of faults.
   bool requires_recovery() const { return rerun || controller; }
   sim::Duration node_timeouts(std::uint64_t count) const {

@@ -35,12 +35,14 @@ std::string remove_colour_codes(std::string text) {
 }
 
 std::string format_invocation(const Invocation& invocation) {
-  if (invocation.ending == Ending::exited) return "status " + std::to_string(invocation.status);
-  const std::map<Ending, std::string> texts = {{Ending::killed, "killed"},
-                                               {Ending::timed_out, "timed out"},
-                                               {Ending::spinning, "stopped in an endless loop"},
-                                               {Ending::stalled, "stopped without progress"},
-                                               {Ending::goal_reached, "stopped at the goal"}};
+  if (invocation.ending == Termination::exited)
+    return "status " + std::to_string(invocation.status);
+  const std::map<Termination, std::string> texts = {
+      {Termination::killed, "killed"},
+      {Termination::timed_out, "timed out"},
+      {Termination::spinning, "stopped in an endless loop"},
+      {Termination::stalled, "stopped without progress"},
+      {Termination::goal_reached, "stopped at the goal"}};
   return find_or_default(texts, invocation.ending, "stopped early");
 }
 
@@ -74,18 +76,18 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
        .on_sleep = [this](sim::Duration time) { advance_cluster(time); },
        .on_real_wait = [this](sim::Duration time) { on_real_wait(time); }});
   Invocation invocation{.status = result.status};
-  if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
+  if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Termination::killed);
   if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.busy_time);
   context_.record_exit();
   if (!run_.termination.empty()) run_.termination += ", then ";
   run_.termination += format_invocation(invocation);
   run_.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
-  if (invocation.ending == Ending::timed_out) run_.timed_out = true;
-  if (invocation.ending == Ending::spinning) {
+  if (invocation.ending == Termination::timed_out) run_.timed_out = true;
+  if (invocation.ending == Termination::spinning) {
     context_.record_violation({{.property = properties::kProgramSucceeds,
                                 .kind = properties::Violation::Kind::endless_loop}});
   }
-  if (invocation.ending == Ending::shortened) run_.stopped_at = next_command();
+  if (invocation.ending == Termination::shortened) run_.stopped_at = next_command();
   return invocation;
 }
 
@@ -204,34 +206,35 @@ bool Supervisor::has_stalled() const {
   return !run_.used_real_time() && watchdog_.has_made_no_progress_for(limit);
 }
 
-std::optional<Ending> Supervisor::find_reason_to_stop() const {
-  if (server_.command_count() >= kMaxRunCommands) return Ending::too_many_commands;
+std::optional<Termination> Supervisor::find_reason_to_stop() const {
+  if (server_.command_count() >= kMaxRunCommands) return Termination::too_many_commands;
   if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
-  if (should_shorten()) return Ending::shortened;
+  if (should_shorten()) return Termination::shortened;
   if (options_.controller) {
     if (!awaits_recovery() && watchdog_.has_kept_goal_for(sim::seconds(10)))
-      return Ending::goal_reached;
+      return Termination::goal_reached;
     // A controller that rests at its goal has nothing to do, so it need not make progress.
-    if (has_stalled() && !watchdog_.is_resting_at_goal()) return Ending::stalled;
+    if (has_stalled() && !watchdog_.is_resting_at_goal()) return Termination::stalled;
   } else if (has_faults() && has_stalled()) {  // Without faults, a tool may take any time.
-    return Ending::stalled;
+    return Termination::stalled;
   }
   return std::nullopt;
 }
 
 // The wall-clock timeout has ended the program before find_reason_to_stop() was certain. This
 // chooses the ending from the weaker evidence so far, or returns `timed_out` if there is none.
-Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
+Termination Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // A busy program is in an endless loop if the run has faults, because the fault-free run ended.
   // The fault-free run may just be slow, so it must also have used several seconds of CPU time.
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
-  if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Ending::spinning;
+  if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Termination::spinning;
   // A silent program may be waiting for a timer. It is stuck only if it has polled in vain.
   const bool is_stuck = watchdog_.has_only_polled_for(compute_failover_time(options_));
-  if (!options_.controller) return has_faults() && is_stuck ? Ending::stalled : Ending::timed_out;
-  if (awaits_recovery()) return Ending::timed_out;  // The controller cannot be judged yet.
-  if (watchdog_.is_resting_at_goal()) return Ending::goal_reached;
-  return is_stuck ? Ending::stalled : Ending::timed_out;
+  if (!options_.controller)
+    return has_faults() && is_stuck ? Termination::stalled : Termination::timed_out;
+  if (awaits_recovery()) return Termination::timed_out;  // The controller cannot be judged yet.
+  if (watchdog_.is_resting_at_goal()) return Termination::goal_reached;
+  return is_stuck ? Termination::stalled : Termination::timed_out;
 }
 
 }  // namespace slotlab::test

@@ -16,7 +16,7 @@ namespace slotlab::test {
 inline constexpr std::uint64_t kMaxRunCommands = 1'000'000;
 inline constexpr sim::Duration kTimePerCommand = sim::milliseconds(1);  // in cluster time
 
-enum class Ending : std::uint8_t {
+enum class Termination : std::uint8_t {
   exited,
   killed,             // by an injected fault
   timed_out,          // in wall-clock time
@@ -28,7 +28,7 @@ enum class Ending : std::uint8_t {
 };
 
 struct Invocation {
-  Ending ending = Ending::exited;
+  Termination ending = Termination::exited;
   int status = 0;  // valid for `exited`
 };
 
@@ -62,8 +62,8 @@ class Supervisor {
   void sample_goal();
   bool should_shorten() const;
   bool has_stalled() const;
-  std::optional<Ending> find_reason_to_stop() const;
-  Ending classify_timeout(sim::Duration cpu_time) const;
+  std::optional<Termination> find_reason_to_stop() const;
+  Termination classify_timeout(sim::Duration cpu_time) const;
 
   const ToolTestOptions& options_;
   serve::SocketFrontend& frontend_;
@@ -73,7 +73,7 @@ class Supervisor {
   const ProgramGoal& goal_;
   TestRun& run_;
   const ToolCommand* current_ = nullptr;  // the last admitted command
-  std::optional<Ending> ending_;          // set once this class has stopped the program
+  std::optional<Termination> ending_;     // set once this class has stopped the program
   Watchdog watchdog_;  // measures in cluster time whether the program is stuck or keeps its goal
   sim::Instant next_goal_sample_;
   std::uint64_t last_fault_command_ = 0;  // the command number of the last planned fault, or 0

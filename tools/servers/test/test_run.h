@@ -84,6 +84,7 @@ inline constexpr std::uint64_t kShortenedTail = 100;
 
 struct TestRun {
   PlannedRun plan;
+  std::uint64_t number = 0;  // in its FaultPlan
   // It has at most one violation of each property, the most severe first. Each reason in
   // `unchecked` makes it incomplete.
   run::RunOutcome outcome = {};
@@ -102,6 +103,7 @@ struct TestRun {
   // Set if it has exited with status 0 without reaching the goal: what it had left undone, or "".
   std::optional<std::string> false_success = {};
   bool follows_documented_steps = false, timed_out = false;
+  bool has_finished = false;  // Its last invocation has exited with status 0, or reached its goal.
   bool search_skipped = false;      // GossipSearch did not cover the whole cluster
   std::uint64_t real_wait_us = 0;   // how long the cluster followed the wall clock
   std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
@@ -130,10 +132,10 @@ struct TestRun {
   }
   // Omits `plan` and the names, which every MPI rank computes itself.
   auto members() {
-    return std::tie(outcome.violations, outcome.unchecked, outcome.unchecked_keys,
-                    outcome.is_complete, causes, commands, faultable_count, resolved, final_masters,
-                    inapplicable, termination, output, false_success, follows_documented_steps,
-                    timed_out, search_skipped, real_wait_us, stopped_at, client_writes);
+    return std::tie(number, outcome, has_finished, causes, commands, faultable_count, resolved,
+                    final_masters, inapplicable, termination, output, false_success,
+                    follows_documented_steps, timed_out, search_skipped, real_wait_us, stopped_at,
+                    client_writes);
   }
 };
 

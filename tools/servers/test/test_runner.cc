@@ -16,12 +16,13 @@ constexpr unsigned kMaxControllerRestarts = 3;
 constexpr std::uint64_t kMinFaultableCommands = 2;  // so that a goal met from the start is tested
 
 bool has_succeeded(const Invocation& invocation) {
-  return invocation.ending == Ending::exited && invocation.status == 0;
+  return invocation.ending == Termination::exited && invocation.status == 0;
 }
 
 // Returns false if a limit of the test ended the program, which might yet have completed its task.
 bool is_conclusive(const Invocation& invocation) {
-  return invocation.ending != Ending::timed_out && invocation.ending != Ending::too_many_commands;
+  return invocation.ending != Termination::timed_out &&
+         invocation.ending != Termination::too_many_commands;
 }
 
 }  // namespace
@@ -65,12 +66,13 @@ struct TestRunner::ProgramRun {
   Invocation invoke() {
     server.set_pace(kTimePerCommand);
     const Invocation invocation = supervisor.invoke(runner.args_);
-    if (invocation.ending == Ending::too_many_commands) {
+    run.has_finished = has_succeeded(invocation) || invocation.ending == Termination::goal_reached;
+    if (invocation.ending == Termination::too_many_commands) {
       run.outcome.unchecked.insert("the program was stopped after " +
                                    format_count(kMaxRunCommands, "command"));
     }
     const auto slot = supervisor.last_slot();
-    if (slot && !options.controller && invocation.ending != Ending::shortened) {
+    if (slot && !options.controller && invocation.ending != Termination::shortened) {
       runner.search_.check(server, *slot, context, run);
     } else {
       run.search_skipped = true;
@@ -83,7 +85,7 @@ struct TestRunner::ProgramRun {
     if (server.command_count() == 0) {
       context.record_violation({{.property = properties::kProgramSucceeds,
                                  .kind = properties::Violation::Kind::no_command}});
-    } else if (invocation.ending == Ending::exited && invocation.status != 0) {
+    } else if (invocation.ending == Termination::exited && invocation.status != 0) {
       context.record_violation({{.property = properties::kProgramSucceeds,
                                  .values = {std::to_string(invocation.status)}}});
     }
@@ -133,7 +135,7 @@ struct TestRunner::ProgramRun {
     } else {
       supervisor.recover_nodes();
     }
-    if (invocation.ending == Ending::stalled) report_stall(/*must_finish=*/false);
+    if (invocation.ending == Termination::stalled) report_stall(/*must_finish=*/false);
     end_state.check_all(/*must_finish=*/false);
   }
 
@@ -143,7 +145,7 @@ struct TestRunner::ProgramRun {
     end_state.check_owners();  // now, because the second invocation may hide a lost slot
     const Invocation second = invoke();
     supervisor.recover_nodes();
-    if (second.ending == Ending::stalled) report_stall(/*must_finish=*/true);
+    if (second.ending == Termination::stalled) report_stall(/*must_finish=*/true);
     end_state.check_all(/*must_finish=*/is_conclusive(second));
   }
 
@@ -167,7 +169,7 @@ struct TestRunner::ProgramRun {
   // Restarts a controller that has exited or was killed, and returns its last invocation.
   Invocation restart_controller(Invocation last) {
     for (unsigned i = 0; i < kMaxControllerRestarts; ++i) {
-      if (last.ending != Ending::exited && last.ending != Ending::killed) return last;
+      if (last.ending != Termination::exited && last.ending != Termination::killed) return last;
       await_quiescence();
       recover_and_wait();
       if (has_succeeded(last) && goal.is_reached()) return last;
@@ -179,7 +181,8 @@ struct TestRunner::ProgramRun {
   void run_controller() {
     Invocation invocation = invoke();
     run.faultable_count = server.command_count();
-    if (invocation.ending == Ending::goal_reached) {  // the commands after the goal get no faults
+    if (invocation.ending ==
+        Termination::goal_reached) {  // the commands after the goal get no faults
       const std::size_t count = std::max(supervisor.commands_before_goal(), kMinFaultableCommands);
       run.faultable_count = std::min(run.faultable_count, count);
     }
@@ -188,7 +191,7 @@ struct TestRunner::ProgramRun {
     } else {
       check_fault_free_exit(invocation);
     }
-    if (invocation.ending == Ending::stalled) {
+    if (invocation.ending == Termination::stalled) {
       context.record_violation({{.property = properties::kGoal,
                                  .kind = properties::Violation::Kind::unstable_goal,
                                  .values = {*options.goal}}});

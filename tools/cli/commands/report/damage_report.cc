@@ -9,6 +9,7 @@
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/cli/options.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
 
@@ -28,7 +29,7 @@ std::string format_damage_rates(const DamageRates& rates) {
 std::string format_repeat_command(const DamageFinding& finding, bool is_worse,
                                   const DamageInvocation& invocation) {
   const run::DamageExample& example = finding.example;
-  if (example.scenario.empty()) {
+  if (example.saved.scenario.empty()) {
     if (invocation.compare_command.empty()) return "";
     return fmt::format("{} --only {}", invocation.compare_command,
                        shell_quote(example.run.empty() ? finding.rates.experiment : example.run));
@@ -41,7 +42,7 @@ std::string format_repeat_command(const DamageFinding& finding, bool is_worse,
           ? format_server_command("show /dev/stdin", servers, {})
           : format_server_command("check /dev/stdin", servers, invocation.fail_on) + " --runs 1";
   return fmt::format("{} --seed {} <<'EOF'\n{}EOF", command, example.finding.seed.value_or(0),
-                     example.scenario);
+                     example.saved.scenario);
 }
 
 std::string format_damage_finding(const DamageFinding& finding, bool is_worse,
@@ -67,7 +68,7 @@ std::string format_damage_finding(const DamageFinding& finding, bool is_worse,
   }
   const std::string command = printable_lines(format_repeat_command(finding, is_worse, invocation));
   if (command.empty()) return text + "   Repeat:   the same command makes the same runs\n";
-  if (example.scenario.empty()) return text + "   Repeat:   " + command + "\n";
+  if (example.saved.scenario.empty()) return text + "   Repeat:   " + command + "\n";
   const bool searches = !example.has_script && example.finding.source != Finding::Source::timed_run;
   add("Repeat:",
       fmt::format("this is the run; give either build to --server{}",
@@ -75,6 +76,14 @@ std::string format_damage_finding(const DamageFinding& finding, bool is_worse,
                              "searches for other failures"
                            : ""));
   return text + "\n" + command + "\n";
+}
+
+std::string format_compared_endings(const DamageComparison& result) {
+  const std::array<EndingColumn, 2> columns = {
+      {{"New", result.endings[1]}, {"Old", result.endings[0]}}};
+  const bool lacks_old_runs = count_runs(result.endings[0]) < count_runs(result.endings[1]);
+  return format_endings(columns) +
+         (lacks_old_runs ? "\nThe old build skips runs in which the new one has no damage.\n" : "");
 }
 
 Json damage_rates_to_json(const DamageRates& rates) {
@@ -174,7 +183,7 @@ std::vector<Json> damage_findings_to_json(const std::vector<DamageFinding>& find
     if (!finding.has_violation()) json["property"] = each.rates.kind.name;
     json["outcome"] = describe_damage_finding(each, is_worse);
     json.update(damage_rates_to_json(each.rates));
-    json.update({{"scenario", text_or_null(each.example.scenario)},
+    json.update({{"scenario", text_or_null(each.example.saved.scenario)},
                  {"steps", each.example.steps},
                  {"similar", map_to_vector(each.similar, damage_rates_to_json)}});
     return json;
@@ -251,7 +260,8 @@ CommandReport make_damage_report(const DamageComparison& result,
                       {"damage", damage_to_json(result, invocation)}},
           .text = format_comparison_banner(word, result.status(), summary) +
                   wrap_text("  new: ", printable(invocation.new_name)) +
-                  wrap_text("  old: ", printable(invocation.old_name)) + "\n" +
+                  wrap_text("  old: ", printable(invocation.old_name)) +
+                  format_compared_endings(result) + "\n" +
                   format_damage_findings(result, invocation) + format_damage_scope(result),
           .cases = list_damage_cases(result, invocation)};
 }

@@ -11,8 +11,8 @@
 #include "tools/check/counterexample/event_clause.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/question/decision_text.h"
+#include "tools/cli/commands/report/campaign_report.h"
 #include "tools/cli/commands/report/compare_report.h"
-#include "tools/cli/commands/report/server_fuzz_report.h"
 #include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
@@ -154,15 +154,12 @@ std::vector<std::string> list_server_doubts(const ServerAnswer& answer) {
   return doubts;
 }
 
-std::vector<FindingCommands> list_finding_commands(const ServerAnswer& answer) {
+FindingCommands make_finding_commands(const ServerAnswer& answer, const Example& example) {
   const TextOptions& parts = answer.options;
-  return map_to_vector(answer.result.runs->findings, [&](const run::ShrunkFailure& each) {
-    const bool is_trace = !answer.model && answer.result.obstacle.empty();  // It has its seed.
-    if (is_trace) return FindingCommands{parts.check_command};
-    return FindingCommands{
-        fmt::format("{} --seed {} --runs 1", parts.check_command, each.occurrences.seed),
-        parts.trace.empty() ? "" : "slotlab show " + quote_path(parts.trace)};
-  });
+  const bool is_trace = !answer.model && answer.result.obstacle.empty();  // It has its seed.
+  if (is_trace) return {parts.check_command};
+  return {fmt::format("{} --seed {} --runs 1", parts.check_command, example.finding.seed.value()),
+          parts.trace.empty() ? "" : "slotlab show " + quote_path(parts.trace)};
 }
 
 const Confirmation* find_shown_replay(const ServerEvidence& result) {
@@ -198,17 +195,17 @@ ServerText word_servers(const CheckResult& check, const std::string& command, bo
     append_range(text.doubts, list_campaign_doubts(runs));
   if (result.shows_runs) {
     text.lines.insert(text.lines.begin(),
-                      {"Model", describe_model(answer, !runs.findings.empty())});
+                      {"Model", describe_model(answer, has_failure(runs.endings))});
     text.coverage = fmt::format("There is no failure in a sample of {}.", describe_campaign(runs));
   }
-  if (!runs.findings.empty()) {
+  if (has_failure(runs.endings)) {
+    const Example& worst = list_worst_first(runs.endings).front()->examples.front();
+    const std::uint64_t count = worst.finding.runs;
     text.lines.push_back(
-        {"Runs", fmt::format("Of {}, {} like --seed {}. To repeat it: {}", describe_campaign(runs),
-                             runs.findings[0].occurrences.runs == 1
-                                 ? "one fails,"
-                                 : format_number(runs.findings[0].occurrences.runs) + " fail",
-                             runs.findings[0].occurrences.seed,
-                             list_finding_commands(answer).front().reproduce)});
+        {"Runs",
+         fmt::format("Of {}, {} like --seed {}. To repeat it: {}", describe_campaign(runs),
+                     count == 1 ? "one fails," : format_number(count) + " fail",
+                     worst.finding.seed.value(), make_finding_commands(answer, worst).reproduce)});
   } else if (!result.shows_runs) {
     text.lines.push_back({"Runs", describe_campaign(runs) + "; none fails"});
   }
@@ -225,21 +222,17 @@ void add_server_report(const CheckResult& check, const TextOptions& options,
   const ServerEvidence& result = answer.result;
   CommandReport runs{.unchecked = list_server_doubts(answer)};
   if (result.runs) {
-    const std::string model = describe_model(answer, !result.runs->findings.empty());
-    runs = make_campaign_report(*result.runs, list_finding_commands(answer),
+    const std::string model = describe_model(answer, has_failure(result.runs->endings));
+    runs = make_campaign_report(*result.runs,
+                                std::bind_front(make_finding_commands, std::cref(answer)),
                                 format_answer_line("Model", model), runs.unchecked);
   }
   report.findings.insert(result.shows_runs ? report.findings.begin() : report.findings.end(),
                          runs.findings.begin(), runs.findings.end());
   report.unchecked.insert(report.unchecked.begin(), runs.unchecked.begin(), runs.unchecked.end());
   merge_assumptions(runs.assumptions, report.assumptions);
-  for (const run::ShrunkFailure& each :
-       result.runs ? std::span(result.runs->findings) : std::span<const run::ShrunkFailure>()) {
-    const Finding* const told = check.told_finding();
-    if (told->source == Finding::Source::random_run && told->seed == each.occurrences.seed &&
-        !report.trace)
-      std::tie(report.trace, report.logs) = std::tie(each.trace, each.logs);
-  }
+  if (const Example* const told = check.told_example(); told && !report.trace)
+    std::tie(report.trace, report.logs) = std::tie(told->saved.trace, told->saved.logs);
   const cluster::ServerBinary& binary = result.binaries.at("");
   Json& json =
       report.details["server"] = {{"path", binary.path},

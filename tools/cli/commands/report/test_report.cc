@@ -1,6 +1,6 @@
 // The report of `slotlab test`, which runs a program many times (a campaign): first without faults
 // (the baselines), and then once per selected fault point, such as "A crashes at command 12".
-// format_campaign() shows the worst baseline, the other runs grouped by outcome, the coverage, and
+// format_campaign() shows the worst baseline, the endings of all runs, the coverage, and
 // what was not checked. make_test_report() adds the JSON details, findings and JUnit cases.
 // A violation is transient, documented (it has an excuse, such as asynchronous replication) or
 // permanent, in ascending severity. A run is inapplicable if its fault could not be injected.
@@ -24,6 +24,7 @@
 #include "tools/check/question/decision_text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/layout.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/servers/serve/control_syntax.h"
@@ -58,7 +59,6 @@ std::string format_test_options(const test::ToolTestOptions& options) {
 using test::TestAnswer;
 using test::TestRun;
 using test::ToolTestOptions;
-using RunGroup = std::vector<const TestRun*>;
 
 constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
 
@@ -192,35 +192,20 @@ std::string format_run_selection(const TestRun& run) {
   return join_with_spaces(words);
 }
 
-// Groups the runs that are not clean by their worst violation, and describes one of the worst.
-std::string format_run_groups(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
-  std::map<std::pair<std::pair<sim::Severity, OutcomeKind>, std::string>, RunGroup, std::greater<>>
-      groups;
-  for (const TestRun& run : runs) {
-    if (!run.outcome.is_complete && run.severity() != sim::Severity::permanent) {
-      groups[{{sim::Severity::permanent, {}}, run.timed_out ? "unknown: timeout" : "unknown"}]
-          .push_back(&run);
-    } else if (!is_clean(run) && !is_accepted_run(options, run)) {
-      const auto& worst =
-          *std::ranges::max_element(run.outcome.violations, {}, &properties::Violation::rank);
-      groups[{worst.rank(), fmt::format("{}: {} ({})", outcome_name(worst.outcome()),
-                                        worst.detected_by(), severity_name(worst.severity))}]
-          .push_back(&run);
-    }
-  }
-  if (groups.empty()) return "\n";
-  for (auto& [kind, group] : groups)  // The simplest is the example.
-    std::ranges::stable_sort(group, {},
-                             [](auto* run) { return format_run_selection(*run).size(); });
-  const auto kinds = map_to_vector(groups, [](const auto& each) {
-    return FailureKind{each.first.second, each.second.size(),
-                       format_run_selection(*each.second[0])};
-  });
-  const TestRun& worst = *groups.begin()->second.front();
-  const std::vector<std::string>& causes = worst.causes;
-  return format_failure_kinds(kinds, "runs") + "\n" +
+// Returns the table, and the cause of its worst failure.
+std::string format_test_endings(const ToolTestOptions& options, const TestAnswer& result) {
+  const auto select = [&](const Ending& each) {
+    return format_run_selection(result.get_run(each.examples.front()));
+  };
+  const std::vector<EndingColumn> columns = {{"Runs", result.sample.endings, nullptr, select}};
+  const std::string table = format_endings(columns) + "\n";
+  const std::vector<const Ending*> failures = list_worst_first(result.sample.endings);
+  if (failures.empty()) return table;
+  const TestRun& worst = result.get_run(failures.front()->examples.front());
+  const bool has_cause = !worst.causes.empty() && !worst.plan.faults.empty();
+  return table +
          format_answer_line(
-             "Example", causes.empty() ? "" : worst.plan.faults.back().text + ": " + causes[0]) +
+             "Example", has_cause ? worst.plan.faults.back().text + ": " + worst.causes[0] : "") +
          "Details    " + format_replay_command(options, worst) + "\n";
 }
 
@@ -300,28 +285,6 @@ std::string describe_missing_runs(const TestAnswer& result) {
   }
   if (!result.exceeds_budget) return "";
   return "the default budget does not cover every group of fault points; choose one with --budget";
-}
-
-std::string format_run_totals(const ToolTestOptions& options, const std::vector<TestRun>& runs) {
-  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};  // Always shown.
-  for (const TestRun& run : runs) {
-    const auto severity = run.severity();
-    if (!run.outcome.is_complete && severity != sim::Severity::permanent) {
-      ++counts["inconclusive"];
-    } else if (is_accepted_run(options, run)) {
-      ++counts["accepted"];
-    } else if (severity) {
-      ++counts[sim::severity_name(*severity)];
-    } else {
-      ++counts[run.inapplicable.empty() ? "clean" : "inapplicable"];
-    }
-  }
-  std::vector<std::string> parts;
-  for (const char* name : {"permanent", "accepted", "documented", "transient", "clean",
-                           "inconclusive", "inapplicable"}) {
-    if (counts.contains(name)) parts.push_back(format_number(counts[name]) + " " + name);
-  }
-  return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
 }
 
 // Counts the runs in which `slotlab test` stopped the program some commands after the fault.
@@ -489,9 +452,9 @@ std::string format_test_banner(const ToolTestOptions& options, const TestAnswer&
     return format_banner(yellow("NO NEW FAILURE"), join(clauses, "\n"));
   }
   if (!accepted.empty()) clauses.push_back(accepted);
-  if (result.findings.empty()) return format_sample_banner(result.status, documented, clauses);
-  const Finding& worst = *std::ranges::max_element(
-      result.findings, {}, [](const Finding& each) { return each.violation.rank(); });
+  if (!has_failure(result.sample.endings))
+    return format_sample_banner(result.status, documented, clauses);
+  const Finding& worst = list_worst_first(result.sample.endings).front()->finding();
   return format_sample_banner(result.status, worst.violation, clauses, worst.headline);
 }
 
@@ -507,8 +470,7 @@ std::string format_campaign(const ToolTestOptions& options, const TestAnswer& re
     if (!result.runs.empty()) text += "\n" + format_test_run(options, result.runs.front());
     text += format_command_log(select_listed_run(options, result)) + "\n";
   } else if (!result.runs.empty()) {
-    text +=
-        "\n" + format_run_totals(options, result.runs) + format_run_groups(options, result.runs);
+    text += format_test_endings(options, result);
   }
   text += format_test_coverage(options, result);
   const std::vector<std::string> unchecked = list_unchecked(options, result);
@@ -593,8 +555,10 @@ CommandReport make_test_report(const ToolTestOptions& options, const TestAnswer&
                        .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
-  for (const Finding& finding : result.findings) {
-    const std::string command = format_replay_command(options, result.find_run(finding));
+  for (const Ending* ending : list_worst_first(result.sample.endings)) {
+    const Finding& finding = ending->finding();
+    const std::string command =
+        format_replay_command(options, result.get_run(ending->examples.front()));
     report.findings.emplace_back(finding_to_json(finding, command))["runs"] = finding.runs;
   }
   std::set<std::string> unchecked_keys;

@@ -1,5 +1,4 @@
-// Formats the results of `slotlab test`. Runs with equal outcomes are grouped, and each group lists
-// its faults by the command at which they were injected.
+// Formats the results of `slotlab test`.
 #pragma once
 
 #include <string>
@@ -13,7 +12,7 @@ namespace slotlab::cli {
 
 std::string format_replay_command(const test::ToolTestOptions& options, const test::TestRun& run);
 
-// Has a finding for each failing property and severity, and a JUnit case for each applicable run.
+// Has a finding for each ending that fails, and a JUnit case for each applicable run.
 CommandReport make_test_report(const test::ToolTestOptions& options,
                                const test::TestAnswer& result);
 

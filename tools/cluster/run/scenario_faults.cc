@@ -1,4 +1,4 @@
-#include "tools/cluster/run/random_faults.h"
+#include "tools/cluster/run/scenario_faults.h"
 
 #include "models/operator/operator.h"
 #include "models/scenario/fault_syntax.h"
@@ -7,7 +7,7 @@ namespace slotlab::run {
 namespace {
 
 // Estimates how often a run calls on_step(). A fault without a window is due at one of these calls.
-std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
+std::uint32_t estimate_step_count(const scenario::Scenario& scenario) {
   std::size_t count = scenario::script_steps(scenario).size();
   for (const scenario::OperatorSpec& spec : scenario.operators) {
     // A tool's plan is not known yet, so assume a few commands per node and a few for the slot.
@@ -16,7 +16,7 @@ std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   for (const scenario::SessionSpec& session : scenario.clients.sessions) {
     count += 2 * session.program.size();
   }
-  return count;
+  return static_cast<std::uint32_t>(count);
 }
 
 }  // namespace
@@ -43,14 +43,16 @@ std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scen
   return rules;
 }
 
-RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
-    : context_(context), actors_(actors) {
+ScenarioFaults::ScenarioFaults(RunContext& context, ActorGroup& actors)
+    : context_(context),
+      actors_(actors),
+      injector_(std::bind_front(&cluster::EventLoop::schedule, &context.loop)) {
   if (context.request.ordinary) {
     sim::Random random = context.make_random("planned faults");
     for (const auto& [rule, window, offset] : context.request.ordinary->faults) {
       const sim::Random own =
           sim::Random(random.bits()).recorded_in(context.request.draws, "targets and lengths");
-      injections_.push_back({rule, own, window, window.first, offset});
+      add(rule, own, {window, window.first, offset});
     }
     return;
   }
@@ -59,47 +61,41 @@ RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
     const std::string name = scenario::format_fault_name(rule);
     sim::Random random = context.make_random(name + std::to_string(rules_by_name[name]++));
     const std::uint64_t count = random.between(1, rule.max_count);
-    for (std::uint64_t i = 0; i < count; ++i) plan(rule, sim::Random(random.bits()));
+    for (std::uint64_t i = 0; i < count; ++i) add_race(rule, sim::Random(random.bits()));
   }
 }
 
-void RandomFaults::plan(const scenario::FaultSpec& rule, sim::Random random) {
-  Injection injection{rule, random};
+void ScenarioFaults::add(const scenario::FaultSpec& rule, sim::Random random,
+                         const sim::FaultInstant& instant) {
+  Injection& own = injections_.emplace_back(Injection{rule, random});
+  own.entry = &injector_.add(
+      {instant, [this, &own] { return get_phase(own); }, [this, &own] { inject(own); }});
+}
+
+void ScenarioFaults::add_race(const scenario::FaultSpec& rule, sim::Random random) {
+  sim::Window window;
   if (rule.window) {
     const auto windows = list_windows(*rule.window);
-    const auto* chosen = windows.size() > 1 ? sample(injection.random, windows) : windows.front();
-    injection.window = resolve_window(context_.scenario, *chosen);
+    const auto* chosen = windows.size() > 1 ? sample(random, windows) : windows.front();
+    window = resolve_window(context_.scenario, *chosen);
   }
-  const std::uint64_t last =
-      rule.window ? injection.window.last : estimate_step_count(context_.scenario);
-  if (injection.window.first > last) return;  // the window is empty
-  injection.trigger = injection.random.between(injection.window.first, last);
-  injections_.push_back(std::move(injection));
+  if (window.first > window.last) return;
+  const std::uint32_t last = rule.window ? window.last : estimate_step_count(context_.scenario);
+  const sim::FaultInstant instant = sample_race(window, last, context_.node_timeout(), random);
+  add(rule, random, instant);
 }
 
-std::uint32_t RandomFaults::get_phase(const Injection& injection) const {
-  return actors_.find_member(injection.rule.window->operator_name).actor->phase();
-}
-
-std::uint64_t RandomFaults::measure_progress(const Injection& injection) const {
-  if (injection.rule.window) return get_phase(injection);
-  if (injection.window.first == 0) return steps_;
+// Without a window, the steps of all actors count, unless a trace names one of the first operator.
+std::uint32_t ScenarioFaults::get_phase(const Injection& injection) const {
+  if (const auto& window = injection.rule.window)
+    return actors_.find_member(window->operator_name).actor->phase();
+  if (injection.entry->instant.window.first == 0) return steps_;
   const auto& op =
       static_cast<const oper::Operator&>(actors_.actor(context_.compiled.roles->operators.front()));
-  return op.is_running() ? op.phase() : UINT64_MAX;
+  return op.is_running() ? op.phase() : UINT32_MAX;
 }
 
-void RandomFaults::on_step() {
-  for (Injection& injection : injections_) {
-    const std::uint64_t progress = measure_progress(injection);
-    if (progress >= injection.trigger) trigger(injection);
-    // The window has closed with a reply that changes nothing, such as an empty list of keys.
-    if (injection.rule.window && progress > injection.window.last) inject(injection);
-  }
-  ++steps_;
-}
-
-void RandomFaults::before_step(const std::string& actor) {
+void ScenarioFaults::before_step(const std::string& actor) {
   if (!contains(context_.scenario.operators, Sourced<std::string>{actor},
                 &scenario::OperatorSpec::name))
     return;
@@ -109,51 +105,30 @@ void RandomFaults::before_step(const std::string& actor) {
   if (context_.request.ordinary && op.plan()[op.phase()].until) return;
   const bool is_last_step =
       op.phase() + 1 == op.plan().size() && (!op.config().tool || op.state().planned);
-  for (Injection& injection : injections_) {
+  for (const Injection& injection : injections_) {
     const scenario::FaultSpec& rule = injection.rule;
     const bool closes_window = rule.window && rule.window->operator_name == actor &&
-                               op.phase() == injection.window.last && !op.plan()[op.phase()].move;
+                               op.phase() == injection.entry->instant.window.last &&
+                               !op.plan()[op.phase()].move;
     const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
                            contains(list_fault_targets(context_.scenario, rule), actor);
     if (!closes_window && !(is_target && is_last_step)) continue;
     // A planned fault of a node is due before the reply. One that concerns the operator could not
     // hold back a command that has been sent.
-    if (!injection.offset || is_target || contains(rule.actors, Sourced<std::string>{actor}))
-      inject(injection);
+    if (!context_.request.ordinary || is_target ||
+        contains(rule.actors, Sourced<std::string>{actor}))
+      sim::FaultInjector::inject_now(*injection.entry);
   }
 }
 
-void RandomFaults::trigger_remaining() {
-  for (Injection& injection : injections_) trigger(injection);
-}
-
-bool RandomFaults::is_permanent(const sim::Fault& fault) const {
+bool ScenarioFaults::is_permanent(const sim::Fault& fault) const {
   return std::ranges::any_of(injected_, [&](const InjectedFault& each) {
     return each.fault == fault && !each.rule.recovers;
   });
 }
 
-void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
-  ++scheduled_;
-  context_.loop.schedule(delay, [this, task] {
-    --scheduled_;
-    task();
-  });
-}
-
-void RandomFaults::trigger(Injection& injection) {
-  if (std::exchange(injection.triggered, true)) return;
-  if (injection.offset)
-    return schedule(*injection.offset, [this, &injection] { inject(injection); });
-  // The fault follows at once (a limit of 0), within a round trip or so, or within a node timeout.
-  const sim::Duration limit =
-      sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
-  schedule(sample_duration(injection.random, sim::microseconds(20), limit),
-           [this, &injection] { inject(injection); });
-}
-
 // Returns one fault for each node of a target, or for each link between two sides.
-std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
+std::vector<sim::Fault> ScenarioFaults::choose_faults(Injection& injection) const {
   const scenario::FaultSpec& rule = injection.rule;
   std::vector<std::string> targets = list_fault_targets(context_.scenario, rule);
   if (rule.kind == sim::FaultKind::failover) {
@@ -196,7 +171,7 @@ std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const 
   return faults;
 }
 
-bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
+bool ScenarioFaults::inject_into_actor(const sim::Fault& fault) {
   ActorGroup::Member& member = actors_.find_member(fault.actor);
   if (fault.kind == sim::FaultKind::drop_reply) {
     std::vector<sim::EnabledStep> steps;
@@ -211,19 +186,19 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
   return true;
 }
 
-void RandomFaults::send_command(const InjectedFault& injection) {
+void ScenarioFaults::send_command(const InjectedFault& injection) {
   const sim::Fault& fault = injection.fault;
-  ++scheduled_;
+  ++pending_commands_;
   context_.call(kFaultCaller, fault.actor, scenario::make_fault_command(fault.kind),
                 context_.loop.allocate_connection(), [this, injection](const auto& reply) {
-                  --scheduled_;
+                  --pending_commands_;
                   if (!reply || reply->is_error()) return;
                   injected_.push_back(injection);
                   ++count_;
                 });
 }
 
-sim::Duration RandomFaults::sample_length(Injection& injection) const {
+sim::Duration ScenarioFaults::sample_length(Injection& injection) const {
   if (context_.request.ordinary) {
     const scenario::TimingSpec& timing = context_.scenario.timing;
     return sample_uniformly(injection.random, timing.get(select_length(injection.rule.kind)));
@@ -234,10 +209,8 @@ sim::Duration RandomFaults::sample_length(Injection& injection) const {
   return sample_duration(injection.random, shortest, {3 * timeout.us});
 }
 
-void RandomFaults::inject(Injection& injection) {
+void ScenarioFaults::inject(Injection& injection) {
   const scenario::FaultSpec& rule = injection.rule;
-  if (rule.window && get_phase(injection) < injection.window.first) return;  // it has not opened
-  if (std::exchange(injection.is_done, true)) return;
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
   const sim::Duration duration = sample_length(injection);
   std::vector<sim::Fault> faults = choose_faults(injection);
@@ -253,7 +226,7 @@ void RandomFaults::inject(Injection& injection) {
     injected_.push_back({rule, fault});
     // An abort or a lost reply has no recovery.
     if (rule.recovers && !targets_actor)
-      schedule(duration, [this, fault] { context_.recover(fault); });
+      injector_.schedule(duration, [this, fault] { context_.recover(fault); });
   }
 }
 

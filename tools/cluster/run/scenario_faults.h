@@ -1,9 +1,10 @@
-// Injects each of a scenario's faults at a random point of every run in which its window opens.
+// Gives the faults of a scenario to a sim::FaultInjector, and applies them when they are due.
 #pragma once
 
 #include <list>
 #include <vector>
 
+#include "sim/drive/fault_injector.h"
 #include "tools/cluster/run/actor_group.h"
 
 namespace slotlab::run {
@@ -22,21 +23,24 @@ struct InjectedFault {
   sim::Fault fault;
 };
 
-class RandomFaults {
+class ScenarioFaults {
  public:
   // Plans 1 to FaultSpec::max_count injections per rule, independently of the other rules. A rule
   // may have a window: the range of an operator's steps (phases) in which it applies. With
   // RunRequest::ordinary, takes its plan instead.
-  RandomFaults(RunContext& context, ActorGroup& actors);
+  ScenarioFaults(RunContext& context, ActorGroup& actors);
 
   // Triggers the injections that are due. Call it at the start and after each actor or script step.
-  void on_step();
+  void on_step() {
+    injector_.update();
+    ++steps_;
+  }
   // Injects the faults for which it would be too late after the next step of `actor`.
   void before_step(const std::string& actor);
   // Triggers the injections that were planned for a step that the run has not reached.
-  void trigger_remaining();
+  void trigger_remaining() { injector_.arm_remaining(); }
   // Returns true if no injection or recovery is scheduled.
-  bool is_idle() const { return scheduled_ == 0; }
+  bool is_idle() const { return injector_.is_idle() && pending_commands_ == 0; }
   const std::vector<InjectedFault>& injected() const { return injected_; }
   // Returns how many injections have had an effect, each on any number of nodes or links.
   std::uint64_t count() const { return count_; }
@@ -46,18 +50,12 @@ class RandomFaults {
   struct Injection {
     scenario::FaultSpec rule;
     sim::Random random;
-    sim::Window window = {};
-    // When it is due: the operator's phase if it has a window, else a count of on_step().
-    std::uint64_t trigger = 0;
-    std::optional<sim::Duration> offset = {};  // from then, if it is planned and not random
-    bool triggered = false, is_done = false;
+    sim::FaultInjector::Entry* entry = nullptr;
   };
 
-  void plan(const scenario::FaultSpec& rule, sim::Random random);
+  void add(const scenario::FaultSpec& rule, sim::Random random, const sim::FaultInstant& instant);
+  void add_race(const scenario::FaultSpec& rule, sim::Random random);
   std::uint32_t get_phase(const Injection& injection) const;
-  std::uint64_t measure_progress(const Injection& injection) const;  // towards its `trigger`
-  void trigger(Injection& injection);  // schedules inject() after a random delay, only once
-  void schedule(sim::Duration delay, std::function<void()> task);
   void inject(Injection& injection);
   sim::Duration sample_length(Injection& injection) const;  // until its recovery
   std::vector<sim::Fault> choose_faults(Injection& injection) const;
@@ -66,11 +64,12 @@ class RandomFaults {
 
   RunContext& context_;
   ActorGroup& actors_;
-  std::list<Injection> injections_;  // a list, because scheduled tasks refer to its elements
+  sim::FaultInjector injector_;
+  std::list<Injection> injections_;  // a list, because the injector refers to its elements
   std::vector<InjectedFault> injected_;
   std::uint64_t count_ = 0;
-  std::uint64_t steps_ = 0;    // calls of on_step() so far
-  std::size_t scheduled_ = 0;  // pending injections and recoveries
+  std::uint32_t steps_ = 0;  // calls of on_step() so far
+  std::size_t pending_commands_ = 0;
 };
 
 }  // namespace slotlab::run

@@ -8,12 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/check/context.h"
-#include "tools/check/timed/ordinary_run.h"
-
-namespace slotlab {
-using OutcomeCounts = std::map<OutcomeKind, std::uint64_t>;  // of timed runs; none of them is 0
-}
+#include "tools/check/experiment/experiment.h"
 
 namespace slotlab::timed {
 
@@ -38,6 +33,7 @@ struct Estimate {
   Pilot pilot = {};
   std::vector<OrdinaryRun> runs = {};  // with an outcome and all faults, in the order of seeds
   std::vector<OrdinaryRun> other_runs = {};  // They are not counted, but can fail.
+  std::vector<Ending> endings = {};          // of both; each has its simplest run as the example
   std::string unchecked = {};  // why a run has no outcome or was not made, as a clause, or ""
   bool is_stopped = false;     // by a limit or an interrupt, which `unchecked` names
   // How many more such runs the budget has for the recoveries, and likewise for the alternatives.

@@ -1,4 +1,4 @@
-#include "tools/check/timed/estimate.h"
+#include "tools/check/experiment/estimate.h"
 
 #include <fmt/format.h>
 
@@ -11,9 +11,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/os/memory.h"
-#include "sim/os/stopwatch.h"
 #include "sim/parallel/budget.h"
-#include "sim/parallel/task_result.h"
 #include "tools/cluster/run/run_request.h"
 
 namespace slotlab::timed {
@@ -54,65 +52,42 @@ std::uint64_t predict_memory(const TimedScenario& timed) {
   return (timed.size().keys + 1) * (is_atomic ? kBytesPerSnapshotKey : kBytesPerKey);
 }
 
-std::string describe_progress(std::uint64_t done, std::uint64_t runs, const char* noun,
-                              double seconds) {
-  const std::string count = format_number(done) + " of " + format_count(runs, noun);
-  if (done == 0) return count;
-  const double left = seconds * static_cast<double>(runs - done) / static_cast<double>(done);
-  return fmt::format("{}, about {} left", count, format_seconds(std::ceil(left)));
+SeedPlan plan_seeds(const TimedScenario& timed, const SearchOptions& search,
+                    const AnalysisContext& context) {
+  const OperationSize& size = timed.size();
+  return {.noun = "timed run",
+          .workers = {limit_threads(search, timed), context.communicator},
+          .budget = search.budget,
+          .max_batch = std::clamp<std::uint64_t>(50'000 / (1 + 10 * size.slots + size.keys), 1, 32),
+          .is_counted_in_order = true};
 }
 
-struct Sample {
-  const TimedScenario& timed;
-  const SearchOptions& search;
-  const AnalysisContext& context;
-  const std::uint64_t& runs;  // It may change when a run is added.
-  const char* noun = "";      // for the progress line
-  bool is_pinned = false;
-  std::optional<sim::StopCause> earlier_stop = {};  // of this rank
-};
-
-// Passes make(0), make(1) and so on to `add`, in this order. Returns why it has ended early, if so.
-std::optional<sim::StopCause> make_runs(const Sample& sample, const auto& make, const auto& add) {
-  const sim::Workers workers{limit_threads(sample.search, sample.timed),
-                             sample.context.communicator, sample.is_pinned};
-  const auto run_one = [&](std::uint64_t number) {
-    using Run = decltype(make(number));
-    if (sample.earlier_stop) return sim::TaskResult<Run>{.stopped_by = sample.earlier_stop};
-    return sim::run_task<Run>(sample.search.budget, [&](Run& run) { run = make(number); });
-  };
-  // Only the calling thread reports progress, so the runs are made in batches.
-  const os::Stopwatch stopwatch;
-  const OperationSize& size = sample.timed.size();
-  const std::uint64_t max_batch =
-      std::clamp<std::uint64_t>(50'000 / (1 + 10 * size.slots + size.keys), 1, 32) *
-      workers.count();
-  for (std::uint64_t done = 0; done < sample.runs;) {
-    sample.context.on_progress(
-        describe_progress(done, sample.runs, sample.noun, stopwatch.seconds()));
-    const auto wanted = std::clamp<std::uint64_t>(done, workers.count(), max_batch);
-    const auto count = static_cast<std::size_t>(std::min(wanted, sample.runs - done));
-    const auto task = [&](std::size_t i) { return run_one(done + i); };
-    for (const auto& each : sim::run_batch(workers, count, task)) {
-      if (done++ == sample.runs) return std::nullopt;  // The number has been lowered.
-      if (!each.error.empty()) throw InputError(each.error);
-      // The later runs that have ended are the short ones, and so no fair sample.
-      if (each.stopped_by) return each.stopped_by;
-      add(each.value);
-    }
-  }
-  return std::nullopt;
-}
-
-void add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on, Estimate& estimate) {
+// Returns the ending of the run, if that is counted.
+std::vector<Ending> add_run(OrdinaryRun run, std::optional<sim::Severity> fail_on,
+                            Estimate& estimate) {
   if (is_failed_run(run, estimate.scenario, fail_on)) {
     const bool is_permanent = run.violation->severity == sim::Severity::permanent;
     run.failure = is_permanent ? run.outcome.permanent : run.outcome.kind();
   }
   if (!run.unchecked.empty() && estimate.unchecked.empty())
     estimate.unchecked = fmt::format("timed run {} has no verdict: {}", run.seed, run.unchecked);
-  const bool is_counted = run.unchecked.empty() && !run.lacks_fault;
-  (is_counted ? estimate.runs : estimate.other_runs).push_back(std::move(run));
+  if (run.unchecked.empty() && !run.lacks_fault)
+    return {make_timed_ending(estimate.scenario, estimate.runs.emplace_back(std::move(run)))};
+  estimate.other_runs.push_back(std::move(run));
+  return {};
+}
+
+// A run in which a fault could not occur is not counted, but can fail.
+std::vector<Ending> complete_endings(std::vector<Ending> endings, const Estimate& estimate,
+                                     bool names_outcome) {
+  for (const OrdinaryRun& run : estimate.other_runs) {
+    if (run.violation) add_example({make_timed_finding(run), {}, RecordedRun{run}}, endings);
+  }
+  for (Ending& each : endings) {
+    each.examples.front().finding.names_outcome = names_outcome;
+    each.examples.front().finding.server = estimate.server;
+  }
+  return endings;
 }
 
 }  // namespace
@@ -222,32 +197,34 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
                             const SearchOptions& search, const AnalysisContext& context) {
   const TimedScenario timed(target);
   Estimate estimate{timed.with_ranges(), options.backend.server, timed.size()};
-  std::uint64_t runs =
+  Experiment<OrdinaryRun> experiment{plan_seeds(timed, search, context)};
+  experiment.seeds.first = options.seed;
+  experiment.seeds.workers.is_pinned = !estimate.server.empty();
+  std::uint64_t& runs = experiment.seeds.count =
       options.runs.value_or(count_first_runs(predict_work(timed), options.max_work));
   SIM_ASSERT(runs <= kMaxRuns);
   context.on_progress("preparing the timed runs");
   const std::optional<sim::StopCause> pilot_stop =
       sim::run_within(search.budget, [&] { estimate.pilot = make_pilot(timed, options.backend); });
-  const auto make = [&](std::uint64_t number) {
-    return run_ordinary(timed, options.backend, estimate.pilot, options.seed + number);
+  experiment.make = [&](std::uint64_t seed, std::uint64_t, std::vector<OrdinaryRun>& made) {
+    if (pilot_stop) throw sim::BudgetExceeded{*pilot_stop};  // The other ranks learn it so.
+    made.push_back(run_ordinary(timed, options.backend, estimate.pilot, seed));
   };
-  AnalysisContext progress = context;
-  const auto add = [&](const OrdinaryRun& run) {
-    add_run(run, search.fail_on, estimate);
-    if (is_failed_run(run, estimate.scenario, search.fail_on)) progress = context.after_failure();
-    const std::uint64_t done = run.seed - options.seed + 1;
-    if (options.runs) return;
-    if (done == 1 && estimate.server.empty())
+  Sample sample;
+  experiment.add = [&](OrdinaryRun run) {
+    std::vector<Ending> endings = add_run(std::move(run), search.fail_on, estimate);
+    if (options.runs) return endings;
+    if (sample.runs == 1 && estimate.server.empty())
       runs = std::min(runs, count_first_runs(compute_mean_work(estimate), options.max_work));
-    if (done == kFirstRuns) runs = select_run_count(estimate, options.max_work);
+    if (sample.runs == kFirstRuns) runs = select_run_count(estimate, options.max_work);
+    return endings;
   };
-  const std::optional<sim::StopCause> stop = make_runs(
-      {timed, search, progress, runs, "timed run", !options.backend.server.empty(), pilot_stop},
-      make, add);
+  run_experiment(experiment, context, sample);
+  estimate.endings = complete_endings(std::move(sample.endings), estimate, checks_outcome(target));
   estimate.spare_runs =
       std::max(runs / (options.runs ? 2 : 6), 2 * kWorkShare / 35 / compute_mean_work(estimate));
-  estimate.is_stopped = stop.has_value();
-  if (stop) estimate.unchecked = format_stop_cause(*stop);
+  estimate.is_stopped = sample.stopped_by.has_value();
+  if (sample.stopped_by) estimate.unchecked = format_stop_cause(*sample.stopped_by);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
     estimate.unchecked = "no timed run can inject every fault; --no-frequency accepts that";
   return estimate;
@@ -286,16 +263,25 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   const TimedScenario timed(target);
   // Two recoveries cost as much as three runs.
   const std::uint64_t affordable = std::max<std::uint64_t>(1, estimate.spare_runs / 3);
-  const auto make = [&](std::uint64_t i) {
+  Experiment<Recoveries::Run> experiment{plan_seeds(timed, search, context)};
+  experiment.seeds.first = 0;
+  experiment.seeds.count =
+      std::min<std::uint64_t>({kMaxRecoveredRuns, affordable, interrupted.size()});
+  experiment.seeds.noun = "recovered run";
+  experiment.make = [&](std::uint64_t i, std::uint64_t, std::vector<Recoveries::Run>& made) {
     const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
     const auto recover = [&](const scenario::OperatorSpec& tool) {
       return recover_ordinary(timed, estimate.pilot, run, tool, /*records=*/i == 0);
     };
-    return Recoveries::Run{resume(recover), recover(tools[1])};
+    made.push_back({resume(recover), recover(tools[1])});
   };
-  const auto runs = std::min<std::uint64_t>({kMaxRecoveredRuns, affordable, interrupted.size()});
-  result.stopped_by = make_runs({timed, search, context, runs, "recovered run"}, make,
-                                [&](const auto& run) { result.runs.push_back(run); });
+  experiment.add = [&](Recoveries::Run run) {
+    result.runs.push_back(std::move(run));
+    return std::vector<Ending>();
+  };
+  Sample sample;
+  run_experiment(experiment, context, sample);
+  result.stopped_by = sample.stopped_by;
   return result;
 }
 

@@ -11,12 +11,10 @@
 
 namespace slotlab::cli {
 
-// Returns a report whose text has each finding with its run, or else the answer and what was
-// checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
-// which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
-// finding.
+// `lines` end the text. Each of `doubts` is a reason, outside the runs, for which the answer is
+// inconclusive unless a run fails.
 CommandReport make_campaign_report(const run::CampaignResult& result,
-                                   const std::vector<FindingCommands>& commands,
+                                   std::function<FindingCommands(const Example&)> make_commands,
                                    const std::string& lines = {},
                                    const std::vector<std::string>& doubts = {});
 
@@ -25,7 +23,7 @@ std::vector<std::string> list_campaign_doubts(const run::CampaignResult& result)
 // Returns what some runs have not checked.
 std::vector<LabelledLine> list_campaign_gaps(const run::CampaignResult& result);
 
-// Returns the milder violations, the operations, the checks and the assumptions.
+// Returns the operations, the checks and the assumptions.
 std::string format_campaign_details(const run::CampaignResult& result);
 
 // Returns a phrase such as "50 runs with random timing on Redis 8.8.0".

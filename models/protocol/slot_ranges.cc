@@ -1,6 +1,11 @@
 #include "models/protocol/slot_ranges.h"
 
 #include <algorithm>
+#include <set>
+
+#include "models/protocol/server_text.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
 
 namespace slotlab::protocol {
 
@@ -20,6 +25,16 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
 
 SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return subtract_ranges(a, subtract_ranges(a, b));
+}
+
+SlotRanges merge_ranges(const SlotRanges& ranges) {
+  const std::vector<Slot> listed = list_slots(ranges);
+  const std::set slots(listed.begin(), listed.end());
+  return join_slots({slots.begin(), slots.end()});
+}
+
+std::string format_slot_list(const SlotRanges& ranges, const char* separator) {
+  return join(map_to_vector(ranges, format_slot_range), separator);
 }
 
 std::uint64_t count_slots(const SlotRanges& ranges) {

@@ -16,6 +16,8 @@ inline const SlotRanges kEverySlot = {{0, kSlots - 1}};
 // have thousands of ranges.
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b);
+SlotRanges merge_ranges(const SlotRanges& ranges);  // The result ascends, and has no overlaps.
+std::string format_slot_list(const SlotRanges& ranges, const char* separator = ",");  // "7,10-19"
 
 std::uint64_t count_slots(const SlotRanges& ranges);     // REQUIRES: they do not overlap.
 std::vector<Slot> list_slots(const SlotRanges& ranges);  // in the order of the ranges

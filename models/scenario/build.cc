@@ -25,6 +25,12 @@
 
 namespace slotlab::scenario {
 
+static_assert(kMaxNodes + kMaxOperators + 1 <= index(sim::kNoActor), "with the clients");
+static_assert(kMaxNodes <= oper::kNoNodeIndex);
+static_assert(kMaxNodes <= std::numeric_limits<decltype(node::Election::votes)>::max());
+static_assert(kMaxNodes <= std::numeric_limits<decltype(node::Election::rank)>::max());
+static_assert(kMaxNodes <= std::numeric_limits<decltype(node::VolatileState::size)>::max());
+
 namespace {
 
 // Returns an upper bound on the messages of one MIGRATE: one per initial key or command argument,

@@ -351,7 +351,8 @@ std::string describe_conflict(const Dump& dump, const NodeLine& line) {
   if (line.replica && !master) return "replicates a node that the file does not list";
   if (line.replica && !master->master) return "replicates another replica";
   for (const NodeLine& other : std::span(dump.text.nodes.data(), &line)) {
-    if (format_real_address(other) == format_real_address(line) && other.bus_port == line.bus_port)
+    if (std::tie(other.port, other.bus_port, other.ip, other.hostname) ==
+        std::tie(line.port, line.bus_port, line.ip, line.hostname))
       return fmt::format("has the same address as the node in line {}", other.line);
     if (line.master && other.master && line.epoch == other.epoch)
       return fmt::format("has the same config epoch as the master in line {}", other.line);
@@ -399,7 +400,7 @@ NodeSpec import_node(const NodeLine& line, const std::string& name) {
 
 }  // namespace
 
-NodesTable read_nodes_table(const std::string& file) try {
+static NodesTable read_any_table(const std::string& file) try {
   return parse_pasted_dump(read_file(file == "-" ? "/dev/stdin" : file), file);
 } catch (const InputError& error) {
   throw InputError(
@@ -407,11 +408,15 @@ NodesTable read_nodes_table(const std::string& file) try {
                   printable(error.what())));
 }
 
+NodesTable read_nodes_table(const std::string& file) {
+  NodesTable table = read_any_table(file);
+  if (const std::size_t count = table.text.nodes.size(); count > kMaxDumpNodes)
+    fail(file, 0, fmt::format("it lists {} nodes; at most {} can be read", count, kMaxDumpNodes));
+  return table;
+}
+
 Scenario import_cluster(NodesTable table) {
   Dump dump{std::move(table)};
-  if (const std::size_t count = dump.text.nodes.size(); count > kMaxNodes)
-    fail(dump.file, 0,
-         fmt::format("it lists {} nodes; at most {} are supported", count, kMaxNodes));
   index(dump);
   require_healthy_cluster(dump);
   std::vector<NodeLine> lines = dump.text.nodes;

@@ -24,17 +24,17 @@ struct ImportOptions {
 
 // Lines with the flag `handshake` are ignored. The scenario has the default properties.
 // ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line
-// or comes from the same node as another, or if there are more than 100 nodes.
+// or comes from the same node as another, or if there are more than kMaxNodes.
 Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
 
-// Reads one dump. "-" is standard input. ERRORS: as parse_pasted_dump().
+// Reads one dump. "-" is standard input. ERRORS: as parse_pasted_dump(), and past kMaxDumpNodes.
 NodesTable read_nodes_table(const std::string& file);
 
 // Returns the whole cluster of one dump, with its slots, replicas, config epochs and IDs, and no
 // keys. Masters are A, B, C in the order of their lowest slots, and those without slots come last.
 // The replicas of A are A1, A2 in the order of their addresses. Shortened IDs are left open.
 // ERRORS: throws InputError with the line that shows that the cluster is not healthy, and as
-// import_tables() does.
+// import_tables() does. The result can have more than kMaxNodes.
 Scenario import_cluster(NodesTable table);
 
 // Returns the names of the imported nodes that have this address, host name or IP address, with or

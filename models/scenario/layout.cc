@@ -185,7 +185,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
     }
   }
   for (const OperatorSpec& op : scenario.operators) {
-    if (op.slots) named.push_back(op.slots->value);
+    append_range(named, op.slots);
     for (const oper::PlanStep& step : op.steps) {
       if (step.range) named.push_back(*step.range);
       if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});

@@ -280,6 +280,15 @@ SlotRange read_range(const Value& value, const std::string& token) {
   return {first, last};
 }
 
+std::vector<SlotRange> read_slot_list(const Value& value) {
+  std::string text = value.text("a slot, a range such as 0-99, or several with commas");
+  replace_all(text, ", ", ",");
+  std::vector<SlotRange> ranges;
+  for (const std::string_view part : split(text, ','))
+    ranges.push_back(read_range(value, std::string(part)));
+  return protocol::merge_ranges(ranges);
+}
+
 Sourced<std::string> read_name(const MapReader& map, std::size_t i) {
   const Key& key = map.key(i);
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };

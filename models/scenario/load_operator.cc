@@ -386,10 +386,10 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   if (out.steps.empty()) steps.expected("at least one step");
   const auto slots = map.find("slots");
   if (!slots) return out;
-  const protocol::SlotRange range = read_range(*slots, slots->text("a range such as 0-99"));
-  const std::string obstacle = describe_obstacle_to_repeating(scenario, out.steps, range);
+  const protocol::SlotRanges ranges = read_slot_list(*slots);
+  const std::string obstacle = describe_obstacle_to_repeating(scenario, out.steps, ranges);
   if (!obstacle.empty()) slots->fail("'slots': " + obstacle);
-  return repeat_for_slots(scenario, std::move(out), {range, slots->at()});
+  return repeat_for_slots(scenario, std::move(out), ranges);
 }
 
 // The labels of 'migrate' are not the user's choice. If they are taken, they become "4 (NAME)".
@@ -496,7 +496,8 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
   } else if (several) {
     const MapReader map = several->open_map();
     if (map.size() == 0) several->expected("at least one operator");
-    if (map.size() > 8) several->fail("more than 8 operators");
+    if (map.size() > kMaxOperators)
+      several->fail(fmt::format("more than {} operators", kMaxOperators));
     Scenario known = scenario;  // A migration does not inform the nodes that become replicas.
     for (std::size_t i = 0; i < map.size(); ++i)
       known.operators.push_back(read_operator(map.item(i), read_name(map, i), known, top));

@@ -16,6 +16,7 @@ Sourced<std::string> read_name(const MapReader& map, std::size_t i);
 Sourced<std::string> read_node_key(const MapReader& map, std::size_t i, const Scenario& scenario);
 // Parses "7" or "0-5460".
 protocol::SlotRange read_range(const Value& value, const std::string& token);
+std::vector<protocol::SlotRange> read_slot_list(const Value& value);  // such as 7,10-19; merged
 // Reads one of `names`. `noun` describes them in errors, such as "node".
 Sourced<std::string> read_reference(const Value& value, const std::vector<std::string>& names,
                                     const std::string& noun);

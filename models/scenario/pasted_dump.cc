@@ -259,7 +259,7 @@ NodesTable read_pasted_text(std::string plain, const std::string& file) {
   for (const std::string_view line : split(plain, '\n')) {
     const bool follows_node = !lines.empty() && lines.back().number == number;
     append_range(lines, read_pasted_line(line, ++number, follows_node, table));
-    if (lines.size() > kMaxNodes * kMaxNodes) reject_line(file, number, "too many nodes");
+    if (lines.size() > 5 * kMaxDumpNodes) reject_line(file, number, "too many nodes");
   }
   const PastedLine* const commented = find_first_if(lines, &PastedLine::is_commented);
   if (commented && !std::ranges::all_of(lines, &PastedLine::is_commented))

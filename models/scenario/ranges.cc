@@ -24,9 +24,9 @@ using protocol::SlotRange;
 using protocol::SlotRanges;
 using SlotSelection = std::optional<std::set<Slot>>;
 
-std::vector<Slot> select_slots(SlotRange range, const SlotSelection& selected) {
-  if (selected) return {selected->lower_bound(range.first), selected->upper_bound(range.last)};
-  return protocol::list_slots({range});
+std::vector<Slot> select_slots(const SlotRanges& ranges, const SlotSelection& selected) {
+  return filter_to_vector(protocol::list_slots(ranges),
+                          [&](Slot slot) { return !selected || selected->contains(slot); });
 }
 
 // Steps.
@@ -99,9 +99,9 @@ std::string append_detail(const std::string& label, const std::string& detail) {
 
 oper::Plan repeat_steps(const Scenario& scenario, const OperatorSpec& op,
                         const SlotSelection& selected) {
-  const Slot first = op.slots->value.first;
+  const Slot first = op.slots.front().first;
   oper::Plan plan;
-  for (const Slot slot : select_slots(op.slots->value, selected)) {
+  for (const Slot slot : select_slots(op.slots, selected)) {
     const std::string detail = fmt::format("slot {}", slot);
     for (oper::PlanStep& step : substitute_slot(scenario, op.steps, first, slot)) {
       if (slot != first) qualify_label(step, detail);
@@ -117,7 +117,8 @@ oper::Plan expand_steps(const oper::Plan& steps, const SlotSelection& selected) 
   oper::Plan plan;
   for (const oper::PlanStep& step : steps) {
     if (!step.range) plan.push_back(step);
-    for (const Slot slot : step.range ? select_slots(*step.range, selected) : std::vector<Slot>()) {
+    for (const Slot slot :
+         step.range ? select_slots({*step.range}, selected) : std::vector<Slot>()) {
       oper::PlanStep& copy = plan.emplace_back(step);
       copy.range.reset();
       set_command_slot(copy, slot);
@@ -215,20 +216,20 @@ std::vector<oper::SlotMove> plan_moves(const Scenario& scenario, const OperatorS
   if (op.selects_slots()) return select_moves(scenario, *op.tool, cluster);
   std::vector<std::uint8_t> owners = cluster.owners;
   std::vector<oper::SlotMove> moves;
-  const auto add = [&](SlotRange range, const std::string& node) {
+  const auto add = [&](const SlotRanges& ranges, const std::string& node) {
     const std::uint8_t to = find_shard(scenario, node);
-    for (const Slot slot : protocol::list_slots({range})) {
+    for (const Slot slot : protocol::list_slots(ranges)) {
       if (owners[slot] == oper::kNoNodeIndex || owners[slot] == to) continue;
       moves.push_back({slot, std::exchange(owners[slot], oper::kNoNodeIndex), to});  // only once
     }
   };
   if (op.names_slot() && op.tool->kind != oper::ToolKind::fix)
-    add({op.tool->slot.value, op.tool->slot.value}, op.tool->to.value);
+    add({{op.tool->slot.value, op.tool->slot.value}}, op.tool->to.value);
   const std::set<std::string> stray = list_stray_claims(scenario);
   for (const oper::PlanStep& step : op.steps) {
     if (stray.contains(step.label.value)) continue;
     for (const auto& [range, node] : list_assignments(step))
-      add(op.slots ? op.slots->value : range, node);
+      add(op.repeats_steps() ? op.slots : SlotRanges{range}, node);
   }
   return moves;
 }
@@ -330,7 +331,7 @@ bool has_ranges(const Scenario& scenario) {
   const auto has_range = [](const oper::PlanStep& step) { return step.range.has_value(); };
   return std::ranges::any_of(scenario.nodes, has_keys) ||
          std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
-           return op.slots || std::ranges::any_of(op.steps, has_range);
+           return op.repeats_steps() || std::ranges::any_of(op.steps, has_range);
          });
 }
 
@@ -354,8 +355,8 @@ std::vector<oper::SlotMove> list_all_planned_moves(const Scenario& scenario,
   while (chain.back()->wait_for && chain.size() < scenario.operators.size()) {
     const auto* earlier = find_first_if(scenario.operators, [&](const OperatorSpec& other) {
       const auto& awaited = chain.back()->wait_for;
-      return other.name == awaited ||
-             (!other.slots && !other.steps.empty() && other.steps.back().label == awaited);
+      return other.name == awaited || (!other.repeats_steps() && !other.steps.empty() &&
+                                       other.steps.back().label == awaited);
     });
     if (earlier == nullptr) break;
     chain.push_back(earlier);
@@ -384,9 +385,9 @@ std::size_t count_owned_ranges(const Scenario& scenario) {
 SlotRanges list_moved_slots(const Scenario& scenario) {
   SlotRanges moved;
   for (const OperatorSpec& op : scenario.operators) {
-    if (op.slots) moved.push_back(op.slots->value);
+    append_range(moved, op.slots);
     for (const oper::PlanStep& step : op.steps) {
-      if (!op.slots) append_range(moved, list_step_moves(step));
+      if (!op.repeats_steps()) append_range(moved, list_step_moves(step));
     }
     if (op.names_slot()) moved.push_back({op.tool->slot.value, op.tool->slot.value});
     if (!op.selects_slots()) continue;
@@ -471,7 +472,7 @@ std::string describe_excess(const Scenario& scenario) {
   std::uint64_t steps = 0;
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::PlanStep& step : op.steps)
-      steps += op.slots ? op.slots->value.size() : step.range ? step.range->size() : 1;
+      steps += op.repeats_steps() ? count_slots(op.slots) : step.range ? step.range->size() : 1;
   }
   const auto describe = [](std::uint64_t count, const char* noun, std::uint64_t limit) {
     return fmt::format("the scenario has {} in all; expected at most {}", format_count(count, noun),
@@ -499,7 +500,7 @@ void qualify_label(oper::PlanStep& step, const std::string& detail) {
 }
 
 std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper::Plan& steps,
-                                           SlotRange slots) {
+                                           const SlotRanges& slots) {
   const std::set<SlotRange> named = list_step_slots(steps);
   if (named.size() != 1 || named.begin()->size() != 1)
     return "only steps that name exactly one slot can be repeated for each slot";
@@ -520,7 +521,7 @@ std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper:
   }
   const NodeSpec* const source = scenario.find_owner(named.begin()->first);
   if (source == nullptr) return fmt::format("slot {} has no owner", named.begin()->first);
-  for (const Slot slot : protocol::list_slots({slots})) {
+  for (const Slot slot : protocol::list_slots(slots)) {
     const NodeSpec* const owner = scenario.find_owner(slot);
     if (owner == nullptr) return fmt::format("slot {} has no owner", slot);
     const std::string& name = owner->name.value;
@@ -534,10 +535,10 @@ std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper:
   return {};
 }
 
-OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op, Sourced<SlotRange> slots) {
+OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op, const SlotRanges& slots) {
   const Slot original = list_step_slots(op.steps).begin()->first;
-  op.steps = substitute_slot(scenario, std::move(op.steps), original, slots.value.first);
-  op.slots = slots.value.size() > 1 ? std::optional(slots) : std::nullopt;
+  op.steps = substitute_slot(scenario, std::move(op.steps), original, slots.front().first);
+  op.slots = count_slots(slots) > 1 ? slots : SlotRanges();
   return op;
 }
 
@@ -551,8 +552,9 @@ Scenario expand_step_ranges(Scenario scenario, const SlotSelection& selected) {
     for (WindowSpec* window : list_windows(*fault.window)) open_after_first_slot(scenario, *window);
   }
   for (OperatorSpec& op : scenario.operators) {
-    op.steps = op.slots ? repeat_steps(scenario, op, selected) : expand_steps(op.steps, selected);
-    op.slots.reset();
+    op.steps = op.repeats_steps() ? repeat_steps(scenario, op, selected)
+                                  : expand_steps(op.steps, selected);
+    op.slots.clear();
   }
   return scenario;
 }

@@ -65,11 +65,11 @@ void qualify_label(oper::PlanStep& step, const std::string& detail);
 
 // Returns why `steps` cannot be repeated for each of `slots`, as a clause, or "".
 std::string describe_obstacle_to_repeating(const Scenario& scenario, const oper::Plan& steps,
-                                           protocol::SlotRange slots);
+                                           const protocol::SlotRanges& slots);
 // Returns `op` with these OperatorSpec::slots. For each slot, its owner takes the place of the
 // owner of the slot that the steps name. REQUIRES: there is no such obstacle.
 OperatorSpec repeat_for_slots(const Scenario& scenario, OperatorSpec op,
-                              Sourced<protocol::SlotRange> slots);
+                              const protocol::SlotRanges& slots);
 
 // Replaces the ranges with their steps and keys, or only with the steps for the `selected` slots.
 // With OperatorSpec::slots, the first slot has the plain labels, and a fault's window is that of

@@ -27,9 +27,11 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::size_t kMaxNodes = 100;        // per cluster
-inline constexpr std::size_t kMaxSizedMasters = 50;  // in a cluster that is given by its size
-inline constexpr std::size_t kMaxSteps = 1000;       // of an operator in a file
+inline constexpr std::size_t kMaxNodes = 240;       // per simulated cluster
+inline constexpr std::size_t kMaxDumpNodes = 2000;  // in the output of CLUSTER NODES
+inline constexpr std::size_t kMaxOperators = 8;
+inline constexpr std::size_t kMaxSizedMasters = 120;  // in a cluster that is given by its size
+inline constexpr std::size_t kMaxSteps = 1000;        // of an operator in a file
 
 struct RuleSetting {
   Sourced<protocol::Rule> rule;
@@ -132,8 +134,10 @@ struct OperatorSpec {
   std::optional<Sourced<std::string>> wait_for;  // applies to the first step
   oper::Plan steps;                              // empty exactly if there is a tool
   std::optional<ToolSpec> tool;
-  // If set, the steps name the first of these slots, and are repeated for each; see ranges.h.
-  std::optional<Sourced<protocol::SlotRange>> slots = {};
+  // Unless this is empty, the steps name the first of these slots, and are repeated for each; see
+  // ranges.h. There are at least two, in ascending order.
+  std::vector<protocol::SlotRange> slots = {};
+  bool repeats_steps() const { return !slots.empty(); }
   bool selects_slots() const { return tool && tool->selects_slots(); }
   bool names_slot() const { return tool && tool->names_slot(); }
   bool operator==(const OperatorSpec&) const = default;
@@ -280,6 +284,7 @@ struct DumpNotes {
   std::vector<std::uint32_t> repeated_lines = {};  // of a second dump that agrees with the first
   std::vector<std::uint32_t> short_id_lines = {};
   std::string managed_service = {};  // such as "Amazon ElastiCache", or ""
+  std::size_t omitted_shards = 0;    // of a cluster that is too large to simulate
 };
 
 struct Script;  // script.h

@@ -184,13 +184,13 @@ Scenario make_sized_cluster(std::size_t masters, std::size_t replicas) {
   return scenario;
 }
 
-OperatorSpec make_migration(const Scenario& scenario, const std::string& name, SlotRange slots,
-                            const std::string& to) {
+OperatorSpec make_migration(const Scenario& scenario, const std::string& name,
+                            const protocol::SlotRanges& slots, const std::string& to) {
   OperatorSpec op;
   op.name.value = name;
-  op.steps = make_documented_steps(scenario, slots.first,
-                                   scenario.find_owner(slots.first)->name.value, to);
-  if (slots.size() > 1) op.slots = {{slots}};
+  const Slot first = slots.front().first;
+  op.steps = make_documented_steps(scenario, first, scenario.find_owner(first)->name.value, to);
+  if (count_slots(slots) > 1) op.slots = slots;
   return op;
 }
 
@@ -285,18 +285,19 @@ std::optional<RangedStep> find_step_range(const Tree& step) {
   return std::nullopt;
 }
 
-std::pair<oper::Plan, std::optional<Sourced<SlotRange>>> read_migration(const MapReader& map,
-                                                                        const Scenario& scenario) {
+std::pair<oper::Plan, protocol::SlotRanges> read_migration(const MapReader& map,
+                                                           const Scenario& scenario) {
   const Value slots = map.require("migrate");
-  const SlotRange range = read_range(slots, slots.text("a slot, or a range such as 0-99"));
+  const protocol::SlotRanges ranges = read_slot_list(slots);
+  const Slot first = ranges.front().first;
   const std::vector<std::string> masters = scenario.master_names();
   const std::string to = read_reference(map.require("to"), masters, "master").value;
   const auto from = map.find("from");
   const std::string source = from ? read_reference(*from, masters, "master").value : "";
-  const NodeSpec* const first_owner = scenario.find_owner(range.first);
+  const NodeSpec* const first_owner = scenario.find_owner(first);
   const bool may_have_moved = from && source != to && map.find("wait-for");
-  for (int slot = range.first; slot <= range.last; ++slot) {
-    const NodeSpec* const owner = scenario.find_owner(static_cast<Slot>(slot));
+  for (const Slot slot : list_slots(ranges)) {
+    const NodeSpec* const owner = scenario.find_owner(slot);
     if (owner == nullptr) slots.fail(fmt::format("slot {} has no owner in 'cluster'", slot));
     if (may_have_moved && owner == first_owner) continue;
     const std::string& name = owner->name.value;
@@ -305,9 +306,9 @@ std::pair<oper::Plan, std::optional<Sourced<SlotRange>>> read_migration(const Ma
       slots.fail(fmt::format("slot {} belongs to {}, not to {}", slot, name,
                              may_have_moved ? first_owner->name.value : source));
   }
-  return {make_documented_steps(scenario, range.first, from ? source : first_owner->name.value, to,
+  return {make_documented_steps(scenario, first, from ? source : first_owner->name.value, to,
                                 slots.at()),
-          range.size() > 1 ? std::optional(Sourced<SlotRange>{range, slots.at()}) : std::nullopt};
+          count_slots(ranges) > 1 ? ranges : protocol::SlotRanges()};
 }
 
 std::uint16_t read_slot_count(const Value& value, const Scenario& scenario,

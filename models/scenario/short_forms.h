@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/scenario.h"
 
@@ -17,7 +18,7 @@ namespace slotlab::scenario {
 Scenario make_sized_cluster(std::size_t masters, std::size_t replicas);
 // Returns the operator of '{migrate: SLOTS, to: NODE}'. REQUIRES: other masters own all `slots`.
 OperatorSpec make_migration(const Scenario& scenario, const std::string& name,
-                            protocol::SlotRange slots, const std::string& to);
+                            const protocol::SlotRanges& slots, const std::string& to);
 // Adds what a file gets if it states no keys, batches, fairness or properties.
 // REQUIRES: `scenario` has its nodes, operators and faults.
 void add_defaults(Scenario& scenario);
@@ -52,8 +53,8 @@ struct RangedStep {
 std::optional<RangedStep> find_step_range(const Tree& step);  // nullopt if it has one slot or none
 
 // Reads 'migrate', 'from' and 'to' of an operator. Returns steps 1 to 6, and OperatorSpec::slots.
-std::pair<oper::Plan, std::optional<Sourced<protocol::SlotRange>>> read_migration(
-    const MapReader& map, const Scenario& scenario);
+std::pair<oper::Plan, protocol::SlotRanges> read_migration(const MapReader& map,
+                                                           const Scenario& scenario);
 
 // Reads 'slots' of the reshard tool: a number, or the range that it would select from `sources`.
 std::uint16_t read_slot_count(const Value& value, const Scenario& scenario,

@@ -9,6 +9,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
@@ -215,7 +216,7 @@ Tree write_operator(const Scenario& scenario, const OperatorSpec& op) {
   if (op.fair != (has_default_checks(scenario) && !scenario.script)) map.add("fair", op.fair);
   if (op.wait_for) map.add("wait-for", *op.wait_for);
   if (op.tool) add_tool(*op.tool, map);
-  if (op.slots) map.add("slots", protocol::format_slot_range(op.slots->value));
+  if (op.repeats_steps()) map.add("slots", protocol::format_slot_list(op.slots));
   map.add_any("steps", as_block(to_tree(map_to_vector(op.steps, write_step))));
   return as_block(map);
 }

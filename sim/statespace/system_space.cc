@@ -3,6 +3,7 @@
 #include <mutex>
 #include <shared_mutex>
 
+#include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "sim/statespace/expansion.h"
 
@@ -17,6 +18,8 @@ SystemSpace::~SystemSpace() = default;
 std::size_t SystemSpace::width() const { return tables_->width; }
 
 std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
+  if (system().link_count() >= kUnfair)  // Each link is a fairness class.
+    throw InputError("the cluster has too many nodes for a search; expected at most about 100");
   return {intern_state(World(tables_->cache.system_ptr()))};
 }
 

@@ -37,7 +37,6 @@ SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Prop
       inert(system.actor_count(),
             [this](ActorId actor, Id state, Id input) { return is_no_op(actor, state, input); }) {
   SIM_ASSERT(properties.size() <= kMaxProperties);
-  SIM_ASSERT(links.size() < kUnfair);  // each link is a fairness class
   for (LinkId id = 0; id < system.link_count(); ++id) {
     const LinkSpec& link = system.spec().links[id];
     component_hashes[link_component(id)].push_back(hash_component(link_component(id), {}));

@@ -52,6 +52,7 @@ foreach(server IN LISTS servers)
     slotlab_gtest(live_outcomes_${release} searches_test Outcomes.*
       LABELS live ENVIRONMENT SLOTLAB_SERVER=${server} SLOTLAB_CASES=40)
     live_test(serve ../tools/cli/serve_server_test.py)
+    live_test(plan plan_test.py)
     slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}
       LABELS live ${nightly_on_valkey})
   endif()

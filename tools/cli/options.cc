@@ -250,9 +250,12 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       command, "--shard", "NODE", variation.shard,
       "With --nodes, the shard that operations/remove-a-shard removes (default: the last), or "
       "whose slots move during operations/rolling-failover (default: A)");
-  add_value(command, "--slots", "RANGE", variation.slots,
-            "The slots to move, such as 0-99 (default: 7), from their owners to an empty or else "
-            "the first other master; repeats the steps of a file for each");
+  add_value(
+      command, "--slots", "RANGES", variation.slots,
+      "The slots to move, such as 0-99,200 (default: 7); repeats the steps of a file for each");
+  add_value(command, "--to", "NODE", variation.to,
+            "The master that gets the slots (default: with --slots an empty one, or else the first "
+            "that owns none of them)");
   command.add_flag("--atomic", variation.atomic,
                    "Use atomic migration: step 1 starts it, and step 2 waits for its end");
   add_count(command, "--keys", variation.keys, {.min = 1, .max = scenario::kMaxKeys},
@@ -267,8 +270,8 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       ->check(CLI::IsMember(kPersistenceNames));
   add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
   move_to_group(command, "Cluster and procedure",
-                {"--order", "--masters", "--replicas", "--nodes", "--shard", "--slots", "--keys",
-                 "--traffic", "--persistence", "--atomic", "--out"});
+                {"--order", "--masters", "--replicas", "--nodes", "--shard", "--slots", "--to",
+                 "--keys", "--traffic", "--persistence", "--atomic", "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

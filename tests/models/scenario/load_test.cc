@@ -260,7 +260,7 @@ faults: [{crash: any}]
                                     "test");
   Scenario built = make_sized_cluster(4, 2);
   built.title = "t";
-  built.operators = {make_migration(built, "operator", {4090, 4100}, "C")};
+  built.operators = {make_migration(built, "operator", {{4090, 4100}}, "C")};
   built.faults.emplace_back().any = true;
   add_defaults(built);
   EXPECT_TRUE(built == loaded) << to_yaml(built) << to_yaml(loaded);

@@ -52,6 +52,7 @@ CHECK_KEYS = [
     "contradiction",
     "recovery",
     "afterwards",
+    "plan",
     "jobs",
     "verdict",
     "procedure_stop",

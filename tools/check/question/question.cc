@@ -44,7 +44,11 @@ Question prepare_question(Question question) {
     question.timed_runs = TimedRuns::none;
   }
   if (!question.is_unreduced && !question.goal)
-    prune_bystanders(target);                                    // A goal may name any node.
+    prune_bystanders(target);  // A goal may name any node.
+  if (target.system && target.system->link_count() >= sim::kUnfair && target.obstacle.empty()) {
+    target.obstacle = fmt::format("the question needs {} nodes, and a search holds about 100",
+                                  target.scenario->nodes.size());
+  }
   if (question.search.fail_on) target.has_expectations = false;  // They count every violation.
   target.idle_tools = std::move(idle);
   if (question.property) find_property_index(*target.space, *question.property, "--property");

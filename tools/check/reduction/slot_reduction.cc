@@ -100,9 +100,14 @@ void visit_batches(auto& scenario, const auto& visit) {
 struct References {
   SlotMask slots;                              // each by itself
   std::map<Slot, std::set<std::string>> keys;  // They need not exist.
-  SlotRanges step_ranges;                      // with a command for each slot
+  std::vector<SlotRanges> step_ranges;         // with a command for each slot
   SlotRanges spans;                            // as a whole, as by an atomic migration or a view
 
+  SlotMask find_stepped_slots() const {
+    SlotMask mask;
+    for (const SlotRanges& each : step_ranges) mask |= make_mask(each);
+    return mask;
+  }
   void add_slots(SlotRange range) {
     if (range.size() == 1) slots.set(range.first);
     if (range.size() > 1) append_if_absent(spans, range);
@@ -117,7 +122,7 @@ struct References {
       if (arg.kind == oper::CommandArg::Kind::key) add_key(arg.text);
     }
     if (step.range) {  // Only its conditions refer to a slot by itself.
-      append_if_absent(step_ranges, *std::exchange(step.range, {}));
+      append_if_absent(step_ranges, SlotRanges{*std::exchange(step.range, {})});
       step.send.reset();
       step.move.reset();
     }
@@ -129,9 +134,9 @@ References find_references(const Scenario& scenario, const properties::GoalOpera
   References found;
   for (const OperatorSpec& op : scenario.operators) {
     if (op.names_slot()) found.slots.set(op.tool->slot.value);
-    if (op.slots) append_if_absent(found.step_ranges, op.slots->value);
+    if (op.repeats_steps()) append_if_absent(found.step_ranges, op.slots);
     for (const oper::PlanStep& step : op.steps) {
-      if (!op.slots) found.add_step(step);
+      if (!op.repeats_steps()) found.add_step(step);
     }
   }
   for (const ViewSpec& view : scenario.views) {
@@ -178,7 +183,7 @@ class SlotSelector {
       : whole_(whole),
         references_(references),
         keys_(count_keys(whole)),
-        moves_singly_(make_mask(references.step_ranges)),
+        moves_singly_(references.find_stepped_slots()),
         droppable_(moves_singly_ | (reduces_cluster ? find_owned_slots(whole) : SlotMask())) {
     for (const NodeSpec& node : whole.nodes) {
       const std::vector<Slot> slots = list_owned_slots(node);
@@ -186,9 +191,9 @@ class SlotSelector {
       if (!slots.empty() && droppable_[slots.back()]) ends_.set(slots.back());
     }
     for (const SlotRange range : references.spans) distinguish(protocol::list_slots({range}));
-    for (const SlotRange range : references.step_ranges) {
-      distinguish(protocol::list_slots({range}));
-      add_ends(protocol::list_slots({range}));
+    for (const SlotRanges& ranges : references.step_ranges) {
+      distinguish(protocol::list_slots(ranges));
+      add_ends(protocol::list_slots(ranges));
     }
     for (const Slot slot : list_members(references.slots)) distinguish({slot});
     for (const OperatorSpec& op : whole.operators) {
@@ -325,7 +330,7 @@ Requirement find_requirement(const OperatorSpec& op, const oper::PlanStep& step,
   if (step.send->slots.empty()) return {subject + " counts all keys", slots_with_keys, ~SlotMask()};
   return {subject + " counts the keys of a slot",
           {},
-          make_mask(op.slots ? SlotRanges{op.slots->value} : step.send->slots)};
+          make_mask(op.repeats_steps() ? op.slots : step.send->slots)};
 }
 
 std::vector<Requirement> list_requirements(const Scenario& whole, const References& references,
@@ -416,7 +421,8 @@ Scenario apply_selection(const Scenario& whole, const References& references,
   for (FaultSpec& fault : reduced.faults) {
     if (!fault.window) continue;
     const OperatorSpec& op = whole.get_operator(fault.window->operator_name);
-    if (op.slots) fault.window = repeat_for_each_slot(reduced, *fault.window, op.steps.size());
+    if (op.repeats_steps())
+      fault.window = repeat_for_each_slot(reduced, *fault.window, op.steps.size());
   }
   return reduce_batches(std::move(reduced), count_keys(whole));
 }

@@ -60,8 +60,22 @@ scenario::ToolSpec& add_tool(const std::string& name, oper::ToolKind kind,
   return tool;
 }
 
+protocol::SlotRanges list_ranges(const Scenario& cluster, const std::string& master) {
+  return map_to_vector(cluster.node(master)->slots, &Sourced<protocol::SlotRange>::value);
+}
+
+void add_reshard(const std::string& name, const std::string& from, const std::string& to,
+                 std::uint64_t max_slots, const OperationOptions& options, Scenario& cluster) {
+  scenario::ToolSpec& tool = add_tool(name, oper::ToolKind::reshard, options, cluster);
+  tool.sources = {{from}};
+  tool.to.value = to;
+  tool.count =
+      static_cast<std::uint16_t>(std::min(count_slots(list_ranges(cluster, from)), max_slots));
+}
+
 // The tools cannot move a given range, so this takes the documented steps.
-void add_migration(protocol::SlotRange slots, const std::string& destination, Scenario& cluster) {
+void add_migration(const protocol::SlotRanges& slots, const std::string& destination,
+                   Scenario& cluster) {
   cluster.operators.push_back(scenario::make_migration(cluster, "reshard", slots, destination));
 }
 
@@ -94,8 +108,10 @@ void add_join(const std::vector<std::string>& masters, const std::vector<std::st
 
 void plan_new_shard(Scenario& cluster, const OperationOptions& options) {
   if (options.shard) throw InputError("--shard: this operation adds a new shard; omit the option");
+  if (options.to) throw InputError("--to: the slots move to the new shard; omit the option");
   const std::vector<std::string> masters = cluster.master_names();
-  std::vector<std::string> shard = {scenario::name_master(masters.size())};
+  std::vector<std::string> shard = {
+      scenario::name_master(masters.size() + cluster.dump.omitted_shards)};
   for (std::size_t i = 1; i <= count_usual_replicas(cluster); ++i)
     shard.push_back(shard.front() + std::to_string(i));
   if (cluster.nodes.size() + shard.size() > scenario::kMaxNodes) {
@@ -132,8 +148,13 @@ void plan_removal(Scenario& cluster, const OperationOptions& options) {
   const bool has_slots = std::erase(owners, master) > 0;
   if (owners.empty()) throw InputError("--nodes: no other master has slots, so none can take over");
   cluster.title = "Remove the shard " + master;
-  if (has_slots)
+  if (options.to == master) throw InputError("--to: " + master + " is the shard that is removed");
+  if (has_slots && options.to) {
+    add_reshard("drain", master, *options.to, protocol::kSlots, options, cluster);
+    owners = {*options.to};
+  } else if (has_slots) {
     add_tool("drain", oper::ToolKind::rebalance, options, cluster).weights = {{master, 0}};
+  }
   OperatorSpec& op = add_operator("remove", cluster);
   if (has_slots) {
     op.wait_for = {{"drain"}};
@@ -178,24 +199,19 @@ void plan_rolling_failover(Scenario& cluster, const OperationOptions& options) {
   if (!cluster.has_replicas())
     throw InputError("--nodes: the cluster has no replica that could take over");
   const std::string source = find_initial_shard(cluster, options.shard.value_or("A"));
-  const auto owned =
-      map_to_vector(cluster.node(source)->slots, &Sourced<protocol::SlotRange>::value);
+  const protocol::SlotRanges owned = list_ranges(cluster, source);
   if (owned.empty()) throw InputError("--shard: " + source + " has no slots that could move");
   if (cluster.master_names().size() < 2)
     throw InputError("--nodes: the cluster has one master, so no slot can move; expected two");
   const std::string destination =
-      select_sources_and_destination(cluster, options.slots.value_or(owned.front()),
+      select_sources_and_destination(cluster, options.slots.value_or(owned), options.to,
                                      options.slots.has_value())
           .second;
   cluster.title = "A failover of one shard after another during a reshard";
   if (options.slots) {
     add_migration(*options.slots, destination, cluster);
   } else {
-    scenario::ToolSpec& tool = add_tool("reshard", oper::ToolKind::reshard, options, cluster);
-    tool.sources = {{source}};
-    tool.to.value = destination;
-    tool.count = static_cast<std::uint16_t>(
-        std::min<std::size_t>(protocol::count_slots(owned), kMovedSlots));
+    add_reshard("reshard", source, destination, kMovedSlots, options, cluster);
   }
   add_failovers(cluster);
 }
@@ -222,12 +238,26 @@ Scenario make_operation(const std::string& name, Scenario cluster,
   return cluster;
 }
 
+std::vector<std::string> list_involved_masters(const std::string& name, const Scenario& cluster,
+                                               const OperationOptions& options) {
+  if (name == "operations/remove-a-shard" && options.to)
+    return {options.shard.value_or(list_slot_owners(cluster).back()), *options.to};
+  return filter_to_vector(cluster.master_names(), [&](const std::string& master) {
+    return name != "operations/add-a-shard" || !options.slots ||
+           !intersect_ranges(*options.slots, list_ranges(cluster, master)).empty();
+  });
+}
+
 std::pair<std::vector<std::string>, std::string> select_sources_and_destination(
-    const Scenario& cluster, protocol::SlotRange slots, bool prefers_empty) {
-  const auto moves = [&](const auto& owned) { return owned.value.overlaps(slots); };
+    const Scenario& cluster, const protocol::SlotRanges& slots,
+    const std::optional<std::string>& to, bool prefers_empty) {
   std::vector<std::string> sources, others;
   for (const std::string& name : cluster.master_names())
-    (std::ranges::any_of(cluster.node(name)->slots, moves) ? sources : others).push_back(name);
+    (intersect_ranges(slots, list_ranges(cluster, name)).empty() ? others : sources)
+        .push_back(name);
+  if (to && contains(sources, *to))
+    throw InputError(fmt::format("--to: {} already owns some of the slots that are to move", *to));
+  if (to) return {sources, *to};
   if (others.empty())
     throw InputError("--slots: every master owns some of these slots, so none can receive them");
   const std::string* const empty = find_first_if(

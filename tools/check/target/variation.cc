@@ -23,15 +23,61 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/check/target/large_cluster.h"
 #include "tools/check/target/operations.h"
 
 namespace slotlab {
 namespace {
 
-protocol::SlotRange parse_slots_option(const std::string& slots) {
-  if (const auto range = protocol::parse_slot_range(slots)) return *range;
-  throw InputError("--slots: " + quote_input(slots) +
-                   " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
+protocol::SlotRanges parse_slots_option(std::string slots) {
+  replace_all(slots, ", ", ",");
+  protocol::SlotRanges ranges;
+  for (const std::string_view part : split(slots, ',')) {
+    const auto range = protocol::parse_slot_range(part);
+    if (!range) {
+      throw InputError("--slots: " + quote_input(part) +
+                       " is neither a slot nor a range such as 0-99; slots are from 0 to 16383");
+    }
+    ranges.push_back(*range);
+  }
+  return protocol::merge_ranges(ranges);
+}
+
+std::optional<std::string> find_node_option(const char* option,
+                                            const std::optional<std::string>& value,
+                                            const scenario::Scenario& cluster) {
+  if (!value) return std::nullopt;
+  const std::string name = replace_addresses(option, *value, cluster);
+  if (cluster.node(name)) return name;
+  throw InputError(
+      fmt::format("{}: {}", option, scenario::format_unknown("node", name, cluster.node_names())));
+}
+
+std::optional<std::string> find_destination(const Variation& variation,
+                                            const scenario::Scenario& cluster) {
+  const std::optional<std::string> to = find_node_option("--to", variation.to, cluster);
+  if (const auto master = to ? cluster.node(*to)->replica_of : std::nullopt)
+    throw InputError(
+        fmt::format("--to: {} is a replica of {}; expected a master", *to, master->value));
+  return to;
+}
+
+// Returns `nodes` with those that the options name as the targets of faults.
+std::vector<std::string> add_fault_targets(const Variation& variation,
+                                           const scenario::Scenario& cluster,
+                                           std::vector<std::string> nodes) {
+  for (const auto& [option, lists] : {std::pair("--crash", &variation.crash),
+                                      {"--restart", &variation.restart},
+                                      {"--pause", &variation.pause},
+                                      {"--failover", &variation.failover},
+                                      {"--partition", &variation.partition}}) {
+    for (const std::string& list : *lists) {
+      std::string names = replace_addresses(option, list, cluster);
+      std::ranges::replace_if(names, [](char c) { return contains(std::string(",+()"), c); }, ' ');
+      for (const std::string_view name : split_whitespace(names)) nodes.emplace_back(name);
+    }
+  }
+  return nodes;
 }
 
 scenario::Scenario make_initial_cluster(const Variation& variation) {
@@ -52,17 +98,21 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
   if (cluster.master_names().size() < 2)
     throw InputError("--nodes: the cluster has one master, so no slot can move; expected two");
   // A is the owner of slot 0.
-  const std::string slots =
-      variation.slots.value_or(cluster.find_owner(7) == cluster.find_owner(0) ? "7" : "0");
-  const protocol::SlotRange range = parse_slots_option(slots);
+  const protocol::SlotRanges ranges = parse_slots_option(
+      variation.slots.value_or(cluster.find_owner(7) == cluster.find_owner(0) ? "7" : "0"));
+  const std::string slots = format_slot_list(ranges);
   const auto [sources, destination] =
-      select_sources_and_destination(cluster, range, /*prefers_empty=*/variation.slots.has_value());
-  cluster.title =
-      fmt::format("{} from {} to {}",
-                  range.size() == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move",
-                  fmt::join(sources, " and "), destination);
+      select_sources_and_destination(cluster, ranges, find_destination(variation, cluster),
+                                     /*prefers_empty=*/variation.slots.has_value());
+  std::vector<std::string> involved = add_fault_targets(variation, cluster, sources);
+  involved.push_back(destination);
+  omit_uninvolved_shards(involved, cluster);
+  cluster.title = fmt::format(
+      "{} from {} to {}",
+      count_slots(ranges) == 1 ? "Slot " + slots + " moves" : "Slots " + slots + " move",
+      fmt::join(sources, " and "), destination);
   cluster.file = "the documented migration";
-  cluster.operators = {scenario::make_migration(cluster, "operator", range, destination)};
+  cluster.operators = {scenario::make_migration(cluster, "operator", ranges, destination)};
   cluster.faults = {{.any = true, .actors = {}, .recovers = false, .window = {}}};  // a crash
   scenario::add_defaults(cluster);
   return cluster;
@@ -88,7 +138,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
       scenario.operators, [&](auto& each) { return std::ranges::any_of(each.steps, has_move); });
   const std::string to = find_first_if(op.steps, has_move)->move->to.value;
   oper::Plan& steps = op.steps = {};
-  op.slots.reset();
+  op.slots.clear();
   for (const scenario::NodeSpec& source : scenario.nodes) {
     const protocol::SlotRanges slots = protocol::intersect_ranges(
         map_to_vector(source.slots, &Sourced<protocol::SlotRange>::value), moved);
@@ -141,10 +191,11 @@ scenario::Scenario make_imported_operation(const std::string& name, const Variat
                                                      : oper::ToolVersion::valkey_cli_9_1_atomic;
   }
   if (variation.slots) options.slots = parse_slots_option(*variation.slots);
-  if (variation.shard) options.shard = replace_addresses("--shard", *variation.shard, cluster);
-  if (options.shard && !cluster.node(*options.shard))
-    reject_option("--shard",
-                  scenario::format_unknown("node", *options.shard, cluster.node_names()));
+  options.shard = find_node_option("--shard", variation.shard, cluster);
+  options.to = find_destination(variation, cluster);
+  omit_uninvolved_shards(
+      add_fault_targets(variation, cluster, list_involved_masters(name, cluster, options)),
+      cluster);
   scenario::Scenario scenario = make_operation(name, std::move(cluster), options);
   if (variation.atomic && variation.slots) use_atomic_migration(scenario);
   return scenario;
@@ -236,13 +287,13 @@ scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& sc
 
 // Each slot gets as many keys as the one that the steps name.
 void repeat_steps_for_slots(const std::string& slots, scenario::Scenario& scenario) {
-  const protocol::SlotRange range = parse_slots_option(slots);
+  const protocol::SlotRanges ranges = parse_slots_option(slots);
   const auto has_tool = [](const auto& each) { return each.tool.has_value(); };
   if (scenario.operators.size() > 1 || std::ranges::any_of(scenario.operators, has_tool))
     reject_option("--slots",
                   "the scenario has a tool or several operators; edit their slots there");
   scenario::OperatorSpec& op = require_steps("--slots", scenario);
-  const std::string obstacle = scenario::describe_obstacle_to_repeating(scenario, op.steps, range);
+  const std::string obstacle = scenario::describe_obstacle_to_repeating(scenario, op.steps, ranges);
   if (!obstacle.empty()) reject_option("--slots", obstacle);
   const protocol::Slot original = scenario::list_step_slots(op.steps).begin()->first;
   const std::uint32_t count = find_or_default(scenario::count_keys(scenario), original);
@@ -250,9 +301,11 @@ void repeat_steps_for_slots(const std::string& slots, scenario::Scenario& scenar
     if (!scenario.clients.sessions.empty()) break;  // They may use these keys.
     std::erase_if(node.keys, [&](const auto& keys) { return keys.slot.value == original; });
   }
-  op = scenario::repeat_for_slots(scenario, op, {range});
-  if (count > 0) scenario::add_keys(scenario, {{range}, count});
-  scenario.title += (range.size() == 1 ? ", for slot " : ", for slots ") + slots;
+  op = scenario::repeat_for_slots(scenario, op, ranges);
+  for (const protocol::SlotRange range : ranges) {
+    if (count > 0) scenario::add_keys(scenario, {{range}, count});
+  }
+  scenario.title += (count_slots(ranges) == 1 ? ", for slot " : ", for slots ") + slots;
 }
 
 void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
@@ -570,13 +623,14 @@ std::optional<scenario::Scenario> use_documented_steps(scenario::Scenario scenar
   // The default of this setting depends on the steps.
   scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
   const oper::Plan own = std::exchange(op.steps, {});
-  const protocol::SlotRange all{moves.front().slot, moves.back().slot};
+  const std::vector<protocol::Slot> slots = map_to_vector(moves, &oper::SlotMove::slot);
   const auto is_like_first = [&](const oper::SlotMove& each) { return each.to == moves[0].to; };
-  const bool is_range =
-      moves.size() > 1 && all.first < all.last && all.size() == moves.size() &&
-      std::ranges::all_of(moves, is_like_first) &&
-      (op.slots || std::ranges::any_of(own, [](auto& step) { return step.range.has_value(); }));
-  op.slots = is_range ? std::optional(Sourced<protocol::SlotRange>{all}) : std::nullopt;
+  const bool is_range = moves.size() > 1 && std::ranges::is_sorted(slots) &&
+                        std::ranges::all_of(moves, is_like_first) &&
+                        (op.repeats_steps() || std::ranges::any_of(own, [](auto& step) {
+                           return step.range.has_value();
+                         }));
+  op.slots = is_range ? protocol::join_slots(slots) : protocol::SlotRanges();
   if (is_range) moves.resize(1);
   const oper::PlanStep* const own_move =
       find_first_if(own, [](auto& step) { return step.move.has_value(); });
@@ -644,6 +698,8 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   if (variation.shard && !(path && variation.nodes))
     reject_option("--shard",
                   "it needs an operation such as operations/remove-a-shard, and --nodes");
+  if (variation.to && path && !variation.nodes)
+    reject_option("--to", "the scenario has its own destination; edit the file");
   if (!path || variation.nodes) {
     const std::string name = dialect.value_or(protocol::kDefaultDialect);
     return make_varied_target(path ? make_imported_operation(*path, variation, name)

@@ -23,7 +23,8 @@ struct Variation {
   std::optional<std::string> between = {};  // "4,5" or "start,2": when the faults may occur
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
-  std::optional<std::string> slots = {};                     // "7" or "0-99"
+  std::optional<std::string> slots = {};                     // "7" or "0-99,200-299"
+  std::optional<std::string> to = {};                        // the master that gets them
   bool atomic = false;                          // the dialect's atomic migration; not for a file
   std::optional<std::uint32_t> keys = {};       // per slot; the search may have fewer
   std::optional<std::uint32_t> traffic = {};    // commands per second in the timed runs

@@ -9,8 +9,8 @@ namespace {
 
 using properties::NodeSnapshot;
 
-std::uint64_t count_initial_slots(const scenario::NodeSpec& node) {
-  return protocol::count_slots(map_to_vector(node.slots, &Sourced<protocol::SlotRange>::value));
+protocol::SlotRanges list_initial_slots(const scenario::NodeSpec& node) {
+  return map_to_vector(node.slots, &Sourced<protocol::SlotRange>::value);
 }
 
 std::vector<std::string> list_initial_keys(const run::RunContext& context,
@@ -30,7 +30,7 @@ ShardState get_initial_shard(const run::RunContext& context, const scenario::Nod
   const scenario::Scenario& scenario = context.scenario;
   if (scenario.list_outside_nodes().contains(master.name.value)) return {};
   ShardState shard{
-      {master.name.value}, count_initial_slots(master), list_initial_keys(context, master).size()};
+      {master.name.value}, list_initial_slots(master), list_initial_keys(context, master).size()};
   for (const scenario::NodeSpec& node : scenario.nodes) {
     if (node.replica_of == master.name) shard.nodes.push_back(node.name.value);
   }
@@ -71,7 +71,8 @@ bool changes_topology(const scenario::Scenario& scenario) {
   }
   return given.size() > 2 || std::ranges::any_of(given, [&](const auto& each) {
            const scenario::NodeSpec& node = scenario.nodes[each.first];  // It becomes a replica.
-           return each.second > 0 && !node.anchor && each.second >= count_initial_slots(node);
+           return each.second > 0 && !node.anchor &&
+                  each.second >= count_slots(list_initial_slots(node));
          });
 }
 
@@ -117,7 +118,7 @@ ClusterChange ShardCensus::finish() {
     ShardChange shard{name, get_initial_shard(context_, *scenario.node(name))};
     if (const NodeSnapshot* const master = find_final_master(scenario, name, members)) {
       const protocol::NodeLine& line = master->view->myself();
-      shard.after = {{master->name}, protocol::count_slots(line.slots), count_keys(master->name)};
+      shard.after = {{master->name}, line.slots, count_keys(master->name)};
       for (const NodeSnapshot& node : members) {
         if (node.view && node.view->myself().master_id == line.id)
           shard.after.nodes.push_back(node.name);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/slot_ranges.h"
 #include "tools/cluster/run/run_context.h"
 
 namespace slotlab::timed {
@@ -15,7 +16,7 @@ namespace slotlab::timed {
 // The keys are those of the scenario, without the traffic's.
 struct ShardState {
   std::vector<std::string> nodes = {};  // the master first; empty if the shard does not exist
-  std::uint64_t slots = 0;
+  protocol::SlotRanges slots = {};
   std::optional<std::uint64_t> keys = 0;  // of the master; unknown if that is down
   auto members() { return std::tie(nodes, slots, keys); }
 };

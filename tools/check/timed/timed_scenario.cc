@@ -159,19 +159,19 @@ scenario::Scenario TimedScenario::shuffle(sim::Random random) const {
 std::vector<sim::Window> TimedScenario::resolve(const scenario::WindowSpec& spec) const {
   const sim::Window first = run::resolve_window(scenario_, spec);
   const scenario::OperatorSpec& op = with_ranges_.get_operator(spec.operator_name);
-  if (!op.slots) {
+  if (!op.repeats_steps()) {
     const std::size_t steps = scenario_.get_operator(spec.operator_name).steps.size();
     return scenario::repeat_window(first, static_cast<std::uint32_t>(steps), 1);
   }
   return scenario::repeat_window(first, static_cast<std::uint32_t>(op.steps.size()),
-                                 static_cast<std::uint32_t>(op.slots->value.size()));
+                                 static_cast<std::uint32_t>(count_slots(op.slots)));
 }
 
 std::uint64_t TimedScenario::count_slots_in_a_row(const std::string& operator_name) const {
   const scenario::OperatorSpec& op = with_ranges_.get_operator(operator_name);
   if (op.selects_slots())
     return std::max<std::size_t>(1, scenario::list_planned_moves(with_ranges_, op).size());
-  return op.slots ? op.slots->value.size() : 1;
+  return op.repeats_steps() ? count_slots(op.slots) : 1;
 }
 
 std::vector<sim::Duration> TimedScenario::sum_step_lengths(

@@ -228,7 +228,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
                 "Instead compare the ways to move a slot, with a fault at any time (default: "
                 "--keys 100)")
       ->excludes("FILE", "--permute-steps", "--repair", "--process", "--dialect", "--order",
-                 "--replicas", "--nodes", "--slots", "--atomic", "--out", "--no-frequency");
+                 "--replicas", "--nodes", "--slots", "--to", "--atomic", "--out", "--no-frequency");
   move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);

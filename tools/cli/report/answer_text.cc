@@ -18,6 +18,7 @@
 #include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/question_text.h"
+#include "tools/cli/report/shard_report.h"
 #include "tools/cluster/run/scenario_faults.h"
 
 namespace slotlab::cli {
@@ -209,7 +210,9 @@ std::vector<LabelledLine> list_closing_lines(const CheckResult& check, const Ser
   const CheckTarget& target = check.target();
   std::vector<LabelledLine> lines;
   if (check.estimate)
-    lines = {{"Clients", describe_clients(check)}, {"Timed runs", describe_timed_runs(check)}};
+    lines = {{"Moved", describe_moved_slots(check)},
+             {"Clients", describe_clients(check)},
+             {"Timed runs", describe_timed_runs(check)}};
   append_range(lines, servers.lines);
   lines.push_back({"Modified", describe_modified_rules(target)});
   lines.push_back({"Unchecked", describe_unchecked(check)});

@@ -13,6 +13,7 @@
 #include "tools/cli/report/ending_table.h"
 #include "tools/cli/report/estimate_report.h"
 #include "tools/cli/report/job_report.h"
+#include "tools/cli/report/plan_script.h"
 #include "tools/cli/report/question_text.h"
 #include "tools/cli/report/shard_report.h"
 #include "tools/cli/report/shell_quote.h"
@@ -118,6 +119,7 @@ Json check_to_json(const CheckResult& check) {
        {"contradiction", nullptr},
        {"recovery", recoveries_to_json(check.recoveries)},
        {"afterwards", shards_to_json(check)},
+       {"plan", has_scenario ? make_plan_script(check.target()) : std::vector<std::string>()},
        {"jobs", jobs_to_json(check.jobs)}});
   if (check.contradiction) {
     json["contradiction"] = {{"within_assumptions", check.contradiction == run::Departure::none},
@@ -169,6 +171,8 @@ std::string format_check(const CheckResult& check, const TextOptions& options, b
   if (!options.trace.empty() && has_trace && check.target().scenario)
     lines += fmt::format("Watch      slotlab show {} --open\n", quote_path(options.trace));
   add_paragraph(lines);
+  if (const std::vector<std::string> plan = make_plan_script(check.target()); !plan.empty())
+    add_paragraph(fmt::format("{}\n  {}\n", kPlanHeading, join(plan, "\n  ")));
   // A textbook model has no other summary of its properties, and no story.
   if (!check.target().scenario) add_paragraph(format_verdicts_and_run(check));
   return options.verbose ? text + format_details(check, options) : text;

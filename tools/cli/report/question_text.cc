@@ -171,7 +171,7 @@ bool is_cancelled(const scenario::OperatorSpec& op) {
 
 // Returns "slot 7 moves from A to B", or "" if there is no operator.
 std::string describe_procedure(const CheckTarget& target) {
-  constexpr std::size_t kMaxOperators = 3;
+  constexpr std::size_t kMaxClauses = 3;
   const scenario::Scenario& whole = target.whole();
   const std::string order = describe_unusual_order(whole);
   const auto documented = use_documented_steps(whole);
@@ -193,7 +193,7 @@ std::string describe_procedure(const CheckTarget& target) {
   if (clauses.empty()) return {};
   const auto has_list = [](const std::string& text) { return text.find(" and ") != text.npos; };
   if (clauses.size() == 2 && std::ranges::any_of(clauses, has_list)) return join(clauses, ", and ");
-  if (clauses.size() <= kMaxOperators) return join_with_and(clauses);
+  if (clauses.size() <= kMaxClauses) return join_with_and(clauses);
   const std::uint64_t slots = count_slots(
       protocol::intersect_ranges(protocol::kEverySlot, scenario::list_moved_slots(whole)));
   return fmt::format("{} operators {}", whole.operators.size(),
@@ -212,6 +212,9 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
   if (faults.empty())
     text = procedure.empty() ? "the cluster runs without a fault" : procedure + ", without a fault";
   std::vector<std::string> details = {name_server(target)};
+  if (const std::size_t kept = whole.master_names().size(); whole.dump.omitted_shards > 0)
+    details.push_back(
+        fmt::format("{} of {} shards", kept, format_number(kept + whole.dump.omitted_shards)));
   if (const std::uint64_t keys = count_all_keys(whole))
     details.push_back(format_count(keys, "key"));
   const bool has_crash = contains(whole.faults, sim::FaultKind::crash, &scenario::FaultSpec::kind);

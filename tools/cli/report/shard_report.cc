@@ -7,6 +7,7 @@
 #include "models/scenario/ranges.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/check/explanation/need_text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -58,9 +59,35 @@ std::string describe_keys_of(const timed::Estimate& estimate) {
                                                         : "";
 }
 
+struct ShardMove {
+  std::string from, to;
+  protocol::SlotRanges slots;
+};
+
+std::vector<ShardMove> list_shard_moves(const ClusterChange& change) {
+  std::vector<ShardMove> moves;
+  for (const timed::ShardChange& from : change.shards) {
+    const protocol::SlotRanges given = subtract_ranges(from.before.slots, from.after.slots);
+    for (const timed::ShardChange& to : change.shards) {
+      const protocol::SlotRanges slots = intersect_ranges(given, to.after.slots);
+      if (!slots.empty()) moves.push_back({from.name, to.name, slots});
+    }
+  }
+  return moves;
+}
+
+// A rebalance rounds each share down, and hands the rest to the masters in the order of its list.
+std::string describe_rounding(const scenario::Scenario& scenario, const ShardMove& move) {
+  const auto has_no_weight = [&](const scenario::OperatorSpec& op) {
+    return op.tool && op.tool->get_weight(move.to) == 0;
+  };
+  if (std::ranges::none_of(scenario.operators, has_no_weight)) return {};
+  return fmt::format(" ({} has the weight 0, but gets what the tool's rounding leaves)", move.to);
+}
+
 Json shard_state_to_json(const ShardState& shard) {
   return {{"nodes", shard.nodes},
-          {"slots", shard.slots},
+          {"slots", count_slots(shard.slots)},
           {"keys", shard.keys ? Json(*shard.keys) : Json()}};
 }
 
@@ -72,18 +99,30 @@ ShardTable make_shard_table(const CheckResult& check) {
   const bool has_stopped = !run->stop.empty() && run->outcome.kind() != OutcomeKind::done;
   ShardTable table{
       fmt::format(
-          "In {} (--seed {}), the shards end as follows.{}{}{}",
+          "In {} (--seed {}), the shards end as follows. The last step is taken after {}.{}{}{}",
           check.told && check.told_finding()->seed == run->seed ? "that run" : "a typical run",
-          run->seed, has_stopped ? " The operation has NOT FINISHED." : "",
+          run->seed, format_time({run->get(timed::Measure::duration)}),
+          has_stopped ? " The operation has NOT FINISHED." : "",
           describe_unplanned_nodes(run->change), describe_keys_of(*check.estimate)),
       {{"Nodes, master first", "Slots", "Keys", "Most keys"}}};
   for (const auto& [name, before, after, most_keys] : run->change.shards) {
     table.rows.push_back({format_change(format_shard_nodes(before), format_shard_nodes(after)),
-                          format_change(format_number(before.slots), format_number(after.slots)),
+                          format_change(format_number(count_slots(before.slots)),
+                                        format_number(count_slots(after.slots))),
                           format_change(format_key_count(before), format_key_count(after)),
                           format_number(most_keys)});
   }
   return table;
+}
+
+std::string describe_moved_slots(const CheckResult& check) {
+  const OrdinaryRun* const run = select_tabulated_run(check);
+  if (run == nullptr) return {};
+  const auto describe = [&](const ShardMove& move) {
+    return fmt::format("{} to {}: {}{}", move.from, move.to, format_slot_list(move.slots, ", "),
+                       describe_rounding(check.estimate->scenario, move));
+  };
+  return join(map_to_vector(list_shard_moves(run->change), describe), "\n");
 }
 
 Json shards_to_json(const CheckResult& check) {
@@ -95,7 +134,12 @@ Json shards_to_json(const CheckResult& check) {
                 {"after", shard_state_to_json(each.after)},
                 {"most_keys", each.most_keys}};
   };
+  const auto move_to_json = [](const ShardMove& each) {
+    return Json{{"from", each.from}, {"to", each.to}, {"slots", format_slot_list(each.slots)}};
+  };
   return {{"seed", run->seed},
+          {"duration_us", run->get(timed::Measure::duration)},
+          {"moves", map_to_vector(list_shard_moves(run->change), move_to_json)},
           {"shards", map_to_vector(run->change.shards, to_json)},
           {"down", run->change.down_nodes},
           {"not_removed", run->change.unmet.unremoved},

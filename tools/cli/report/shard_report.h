@@ -14,6 +14,7 @@ struct ShardTable {
 
 // These are about the timed run that the answer tells, or else one with the most frequent outcome.
 ShardTable make_shard_table(const CheckResult& check);
-Json shards_to_json(const CheckResult& check);  // null if there is no table
+std::string describe_moved_slots(const CheckResult& check);  // a line for each pair of shards
+Json shards_to_json(const CheckResult& check);               // null if there is no table
 
 }  // namespace slotlab::cli

@@ -49,6 +49,8 @@ function drawAnswer(answer, story) {
       el("table", { id: "shards-afterwards", "aria-label": "Shards" },
         answer.shards.map((row) => el("tr", {}, drawCells("td", row))))],
     drawTerms(answer.lines),
+    answer.plan?.length ? [el("p", {}, answer.plan_heading),
+      el("pre", { id: "plan" }, answer.plan.join("\n"))] : null,
     el("details", {}, el("summary", {}, "Setting and method"),
       drawTerms([["Setting", answer.setting], ["Method", answer.method]]))];
 }

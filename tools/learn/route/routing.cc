@@ -12,6 +12,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "sim/system/world.h"
 #include "tools/servers/serve/cluster_server.h"
@@ -91,12 +92,64 @@ Route route_query(const scenario::Scenario& setup, const std::string& dialect, c
 
 // Names each node by its address, or by its ID if it has no address of its own.
 std::map<std::string, std::string> name_nodes(const std::vector<protocol::NodeLine>& lines) {
+  std::map<std::string, std::size_t> users;
+  for (const protocol::NodeLine& line : lines) ++users[line.address()];
   std::map<std::string, std::string> names;
-  for (const protocol::NodeLine& line : lines) {
-    const auto users = std::ranges::count(lines, line.address(), &protocol::NodeLine::address);
-    names[line.id] = !line.ip.empty() && users == 1 ? line.address() : line.id;
-  }
+  for (const protocol::NodeLine& line : lines)
+    names[line.id] = !line.ip.empty() && users.at(line.address()) == 1 ? line.address() : line.id;
   return names;
+}
+
+// Returns the IDs of the healthy masters that own slots, but have nothing to do with `slots`. They
+// and their replicas all reply alike. It omits one for each master that may be down, so that the
+// majority remains the same without the others.
+std::vector<std::string> list_alike_masters(const std::vector<protocol::NodeLine>& lines,
+                                            const std::vector<protocol::Slot>& slots) {
+  std::set<std::string> masters, distinct;
+  for (const protocol::NodeLine& line : lines) {
+    if (line.master) masters.insert(line.id);
+  }
+  std::size_t doubtful = 0;
+  for (const protocol::NodeLine& line : lines) {
+    const bool is_healthy = !line.fail && !line.pfail && !line.no_addr && !line.handshake;
+    const auto is_owned = [&](protocol::Slot slot) { return contains_slot(line.slots, slot); };
+    if (line.replica && !masters.contains(line.master_id)) return {};  // The roles are changing.
+    if (line.myself || !is_healthy || std::ranges::any_of(slots, is_owned))
+      distinct.insert({line.id, line.master_id});
+    for (const protocol::OpenSlot& open : line.open_slots()) distinct.insert(open.id);
+    doubtful += !is_healthy && line.master;
+  }
+  std::vector<std::string> alike;
+  for (const protocol::NodeLine& line : lines) {
+    if (line.master && !line.slots.empty() && !distinct.contains(line.id)) alike.push_back(line.id);
+  }
+  alike.resize(alike.size() - std::min(doubtful, alike.size()));
+  return alike;
+}
+
+// Simulates only the first of the shards that reply alike, which gets the slots of the others.
+Route route_in_view(scenario::NodesTable view, const scenario::ImportOptions& options,
+                    const Query& query) {
+  std::vector<protocol::NodeLine>& lines = view.text.nodes;
+  const std::vector<std::string> alike = list_alike_masters(lines, list_distinct_slots(query));
+  const std::set<std::string> merged(alike.begin() + (alike.empty() ? 0 : 1), alike.end());
+  const auto is_merged = [&](const protocol::NodeLine& line) {
+    return merged.contains(line.replica ? line.master_id : line.id);
+  };
+  const std::vector<protocol::NodeLine> omitted = filter_to_vector(lines, is_merged);
+  std::erase_if(lines, is_merged);
+  for (const protocol::NodeLine& line : omitted)
+    append_range(find_by(lines, &protocol::NodeLine::id, alike.front())->slots, line.slots);
+  Route route = route_query(scenario::import_tables({view}, options), options.dialect, query);
+  std::map<std::string, NodeReplies> replies;  // by ID
+  for (const protocol::NodeLine& line : lines) {
+    const auto* const own = find_by(route.replies, &NodeReplies::node, options.names.at(line.id));
+    if (own && !line.fail) replies[line.id] = *own;  // A failed node does not reply.
+  }
+  for (const protocol::NodeLine& line : omitted)
+    (replies[line.id] = replies.at(alike.front())).node = options.names.at(line.id);
+  route.replies = map_to_vector(replies, [](const auto& each) { return each.second; });
+  return route;
 }
 
 // Returns the signs in one node's view that other nodes reply differently to a read of `slots`.
@@ -142,19 +195,12 @@ RoutingResult route_keys(const scenario::NodesTable& view, const std::string& di
                          const std::vector<Query>& queries) {
   scenario::ImportOptions options{
       .dialect = dialect, .names = name_nodes(view.text.nodes), .keep_unassigned = true};
-  std::set<std::string> failed;  // These nodes do not reply.
-  for (const protocol::NodeLine& line : view.text.nodes) {
-    if (line.fail) failed.insert(options.names.at(line.id));
-  }
   RoutingResult result;
   std::vector<protocol::Slot> queried;
   for (const Query& query : queries) {
     const std::vector<protocol::Slot> slots = list_distinct_slots(query);
     options.slots = map_to_vector(slots, [](auto slot) { return protocol::SlotRange{slot, slot}; });
-    Route route = route_query(scenario::import_tables({view}, options), dialect, query);
-    std::erase_if(route.replies,
-                  [&](const NodeReplies& each) { return failed.contains(each.node); });
-    result.routes.push_back(std::move(route));
+    result.routes.push_back(route_in_view(view, options, query));
     append_range(queried, slots);
   }
   result.unknown = list_unconfirmed(view.text.nodes, options.names, queried);

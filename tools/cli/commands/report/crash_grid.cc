@@ -50,6 +50,7 @@ std::vector<std::string> make_check_command(const CheckArguments& check, const V
   add("--masters", check.variation.masters);
   add("--replicas", check.variation.replicas);
   add("--slots", check.variation.slots);
+  if (check.variation.to) add("--to", &*check.variation.to);
   add("--keys", check.variation.keys);
   if (check.runs > 0) add("--traffic", check.variation.traffic);
   add("--persistence", check.variation.persistence);

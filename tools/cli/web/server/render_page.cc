@@ -18,6 +18,7 @@
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/answer_text.h"
 #include "tools/cli/report/ending_table.h"
+#include "tools/cli/report/plan_script.h"
 #include "tools/cli/report/question_text.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shard_report.h"
@@ -201,6 +202,8 @@ Json answer_to_page_json(const CheckResult& check) {
       {"shards_heading", shards.heading},
       {"shards", shards.rows},
       {"lines", lines_to_json(list_closing_lines(check, servers))},
+      {"plan_heading", kPlanHeading},
+      {"plan", make_plan_script(check.target())},
       {"setting", describe_setting(check.target(), check.estimate.get())},
       {"method", has_failure(check.endings) ? "" : describe_scope(check.coverage.scope)},
       {"assumptions", format_assumptions(check.coverage.assumptions)}};

@@ -1,0 +1,68 @@
+"""Tests dumps of more nodes than a search or a simulation holds, and --slots with --to."""
+
+import pytest
+
+from harness import flatten
+
+pytestmark = pytest.mark.check_options("--no-frequency", "--delays", "0")
+
+
+def name_address(shard, replica=0):
+    return f"10.{replica}.{shard // 200}.{shard % 200}:6379"
+
+
+def make_dump(shards):
+    """Returns equal shards with one replica each, in the order of their slots."""
+    lines = []
+    for i in range(shards):
+        slots = f"{i * 16384 // shards}-{(i + 1) * 16384 // shards - 1}"
+        flags = "master" if i else "myself,master"
+        lines.append(f"{i:040x} {name_address(i)}@16379 {flags} - 0 0 {i + 1} connected {slots}\n")
+        lines.append(f"f{i:039x} {name_address(i, 1)}@16379 slave {i:040x} 0 0 {i + 1} connected\n")
+    return "".join(lines)
+
+
+@pytest.mark.parametrize("shards", [3, 128, 512])
+def test_route_has_a_reply_of_each_node(slotlab, write_file, shards):
+    dump = write_file(make_dump(shards), "nodes.txt")
+    owner = name_address(12182 * shards // 16384)  # CLUSTER KEYSLOT foo
+    assert slotlab.output("route", "foo", "--nodes", dump).split()[-1] == owner
+    replies = slotlab.output("route", "foo", "--nodes", dump, "--json")
+    assert all(name_address(i, replica) in replies for i in range(shards) for replica in (0, 1))
+
+
+@pytest.mark.no_sanitize
+def test_a_large_dump_keeps_the_nodes_that_options_name(slotlab, write_file):
+    dump = write_file(make_dump(512), "nodes.txt")
+    args = ("--nodes", dump, "--slots", 9600, "--to", name_address(400))
+    report = flatten(slotlab.output("check", *args, "--crash", name_address(400, 1)))
+    assert "30 of 512 shards" in report
+    assert all(name_address(shard) in report for shard in (300, 400, 511))
+
+
+def test_limits_are_named(slotlab, write_file):
+    slotlab.expect_error("at most 2000", "check", "--nodes", write_file(make_dump(1001), "a.txt"))
+    slotlab.expect_error("involves 242 nodes", "check", "operations/remove-a-shard", "--nodes",
+                         write_file(make_dump(121), "b.txt"))
+
+
+def test_a_list_of_ranges_moves_to_the_named_master(timed, tmp_path):
+    saved = tmp_path / "mine.yaml"
+    common = ("--runs", 2, "--delays", 0)
+    args = ("--slots", "6000-6001,10-12,11", "--to", "C", "--crash", "none", "--out", saved)
+    report = timed.json("check", *args, *common)
+    moves = [{"from": "A", "to": "C", "slots": "10-12"},
+             {"from": "B", "to": "C", "slots": "6000-6001"}]
+    assert report["afterwards"]["moves"] == moves
+    assert timed.json("check", saved, *common)["afterwards"]["moves"] == moves
+
+
+@pytest.mark.parametrize("args, message", [
+    (("--to", "A"), "already owns"),
+    (("--to", "B1"), "is a replica of B"),
+    (("--to", "Z"), "unknown node"),
+    (("--slots", "1,,2"), "neither a slot nor a range"),
+    (("operations/add-a-shard", "--to", "B"), "its own destination"),
+])
+def test_impossible_moves_are_refused(slotlab, args, message):
+    slotlab.expect_error(message, "check", *args)

@@ -1,7 +1,6 @@
 #include "models/protocol/slot_ranges.h"
 
 #include <algorithm>
-#include <set>
 
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
@@ -27,11 +26,7 @@ SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return subtract_ranges(a, subtract_ranges(a, b));
 }
 
-SlotRanges merge_ranges(const SlotRanges& ranges) {
-  const std::vector<Slot> listed = list_slots(ranges);
-  const std::set slots(listed.begin(), listed.end());
-  return join_slots({slots.begin(), slots.end()});
-}
+SlotRanges merge_ranges(const SlotRanges& ranges) { return intersect_ranges(kEverySlot, ranges); }
 
 std::string format_slot_list(const SlotRanges& ranges, const char* separator) {
   return join(map_to_vector(ranges, format_slot_range), separator);

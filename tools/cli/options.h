@@ -147,8 +147,7 @@ void require_distinct_files(const CLI::App& command);
 // Adds --crash, --restart, --pause, --partition, --failover, --abort and --between.
 void add_fault_options(CLI::App& command, Variation& variation);
 // Adds --order, --masters, --replicas, --nodes, --shard, --slots, --to, --keys, --traffic, --atomic
-// and
-// --out. REQUIRES: the command has its positional argument, the scenario.
+// and --out. REQUIRES: the command has its positional argument, the scenario.
 void add_scenario_options(CLI::App& command, Variation& variation, std::optional<std::string>& out);
 
 // Writes the target's scenario to `out`, if that is set, with the bound of --delays.

@@ -1,5 +1,7 @@
 """Tests dumps of more nodes than a search or a simulation holds, and --slots with --to."""
 
+import subprocess
+
 import pytest
 
 from harness import flatten
@@ -55,6 +57,13 @@ def test_a_list_of_ranges_moves_to_the_named_master(timed, tmp_path):
              {"from": "B", "to": "C", "slots": "6000-6001"}]
     assert report["afterwards"]["moves"] == moves
     assert timed.json("check", saved, *common)["afterwards"]["moves"] == moves
+
+
+def test_a_script_fails_at_the_move_that_it_cannot_make(slotlab, write_file):
+    args = ("operations/add-a-shard", "--nodes", write_file(make_dump(3), "nodes.txt"))
+    last = slotlab.json("check", *args, "--slots", "10-11")["plan"][-1]
+    result = subprocess.run(["sh", "-ec", last], capture_output=True, text=True, check=False)
+    assert result.returncode == 1 and "Move the slots to D yourself" in result.stderr
 
 
 @pytest.mark.parametrize("args, message", [

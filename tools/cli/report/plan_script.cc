@@ -43,8 +43,9 @@ class PlanWriter {
     } else if (!leaving.empty()) {
       add_removal(leaving);
     } else if (!moves.empty()) {
-      lines_.push_back(fmt::format("# Move the slots to {} yourself: {} cannot move given slots.",
-                                   scenario_.nodes[moves.front().to].name.value, program_));
+      lines_.push_back(fmt::format(
+          "echo 'Move the slots to {} yourself: {} cannot move given slots.' >&2; exit 1",
+          scenario_.nodes[moves.front().to].name.value, program_));
     } else {
       for (const oper::PlanStep& step : op.steps) add_step(step);
     }
